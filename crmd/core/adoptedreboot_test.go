@@ -9,14 +9,15 @@ import (
 	"time"
 )
 
-// This test checks that a node stays in the cluster when it takes over its own unfinished fencing operation. The
-// fencing reboots the node, and the node becomes the DC before the operation has finished. As the new DC, the node
-// is then responsible for the operation.
+// This test checks that a rebooted node stays in the cluster if it becomes the DC while the
+// fencing that rebooted it is still unfinished. As the new DC, the node must complete a
+// fencing operation that targets the node itself.
 //
-// A node with two power supplies can boot before its fencing has finished, because it boots as soon as the first
-// supply is switched on again. The test kills the old DC's controller while the second supply is being switched
-// on. The rebooted node has seen only this last step of the fencing. It therefore cannot tell whether the fencing
-// is aimed at its current boot or at an earlier boot.
+// The node has two power supplies. It boots as soon as the first supply is switched on again,
+// which is before the fencing has finished. The test kills the old DC's controller while the
+// second supply is being switched on. The rebooted node has not seen the earlier steps, in
+// which the supplies were switched off. It therefore cannot tell whether the fencing is aimed
+// at its current boot or at an earlier boot.
 func TestFencedNodeBecomesDCAfterReboot(t *testing.T) {
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,

@@ -11,10 +11,11 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// This test checks that an injected failure causes exactly one recovery after the executor has lost its journal.
-// When the journal is lost, the executor's call IDs start at 1 again. An administrator then injects a resource
-// failure, which must get one of the new, low call IDs. If the failure got a high call ID from the old sequence,
-// it would look newer than the operations that recover the resource.
+// This test checks that an injected failure causes exactly one recovery after the executor has
+// lost its journal. Without the journal, the executor's call IDs start at 1 again. An
+// administrator then injects a resource failure. The record of that failure must get a call ID
+// from the new sequence. With a high call ID from the old sequence, the failure would look
+// newer than the stop and start that recover the resource, and would be recovered again.
 func TestInjectedFailureAfterExecutorLosesJournal(t *testing.T) {
 	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
 	n := c.nodes[2]

@@ -19,10 +19,10 @@ import (
 // that is paused and later resumed sees one quorate ring followed directly by another. During the pause, the other
 // nodes might have formed a quorate ring without that machine.
 
-// keptQuorum reports whether the local node had quorum without interruption while the ring changed. Another node's
-// vote counts only if that node is known to have stayed in the local node's ring. This is known only for nodes
-// whose controller has stayed in the controllers' process group. The vote of a node without a controller therefore
-// never counts.
+// keptQuorum reports whether the local node had quorum without interruption while the ring
+// changed. It counts only the votes of nodes that have certainly stayed in the local node's
+// ring. The proof that a node has stayed is that its controller never left the controllers'
+// process group. The vote of a node without a controller therefore never counts.
 func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	v := c.view
 	var doubtful uint32
@@ -61,9 +61,10 @@ func (c *Core) noteMissedQuorum() {
 	}
 }
 
-// distrustRecords marks this controller's own records of the nodes as unverified. The CIB then overrides the
-// records in deciding which nodes are down. The function compares the records with the CIB immediately, because
-// this controller might already have received the CIB of another partition.
+// distrustRecords marks as unverified what this controller has recorded about the state of
+// each node. If an unverified record and the CIB disagree on whether a node is down, the CIB
+// wins. The function compares the records with the CIB immediately, because this controller
+// might already have received the CIB of another partition.
 func (c *Core) distrustRecords() {
 	c.view.Nodes.Distrust()
 	if c.view.Root != nil {

@@ -34,12 +34,13 @@ type Core struct {
 	dcState         wire.DCState
 	trial           rollbackCountdown
 	daemons         *daemons
-	// votedAfter is this controller's uptime at the moment when it sent its latest election vote. The field is
-	// updated when the vote is delivered back to this controller.
+	// votedAfter is this controller's uptime at the moment when it sent its latest election
+	// vote. The field is updated when the ring delivers that vote back to this controller.
 	//
-	// The field gives an upper bound on the age of every message that is delivered after the vote. All nodes
-	// receive messages in the same order, so no node can have received such a message before the vote was sent.
-	// The time at which this controller reads a message is not usable as a bound, because the message might have
+	// The field is used to estimate how old a received message can be at most. All nodes
+	// receive messages in the same order. If a message is delivered after the vote, every node
+	// has therefore received the message after the vote was sent. The time at which this
+	// controller reads the message would underestimate the age, because the message might have
 	// waited in a backlog.
 	votedAfter time.Duration
 	// replacesDCUntil is the time until which this node tries to replace a DC that runs an older release.

@@ -51,8 +51,9 @@ func TestStorageFencingIsRecordedRegardlessOfDeviceOrder(t *testing.T) {
 
 // This test checks that a node remains fenced from storage after a client has switched the node's power on.
 func TestStorageFencingPersistsAfterSwitchingPowerOn(t *testing.T) {
-	// The power switch is configured as the second fencing level. The storage device in the first level cannot run
-	// the "on" action for an absent node, but the power switch can.
+	// Configure the power switch as the second fencing level, so that the client's "on"
+	// request succeeds. The storage device in the first level cannot run "on" for an absent
+	// node.
 	config := strings.NewReplacer(
 		"fence_port", "fence_disk",
 		"</fencing-topology>", `<fencing-level id="l2" target-pattern="node.*" index="2" devices="fence"/></fencing-topology>`,

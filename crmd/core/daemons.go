@@ -88,9 +88,9 @@ func (d *daemons) unusableNames(now, limit time.Duration, among ...step.Daemon) 
 	return strings.Join(names, " ")
 }
 
-// failingNames checks each of the given daemons, and returns the names of those that are still failing after a
-// long outage. An outage is long if it has lasted at least as long as withdrawAfter. A daemon is still failing if
-// it is down now, or if it has failed again after the previous check.
+// failingNames returns the names of the given daemons that meet two conditions. First, the
+// daemon's outage has lasted at least as long as withdrawAfter. Second, the daemon is still
+// failing: it is down now, or it has failed again since the previous check.
 func (d *daemons) failingNames(now time.Duration, among ...step.Daemon) string {
 	isRepaired := func(name step.Daemon) bool { return !d.outages[name].IsFailing(d.checkedAt) }
 	return d.unusableNames(now, withdrawAfter, slices.DeleteFunc(slices.Clone(among), isRepaired)...)
@@ -206,12 +206,13 @@ func (c *Core) checkDaemons() {
 	c.setDaemonTimer()
 }
 
-// escalateLongOutages takes the irreversible steps that follow a long daemon outage, such as withdrawing this node
-// from the cluster or requesting that this node be fenced.
+// escalateLongOutages takes the irreversible steps that follow a long daemon outage, such as
+// withdrawing this node from the cluster or requesting that this node be fenced.
 //
-// It begins these steps only if the daemon is still failing, because a long outage alone does not show that. An
-// outage counts as ongoing until the daemon has stayed up for a while. The daemon might therefore be working
-// again, and this node might already have started new resources.
+// It begins these steps only if the daemon is still failing. The length of the outage is not
+// enough to decide, because an outage counts as ongoing until the daemon has stayed up for a
+// while. During that time, the daemon is already working again, and this node might have
+// started new resources.
 func (c *Core) escalateLongOutages() {
 	now, d := c.view.Now.Mono, c.daemons
 	if d.unusableNames(now, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon) == "" {
@@ -220,10 +221,10 @@ func (c *Core) escalateLongOutages() {
 	}
 	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
 	case vital != "" && c.canBeReplaced():
-		// The second argument of Withdraw is true while this node can still stop its resources. The argument
-		// becomes false only when the executor's own outage has lasted as long as withdrawAfter. An earlier
-		// failure of the CIB daemon does not shorten that time. Meanwhile, stop operations wait for the executor
-		// to return.
+		// The second argument tells Withdraw whether this node can still stop its resources.
+		// It is true until the executor itself has been failing for withdrawAfter, even if the
+		// CIB daemon failed earlier. If the executor is down for a shorter time, the stop
+		// operations wait for it to return.
 		if c.node.Withdraw(vital, d.failingNames(now, step.ExecutorDaemon) == "") {
 			c.requestOwnFencing(vital)
 		}

@@ -255,11 +255,15 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 	}
 }
 
-// These constants let an upgraded node take over the DC role from a node that runs an older release. The takeover
-// happens during a rolling upgrade, if fencing is enabled and no-quorum-policy is "freeze". With these settings, a
-// node without quorum starts no resources. The scheduler of an older release would nevertheless try to move a
-// resource to such a node, and would stop the resource for that move. To win the election, the upgraded node casts
-// a vote that ranks first in every release.
+// These constants let an upgraded node take over the DC role from a node that runs an older
+// release. The takeover happens during a rolling upgrade, if fencing is enabled and
+// no-quorum-policy is "freeze".
+//
+// The takeover avoids a problem in older schedulers. With these settings, a node without
+// quorum refuses to start resources. An older scheduler would still try to move a resource to
+// such a node: the resource would stop on its old node and then not start on the new one.
+//
+// To win the election, the upgraded node casts a vote that nodes of every release rank first.
 
 const (
 	// frozenMovesSince is the first protocol version in which a DC does not move resources within a frozen partition.
@@ -280,10 +284,12 @@ func (c *Core) followsOlderDC() bool {
 	return c.dc == nil && version > 0 && version < frozenMovesSince
 }
 
-// preferOverOlderReleases changes this node's vote so that the vote beats those of nodes that run older releases.
-// It changes the vote only if the cluster options require an upgraded DC (see outranksOlderReleases). It changes
-// the vote even if the current DC will keep its role, because the same votes are used later to choose that DC's
-// successor.
+// preferOverOlderReleases changes this node's vote so that the vote beats those of nodes that
+// run older releases. It does so only if the cluster options require an upgraded DC (see
+// outranksOlderReleases).
+//
+// The vote is changed even in an election that the current DC is going to win. When that DC
+// leaves, its successor is chosen from the same votes.
 func (c *Core) preferOverOlderReleases(vote *wire.Vote) {
 	// A node that has just booted is often alone in its ring, and is therefore its own DC. When such a node joins
 	// the cluster, it must not displace the cluster's DC.

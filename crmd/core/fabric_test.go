@@ -136,9 +136,10 @@ func TestResourceIsProbedAfterInterruptedStart(t *testing.T) {
 	newCluster(t, 1550, 5, fabricConfig("fence,port")).runRandomFabricFaults()
 }
 
-// This test injects random faults into clusters that use storage fencing. In some runs, no DC learns that a member
-// was cut off from its disks. Only the periodic device check then reveals the problem, and an administrator has to
-// unfence the node.
+// This test injects random faults into clusters that use storage fencing. With some seeds, a
+// member is cut off from its disks, but the result of that fencing never reaches a DC. The
+// cluster notices the missing access only when it periodically queries the fence device, and
+// an administrator then has to unfence the node.
 func TestRandomFaultsAreSafeWithFabricFencing(t *testing.T) {
 	forEachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port")).runRandomFabricFaults()

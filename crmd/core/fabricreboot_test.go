@@ -78,7 +78,9 @@ func fenceForFailedStopAcrossSplit(t *testing.T, seed uint64) {
 	c.runFor(time.Second)
 	c.deadDevice = ""
 	c.split(map[int]int{dc.i: 1, other.i: 1})
-	// The node crashes after it has announced its own fencing, but before it can begin an election.
+	// Node n is both the DC and the fencing target. Make it fail right after it has announced
+	// the result of its own fencing: drop its other messages, so that it cannot begin an
+	// election.
 	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool {
 		return from == n && c.fenced[n.name] > 0 && m.FenceEvent == nil
 	}

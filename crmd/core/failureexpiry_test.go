@@ -48,9 +48,10 @@ func TestFailureExpiryDoesNotEraseNewFailure(t *testing.T) {
 	}
 }
 
-// This test checks that the recovery of r1 is not delayed while the cluster clears an expired failure of r0. A
-// transition begins to clear the failure, but does not wait until the failure has been cleared. The test is timed
-// so that this transition ends during the next scheduler run.
+// This test checks that the recovery of r1 is not delayed while the cluster clears an expired
+// failure of r0. The transition that clears the failure does not wait for the clearing to
+// complete. The test's timing makes that transition end while the next scheduler run is in
+// progress.
 func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
 	c := withExpiringFailure(t, 1500*time.Millisecond)
 	c.crashResource("r1")

@@ -53,8 +53,9 @@ func (c *cluster) fakeFencingSuccess(int) {
 	c.after(c.jitter(20*time.Second), func() { c.devicesLie = false })
 }
 
-// hasRecentFalseSuccess reports whether a fence device has just reported success without fencing its target. If
-// the target were to leave the ring now, the cluster would wrongly conclude that the fencing had worked.
+// hasRecentFalseSuccess reports whether a fence device has just reported success without
+// fencing its target. In that situation, the cluster would mistake any departure of the target
+// from the ring for proof that the fencing had worked.
 func (c *cluster) hasRecentFalseSuccess() bool {
 	return c.falseSuccessAt > 0 && c.now < c.falseSuccessAt+c.fenceAnswerDelay+view.MinLossDetection
 }

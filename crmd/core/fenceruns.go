@@ -18,14 +18,15 @@ import (
 // between two executions. Call RecheckFence before each execution that could fence or unfence the target.
 func (c *Core) RecheckFence(a step.RunFence) error { return c.node.RecheckFence(a) }
 
-// ownRuns returns a report of the fence device executions ("runs") on this node, for inclusion in this node's
-// election vote. It returns nil if there are no runs to report.
+// ownRuns returns a report of the fence device executions ("runs") on this node, for inclusion
+// in this node's election vote. It returns nil if there are no runs to report.
 //
-// The report includes the boot ID of a fencing target only if the target is certain to be still in that boot.
-// Power fencing provides this certainty. Suppose that the target had rebooted and started resources. This
-// controller would then have seen the reboot, or else the target's partition would have fenced this node and
-// killed this controller. With watchdog or storage fencing, this controller could have survived the fencing of its
-// node, so the report omits the boot ID.
+// The report includes the boot ID of a fencing target only if the target cannot have rebooted
+// and started resources without this controller noticing. With power fencing, that is
+// impossible: if the target had done so in another partition, that partition would first have
+// powered off this node, and this controller would not be running. With watchdog or storage
+// fencing, this controller could survive the fencing of its node, so the report omits the boot
+// ID.
 func (c *Core) ownRuns() *wire.FenceRuns {
 	v := c.view
 	runs := v.Fences.OwnRuns(v.Now.Mono)

@@ -62,8 +62,9 @@ func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 	e.Back = e.Back || v.IsHearsay(from, e)
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
 	answeredAt := v.Fences.SwitchedOffAt(v.Now.Mono, e.ID)
-	// If this node is the target of the fencing operation, it might have recorded the operation as failed while it
-	// was isolated. If the fence device later reports success, this node must still react as a fenced node.
+	// A fencing target that is isolated might record its own fencing as failed. If this node
+	// has done so and the fence device later reports success, the success overrules the
+	// failure, and this node must react to having been fenced.
 	overruled := strings.EqualFold(e.Target, v.Cfg.Name) && v.Fences.Overrules(e)
 	news := v.Fences.Record(v.Now.Mono, e) || overruled
 	if e.State == fencing.StatePending {

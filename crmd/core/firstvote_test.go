@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that a late fencing result does not evict a rebooted target, even if the target's uptime is
-// unknown. The target reboots and rejoins before the slow fence agent reports success. The target cannot store the
-// CIB, so it avoids the DC role by reporting a false uptime in its election vote.
+// This test checks that a late fencing result does not evict a rebooted target, even if the
+// target's uptime is unknown. The target reboots and rejoins before the slow fence agent
+// reports success. A node normally reports its uptime in its election vote. Here the target
+// cannot store the CIB, so it reports a false uptime in order to lose the election.
 func TestLateFencingResultIsIgnoredIfUptimeIsUnknown(t *testing.T) {
 	withControl(t, "the node cannot store the CIB", func(t *testing.T, unfit bool) {
 		c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "<nodes/>", `<nodes><node id="3" uname="node3"/></nodes>`, 1))

@@ -69,10 +69,11 @@ func (s *orderedRemote) setMaintenance(scope string, on bool) {
 <nvpair id="up-%[1]d-1" name="maintenance" value="%[3]t"/></instance_attributes></node>`, s.host.i+1, s.host.name, on))
 }
 
-// This test checks that r2 does not start until the cluster knows that the prerequisite of r2 is running. The
-// prerequisite is a service on a remote or guest node. During maintenance, the service dies, and a network failure
-// disconnects its node. After the maintenance, while the cluster is trying to reconnect to the node, an unrelated
-// change triggers another scheduler run.
+// This test checks that r2 does not start until the cluster knows that the prerequisite of r2
+// is running. The prerequisite is a service on a remote or guest node. During maintenance, the
+// service dies, and a network failure disconnects its node. After the maintenance, the cluster
+// tries to reconnect to the node. Meanwhile, an unrelated change triggers another scheduler
+// run, which must not start r2 either.
 func TestDependentResourceWaitsForRemoteReconnection(t *testing.T) {
 	for _, tc := range [][2]string{{"inner", "cluster"}, {"inner", "host"}, {"far", "cluster"}, {"far", "host"}} {
 		t.Run(tc[0]+" "+tc[1], func(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 )
 
-// noteIdleNodes checks each node whose controller exited cleanly while resources might still have been active on
-// the node. If the CIB shows no active resource on such a node, noteIdleNodes marks the node as stopped. A single
-// check at the time of the exit is not enough, because the result of the node's last stop operation can reach the
-// CIB after the exit.
+// noteIdleNodes marks a node as stopped if its controller has exited cleanly and the CIB now
+// shows no active resource on the node. It looks only at nodes whose resources still seemed
+// active when the controller exited. Such a node has to be checked again later, because the
+// result of its last stop operation can reach the CIB after the exit.
 func (c *Core) noteIdleNodes() {
 	v := c.view
 	for _, r := range v.Nodes.All() {

@@ -98,10 +98,11 @@ func TestOldFencingDoesNotApplyToConnectedRemoteNode(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster does not combine an old fencing result with the later loss of a member, and
-// conclude that the member has been fenced. The old result arrives from another partition. It has no boot ID, so
-// the cluster cannot tell that it is outdated. The member is then isolated before it has stopped its resources.
-// The cluster must fence the member.
+// This test checks that the loss of a member is not mistaken for the effect of an old fencing.
+// An old, successful fencing result for the member arrives from another partition. The result
+// has no boot ID, so the cluster cannot tell that it is outdated. The member is then isolated
+// before it has stopped its resources. The cluster must not conclude that the member is down,
+// and must fence it.
 func TestNodeDepartureDoesNotConfirmOldFencing(t *testing.T) {
 	for name, config := range map[string]string{"power": fencedConfig(), "storage": withStorageFencing(fencedConfig())} {
 		t.Run(name, func(t *testing.T) {

@@ -11,10 +11,11 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that a fence agent is not started if the target has rebooted and rejoined. RecheckFence, which
-// is called just before an agent starts, must return an error in that case. It must return the error even if the
-// power device is not the first device in its fencing level. It must also return the error before the DC has
-// canceled the fencing, so the test delays that cancellation with a slow scheduler.
+// This test checks that a fence agent is not started if the target has rebooted and rejoined.
+// RecheckFence, which is called just before an agent starts, must return an error in that
+// case, even if the power device is not the first device in its fencing level. The test slows
+// down the scheduler, so that the DC has not canceled the fencing yet and RecheckFence has to
+// detect the reboot by itself.
 func TestSecondFenceDeviceDoesNotRunAfterTargetReboot(t *testing.T) {
 	withControl(t, "second device", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, harmlessAgent, hasFirst)

@@ -42,9 +42,10 @@ func (c *Core) setController(n *peer.Node) {
 	}
 }
 
-// notifyIfBack notifies the DC if a fencing target has returned to the cluster. The DC then stops waiting for
-// proof that the target is down. Call notifyIfBack only if the target's record r was in the state
-// [nodes.Unconfirmed] before the current event.
+// notifyIfBack notifies the DC if a fencing target has returned to the cluster, so that the DC
+// stops waiting for proof that the target is down. The argument r is the target's record. Call
+// notifyIfBack only if r was in the state [nodes.Unconfirmed] before the current event, which
+// means that a device had reported success but the target was not yet known to be down.
 func (c *Core) notifyIfBack(r *nodes.Record) {
 	if c.dc != nil && !r.Is(nodes.Unconfirmed) {
 		e := r.Report().Event
@@ -53,7 +54,8 @@ func (c *Core) notifyIfBack(r *nodes.Record) {
 	}
 }
 
-// checkCrashLoop updates whether a node is in a crash loop or is being evacuated.
+// checkCrashLoop reevaluates whether a node's controller is in a crash loop, and whether the
+// node's resources are being moved away for that reason.
 func (c *Core) checkCrashLoop(n *peer.Node) {
 	c.updateCrashLoop(n)
 	c.checkCrashLoops()
@@ -140,8 +142,8 @@ func (c *Core) noteActivation(inv *wire.Invoke) {
 	}
 }
 
-// noteMissedOrders records for every node that another DC might have started resources there without this
-// controller's knowledge.
+// noteMissedOrders marks every node as possibly running resources that this controller does
+// not know about, because another DC might have started them.
 func (c *Core) noteMissedOrders() {
 	v := c.view
 	for _, n := range v.Peers.All() {
@@ -176,10 +178,11 @@ func (c *Core) reconcile(replaced bool) {
 func (c *Core) reconcileAccess(r *nodes.Record, state *etree.Element, isDown, replaced bool) {
 	v := c.view
 	unfenced := v.Seen.Attr(r.ID, nodes.UnfencedAttr)
-	// The cut_off attribute might be stale, because a DC that runs an older release does not clear the attribute.
-	// Trust it in only two cases. In the first case, the node is down and has no resource history, which shows
-	// that the node has not rejoined. In the second case, the CIB says that the node's last unfencing has been
-	// revoked.
+	// The cut_off attribute says that the node was fenced from storage. It might be stale,
+	// because a DC that runs an older release does not clear it. Trust the attribute only in
+	// these cases:
+	//   - The node is down and has no resource history, so it has not rejoined.
+	//   - The CIB says that the node's last unfencing has been revoked.
 	if document.Get(state, nodes.CutOffAttr) == "true" && (isDown && !v.HasHistory(r.ID) || unfenced == "0") {
 		r.AwaitsUnfencing = true
 	}

@@ -151,12 +151,14 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	}
 }
 
-// isStillLost reports whether a node must still be treated as lost although it has returned. This is the case if
-// the node had active resources when it was lost, and has not completed its join yet.
+// isStillLost reports whether a node must still be treated as lost although it has returned.
+// This is the case if the node had active resources when it was lost, and has not completed
+// its join yet.
 //
-// A clean exit of such a node's controller does not prove that the resources have stopped, because they might have
-// been started during an earlier boot of the node. It is safe to ignore the exit. The effect is the same as if the
-// controller had exited just before the node returned.
+// If the controller of such a node exits cleanly, the exit does not prove that the resources
+// have stopped, because an earlier boot of the node might have started them. The caller
+// therefore treats the exit like a crash. That is safe, because the node then stays lost, as
+// if it had never returned.
 func (c *Core) isStillLost(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)

@@ -34,8 +34,9 @@ func (c *Core) setRingView(q messaging.QuorumView) (left, entered []*peer.Node) 
 	return left, entered
 }
 
-// releaseNamesOfRemotes forgets the removed cluster nodes whose names now belong to remote nodes. If the messaging
-// layer still runs on such a machine, the node only loses its name. It gets the name back if its controller starts.
+// releaseNamesOfRemotes forgets each removed cluster node whose name now belongs to a remote
+// node. If the removed node is still in the ring, the method keeps the node in the peer cache
+// and only clears its name. The name is restored if a controller starts on that node.
 func (c *Core) releaseNamesOfRemotes() {
 	v := c.view
 	for _, n := range v.Peers.All() {

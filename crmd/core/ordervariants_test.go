@@ -80,11 +80,13 @@ func TestFailedStopBlocksOrderedMigration(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster never runs a stop or demotion that an order constraint blocks. The constraint
-// is asymmetrical, and allows the action only after the disabled resource "spare" has started. The subtests use
-// different events to make the action necessary. The blocked resource also has a prerequisite, and the cluster
-// must not stop that prerequisite while the blocked resource needs it. The cluster must not start or promote a
-// replacement for the blocked resource either.
+// This test checks that the cluster never runs a stop or demotion that an order constraint
+// blocks. The constraint is asymmetrical, and allows the action only after the resource
+// "spare" has started. Because "spare" is disabled, it never starts. Each subtest uses a
+// different event to make the blocked action necessary.
+//
+// As long as the action is blocked, the cluster must also leave the resource's prerequisite
+// running, and must not start or promote the resource on another node.
 func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
 	kinds := []struct{ name, xml, then, role, ending string }{
 		{"primitive", plainXML("b"), "b", "b", "stop"},

@@ -11,8 +11,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The watchdog settings change while node3 is away, so that its stored promise is outdated when it returns. The node
-// must adopt the new settings without a reset, run resources, and stop writing its records.
+// This test checks that a returning node adopts watchdog settings that changed during its
+// absence. When node3 returns, its "promise" (a node attribute that stores the watchdog
+// timeout on which other nodes may rely) still has the old value. Node3 must apply the new
+// settings without being reset, and must run resources. It must not keep rewriting its
+// self-fencing attributes in the CIB.
 func TestOutdatedPromiseEndsAfterReturn(t *testing.T) {
 	for _, absence := range []string{"stopped", "crashed", "controller", "stack"} {
 		for title, tc := range map[string]struct {

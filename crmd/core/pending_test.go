@@ -98,9 +98,10 @@ func TestParameterChangeIsAppliedDespiteAbortedTransition(t *testing.T) {
 	}
 }
 
-// This test checks that the record of a pending start survives an executor restart. The executor restarts while
-// the controller is still holding the start in its queue. The CIB must keep showing the start as pending, because
-// a new DC has no other way to learn of the start.
+// This test checks that the record of a pending start survives an executor restart. The
+// executor restarts after the controller has requested the start, but before the request has
+// reached the executor. The CIB must keep showing the start as pending, because a new DC has
+// no other way to learn of the start.
 func TestRecordOfPendingStartSurvivesExecutorRestart(t *testing.T) {
 	c := formedCluster(t, 5, withFastMonitors(fencedConfig()))
 	n := c.nodes[(c.dc().i+1)%3]

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// restartDuringAbsenceOfPeer makes a change on node1 while the lost node2 could still get the quorum device's vote, and
-// then restarts the stack of node1 cleanly. Node2 has not seen the change.
+// restartDuringAbsenceOfPeer returns a two-node cluster in which node2 has missed a change.
+// The function crashes node2, applies the change on node1, and then cleanly restarts the stack
+// of node1. Node2 could still boot with its outdated CIB and get the quorum device's vote.
 func restartDuringAbsenceOfPeer(t *testing.T, config string, change func(n *simNode)) *devicePair {
 	c := newDevicePair(t, config)
 	c.crash(1)

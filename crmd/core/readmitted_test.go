@@ -41,9 +41,10 @@ func readmitUnderAnotherDC(t *testing.T) (c *cluster, witness *simNode) {
 	return c, witness
 }
 
-// electWitness ensures that node1 (the witness from readmitUnderAnotherDC) will be the next DC. Node1 cast its
-// latest vote while it was unfit to be the DC. To replace that vote, electWitness restarts another node's
-// controller, which makes all nodes vote again. Node1 then becomes the DC as soon as the current DC leaves.
+// electWitness ensures that node1 (the witness from readmitUnderAnotherDC) becomes the DC when
+// the current DC leaves. The successor is chosen from the latest votes, and node1's latest
+// vote says that node1 is unfit to be the DC. The method therefore restarts another node's
+// controller, which makes all nodes vote again.
 func (c *cluster) electWitness() {
 	c.killCRM(3, 100*time.Millisecond)
 	c.runFor(5 * time.Second)

@@ -40,11 +40,15 @@ func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 	}
 }
 
-// This test checks how a refresh affects the restart that a parameter change requires. A managed resource must
-// still be restarted. The refresh causes a probe, but a probe uses the configured parameters, so it cannot reveal
-// the parameters of the running service. An unmanaged resource must not be restarted, because an administrator
-// might have restarted its service by hand. The cluster then assumes that the service already uses the new
-// parameters.
+// This test changes a resource parameter, which requires a restart, and refreshes the resource
+// before that restart happens.
+//
+// A managed resource must still be restarted. The probe that follows the refresh does not show
+// that the service uses the new parameters, because a probe always runs with the configured
+// ones.
+//
+// An unmanaged resource must not be restarted. An administrator might have restarted its
+// service by hand, so the cluster assumes that the service already uses the new parameters.
 func TestRefreshCancelsRestartOnlyForUnmanagedResource(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`

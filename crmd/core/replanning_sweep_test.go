@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// This test checks that order constraints hold if a prerequisite fails and the prerequisite's operation history is
-// then erased. The history of the dependent resource is not erased. The test tries each prerequisite of each
-// common layout. If the prerequisite runs on the same node as the dependent resource, the failure is injected on
-// that node.
+// This test checks that order constraints hold if a prerequisite fails and the prerequisite's
+// operation history is then erased. The history of the dependent resource is not erased. The
+// test tries each prerequisite of each configuration in commonLayouts. If a dependent resource
+// needs the prerequisite on its own node, the failure is injected on that node.
 func TestOrderConstraintsHoldAfterErasingHistoryOfPrerequisite(t *testing.T) {
 	for i, common := range commonLayouts() {
 		l := layout{basicLayout: common}

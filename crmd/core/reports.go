@@ -18,10 +18,11 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// applyFencing applies a fencing result to the target's lifecycle record, and returns a copy of the result. In the
-// copy, the field Back is true if the target has rebooted after the fencing. The argument "ordered" is the time at
-// which the first fence device was told to act. The argument "answeredAt" is the time at which the last fence
-// device reported that the target was off.
+// applyFencing applies a fencing result to the target's lifecycle record, and returns a copy
+// of the result. In the copy, the field Back is true if the target has rebooted after the
+// fencing, so that the result does not prove that the target is down now. The argument
+// "ordered" is the time at which the first fence device was told to act. The argument
+// "answeredAt" is the time at which the last fence device reported that the target was off.
 func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time.Duration) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
@@ -36,9 +37,11 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 	case e.Action == "on":
 		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
 	case !succeeded:
-		// A failed result does not normally undo an earlier success. The exception is a result with which the DC
-		// rejects a fence device's report of success (see announceVerdict). Such a result names a device. It is
-		// neither a manual confirmation nor the result of a withdrawn fencing request.
+		// A failed result normally leaves an earlier success in place. The exception is the
+		// failure that the DC announces when it rejects a fence device's report of success
+		// (see announceVerdict). The condition below recognizes that failure: it names a
+		// device, and it comes neither from a manual confirmation nor from a withdrawn
+		// request.
 		if e.Device != "" && !e.Manual() && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}
@@ -57,15 +60,16 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 	return e
 }
 
-// hasBootedSinceOrder reports whether the target of a successful fencing has booted after the fencing was ordered.
-// If so, the result does not apply to the target's current controller.
+// hasBootedSinceOrder reports whether the target of a successful fencing has booted after the
+// fencing was ordered. If so, the result does not apply to the target's current controller.
 //
-// The method is meant for results that have no boot ID, such as the result of a startup fencing. If the DC has
-// been paused, it can announce such a result before it learns that the target has returned.
+// The method is needed for results that have no boot ID, such as the result of a startup
+// fencing. A DC that was paused can announce such a result before it learns that the target
+// has returned.
 //
-// If this controller did not see the command to run the fence device, the method assumes that the target has
-// booted. This assumption is safe, because it only means that the result does not count as proof that the target
-// is down.
+// If this controller did not see the command to run the fence device, it does not know when
+// the fencing was ordered, and assumes that the target has booted since. That is the safe
+// choice, because the target then does not count as down.
 func (c *Core) hasBootedSinceOrder(n *peer.Node, e fencing.Event, ordered nodes.Mark) bool {
 	if e.BootID != "" || !n.Online() || e.Manual() || e.IsClientPowerOff() || c.view.HasCutOff(e) {
 		return false

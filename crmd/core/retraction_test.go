@@ -44,10 +44,11 @@ func TestLastNodeStopsSBDWatcherEvenIfCIBWriteFails(t *testing.T) {
 	}
 }
 
-// This test checks that node1 does not raise its watchdog timeout while so many other nodes are stopped that they
-// could form a quorum without node1. A stopped node still votes through its messaging daemon, but receives no CIB
-// updates, so it does not learn the new timeout. If the stopped nodes later formed a quorum, they would consider
-// node1 fenced as soon as the old, shorter timeout had elapsed.
+// This test checks that node1 postpones raising its watchdog timeout while a majority of the
+// nodes have stopped their controllers. Those nodes still vote through their messaging
+// daemons, but receive no CIB updates, so they do not learn the new timeout. If they later
+// formed a quorum without node1, they would consider node1 fenced as soon as the old, shorter
+// timeout had elapsed.
 func TestWatchdogTimeoutIsNotRaisedWhileMajorityIsStopped(t *testing.T) {
 	for stopped, want := range map[int]time.Duration{1: time.Minute, 2: 5 * time.Second} {
 		c := armedCluster(t, watchdogConfig())

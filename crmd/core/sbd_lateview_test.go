@@ -9,10 +9,11 @@ import (
 	"time"
 )
 
-// This test checks that, after a split of a two_node cluster, neither node is allowed to run without its SBD
-// disks. Each node might be sending a poison pill to its peer. The rule must apply even to node2, whose quorum
-// view is delayed and still lists node1. Node2 keeps receiving its own messages in its new ring, but this does not
-// prove that node1 receives these messages too.
+// This test checks that, after a split of a two_node cluster, neither node is allowed to run
+// without its SBD disks. Each node needs the disks because its peer might be sending it a
+// poison pill. This applies even to node2, whose quorum view is delayed and still lists node1.
+// Node2 keeps receiving its own messages in its new ring, but must not conclude from this that
+// it is still in contact with node1.
 func TestSBDDisksAreRequiredWhileQuorumViewLags(t *testing.T) {
 	c := newCluster(t, 53, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode, c.deadDevice = true, "fence"

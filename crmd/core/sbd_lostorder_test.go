@@ -11,9 +11,13 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// This test checks that a poison pill is not treated as fencing if the order never reached its target. The DC is cut off
-// just as it orders the pill, so its ring still lists the target. The target has quorum and cannot read the disks, and
-// therefore keeps running. In the control, the DC has noticed the split before it gets the request.
+// This test checks that an SBD fencing does not count as successful if the target never saw
+// the DC's command to send the poison pill. The target cannot read the SBD disks, so it does
+// not see the pill either.
+//
+// The DC is isolated just as it sends the command, and still believes that the target is in
+// its ring. The target has quorum, and therefore keeps running. In the subtest "control", the
+// DC has noticed the split before it receives the fencing request.
 func TestPillIsNotTrustedIfOrderWasLostInSplit(t *testing.T) {
 	for name, wait := range map[string]time.Duration{"control": 2 * time.Second, "order during the split": 0} {
 		t.Run(name, func(t *testing.T) {
@@ -25,7 +29,9 @@ func TestPillIsNotTrustedIfOrderWasLostInSplit(t *testing.T) {
 			c.withoutDisks, c.fenceAnswerDelay = target.name, 10*time.Second
 			c.fenceOK = func(string) bool { return false }
 			c.split(map[int]int{dc.i: 1})
-			// A real ring returns no echo between a split and the next membership change, which takes a second here.
+			// Drop the echo requests that nodes send to themselves through the ring. After a
+			// split, a real ring does not deliver them until a new ring has formed, which
+			// takes one second here.
 			reformsAt := c.now + time.Second
 			c.dropMessage = func(_, _ *simNode, m *wire.Message) bool { return m.Ask != nil && m.Ask.To == 0 && c.now < reformsAt }
 			c.runFor(wait)

@@ -8,10 +8,12 @@ import (
 	"time"
 )
 
-// This test checks that raising stonith-timeout does not make nodes depend on their SBD disks. Three nodes have
-// been in the same ring for two minutes, so they are allowed to run without the disks. An administrator then
-// raises the timeout. No earlier fencing can have used the new timeout, so the nodes must still be allowed to run
-// without the disks. If they were not, a disk outage would reset all nodes at once. For comparison, the subtest
+// This test checks that raising stonith-timeout does not make nodes depend on their SBD disks.
+// A node may run without the disks if it is sure that no fencing against it is still in
+// progress. Here three nodes have been in the same ring for two minutes, so any earlier
+// fencing has timed out. An administrator then raises the timeout. The new timeout does not
+// apply to earlier fencings, so the nodes must still be allowed to run without the disks.
+// Otherwise, a disk outage would reset all nodes at once. For comparison, the subtest
 // "control" lowers the timeout.
 func TestSBDDisksAreNotRequiredAfterRaisingFencingTimeout(t *testing.T) {
 	for name, timeout := range map[string]string{"control": "30s", "raised": "300s"} {

@@ -56,11 +56,12 @@ func TestFencingTargetNeedsSBDDisksDespiteOutdatedCIB(t *testing.T) {
 	c.wantSafeFromFencing(true, true, false)
 }
 
-// This test checks that a new controller does not disarm the watchdog because of a record that only the local copy
-// of the CIB contains. Node3 is isolated just as it shuts down in maintenance mode. Node3 records that it will not
-// fence itself, but the record does not reach the other nodes. The cluster stack of node3 is then started and
-// stopped again. The watchdog must stay armed, because the other nodes still rely on it. The simulation fails the
-// test if r0 runs on two nodes.
+// This test checks that a new controller keeps the watchdog armed if only its local CIB says
+// that the node has stopped fencing itself. Node3 is isolated just as it shuts down in
+// maintenance mode. Node3 records that it will not fence itself, but the record does not reach
+// the other nodes. The cluster stack of node3 is then started and stopped again. The watchdog
+// must stay armed, because the other nodes still rely on it. The simulation fails the test if
+// r0 runs on two nodes.
 func TestWatchdogStaysArmedIfDisarmingIsRecordedOnlyLocally(t *testing.T) {
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }
@@ -103,10 +104,13 @@ func TestIsolatedNodeKeepsSBDWatcherAfterControllerRestart(t *testing.T) {
 	}
 }
 
-// This test checks that node3 starts no resources if it boots in isolation and without an SBD watcher, even with
-// no-quorum-policy=ignore. Node3 has no way to tell the other nodes that a poison pill would not reset it. It
-// must not fence them either, so the administrator switches them off and confirms that. In the control case, node3
-// has a watcher and starts the resource.
+// This test checks that node3 starts no resources if it boots in isolation and without an SBD
+// watcher, even with no-quorum-policy=ignore. The reason is that node3 cannot tell the other
+// nodes that a poison pill would not reset it.
+//
+// Node3 is not allowed to fence the other nodes here. So that only the missing watcher blocks
+// the start, an administrator switches those nodes off and confirms that they are down. In the
+// control case, node3 has a watcher and starts the resource.
 func TestIsolatedNodeStartsNothingWithoutSBDWatcher(t *testing.T) {
 	for _, tc := range []struct{ watcher, host string }{{"", ""}, {"lrmd", "node3"}} {
 		c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")

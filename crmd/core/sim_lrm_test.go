@@ -123,7 +123,8 @@ func (l *simLRM) finish(run queue.Run, res lrmd.Result) {
 	l.apply(l.core.Finished(l.n.c.now, run, res))
 }
 
-// run executes one action. A start takes effect when it begins, and a stop when it ends.
+// run executes one action. A resource counts as active from the beginning of its start until
+// the end of its stop.
 func (l *simLRM) run(run queue.Run, op lrmd.Op) {
 	c, n := l.n.c, l.n
 	c.checkMayRun(l, op)

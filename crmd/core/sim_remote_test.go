@@ -193,7 +193,8 @@ func (s *session) flush() {
 	s.calls = nil
 }
 
-// poll detects that a session has ended, and starts the next session.
+// poll runs periodically. It reports to the controller when the session has ended, and
+// reconnects when the remote node answers again.
 func (s *session) poll() {
 	c, far := s.by.c, s.to.far
 	switch {

@@ -396,8 +396,9 @@ func (c *cluster) killCRM(i int, back time.Duration) {
 	})
 }
 
-// causeLifetime is how long a cause for fencing remains valid. It allows for failed attempts
-// and busy devices.
+// causeLifetime is how long after an event, such as a failed stop, the simulation accepts a
+// fencing as justified by that event. The period is long enough for failed attempts and busy
+// devices.
 const causeLifetime = 3 * time.Minute
 
 // noteFencingCause records a cause for fencing a node.

@@ -109,9 +109,9 @@ func TestDCRebootDeletesTransientAttributes(t *testing.T) {
 	}
 }
 
-// This test checks that the CIB keeps no pending record of a monitor that was canceled before its first result. A
-// new DC might cancel a monitor at that stage, because a new DC does not wait for monitors that the previous DC
-// started.
+// This test checks that a monitor does not stay pending in the CIB if it is canceled before
+// its first result. Such a cancellation can happen after a change of DC, because the new DC
+// does not wait for the results of monitors that the previous DC started.
 func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 	c := formedCluster(t, 920, unfencedConfig())
 	on := c.runningOn("r0")

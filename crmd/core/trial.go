@@ -38,9 +38,10 @@ type rollbackCountdown struct {
 	restored bool // the record of the unconfirmed commit came from a restored configuration backup
 }
 
-// updateRollbackTimer starts or stops the countdown that ends in the rollback of an unconfirmed commit. It is
-// called after a configuration change. If this controller saw the commit being written, the countdown runs for the
-// commit's full confirmation period and does not depend on any wall clock.
+// updateRollbackTimer starts or stops the countdown to the rollback of an unconfirmed commit.
+// It is called after a configuration change. If this controller saw the commit being written,
+// the countdown lasts the commit's full confirmation period, so clock skew cannot affect it.
+// Otherwise the remaining time is computed from the commit's wall-clock deadline.
 func (c *Core) updateRollbackTimer(witnessed bool) {
 	v := c.view
 	t, pending := trial.Pending(v.Root)

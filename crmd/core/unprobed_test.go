@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that the result of a recurring monitor does not take the place of a probe. The executor
-// restarts and loses its history while the controller is submitting a recurring monitor for r0. The monitor's
-// result then becomes the only operation record of r0.
+// This test checks that the result of a recurring monitor does not take the place of a probe.
+// The executor restarts and loses its history while the controller is submitting a recurring
+// monitor for r0. The monitor's result is then the only operation record of r0, but the
+// cluster must still probe r0.
 func TestRecurringMonitorDoesNotReplaceProbe(t *testing.T) {
 	for name, watchDelay := range map[string]time.Duration{"result in the snapshot": time.Second, "result after it": 0} {
 		t.Run(name, func(t *testing.T) {

@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// This test checks that the last node of a stopping cluster does not leave r0 running behind a disarmed watchdog on which the
-// other nodes still rely. Each case keeps the scheduler from stopping r0 in another way. The simulation fails the test if r0 runs
-// on two nodes.
+// This test checks a cluster-wide shutdown in which the last node leaves r0 running. That node
+// must not disarm its watchdog while the other nodes still expect the watchdog to reset it.
+// Each subtest uses a different way to keep the scheduler from stopping r0. The simulation
+// fails the test if r0 runs on two nodes.
 func TestLastNodeLeavesNoServiceBehindTrustedWatchdog(t *testing.T) {
 	option := func(name, value string) func(*cluster) {
 		return func(c *cluster) { c.dc().changeOption(name, value) }
@@ -61,7 +62,10 @@ func TestLastNodeLeavesNoServiceBehindTrustedWatchdog(t *testing.T) {
 	}
 }
 
-// This test checks that an idle node survives its isolation if is-managed is listed without a value, which the scheduler ignores.
+// This test checks that an is-managed attribute without a value does not make a resource count
+// as unmanaged. The scheduler ignores such an attribute, and the controller must do the same.
+// An idle node that becomes isolated must then survive. If r0 counted as unmanaged, the
+// watchdog would reset that node, because r0 might have been started there by hand.
 func TestIdleNodeSurvivesIsolationIfIsManagedHasNoValue(t *testing.T) {
 	for name, value := range map[string]string{"control": ` value="true"`, "no value": ""} {
 		t.Run(name, func(t *testing.T) {

@@ -72,10 +72,11 @@ func (c *cluster) mergeCIBs(a, b *simNode) {
 	b.deliverLater("cib", 0, step.CIBSnapshot{Root: b.root, Version: operation.VersionOf(b.root)})
 }
 
-// This test checks that a node does not use a longer watchdog lease until the CIB shows the new length. The lease
-// is the time for which a node may keep feeding its watchdog without contact with the cluster, and it grows with
-// the token timeout. If the node used the longer lease too early, the other nodes would not wait long enough for
-// the node's reset.
+// This test checks that a node extends its watchdog lease only after the CIB shows the new
+// length. The lease is the time for which a node may keep feeding its watchdog without contact
+// with the cluster. The test raises the token timeout, which makes the lease longer. The other
+// nodes read the length from the CIB, so if the node used the longer lease too early, they
+// would not wait long enough for the node's reset.
 func TestWatchdogLeaseGrowsOnlyAfterCIBIsUpdated(t *testing.T) {
 	for name, writeTakes := range map[string]time.Duration{"control": 0, "slow write": 3 * time.Second} {
 		t.Run(name, func(t *testing.T) {

@@ -16,12 +16,13 @@ import (
 // This file keeps track of live migrations whose target node was fenced from storage; see
 // [activelist.ArrivalsAttr].
 
-// arrivalsOn returns the resources that might be migrating, or might have migrated, to a node that has just been
-// fenced from storage. Call it before the node's history is erased.
+// arrivalsOn returns the resources that might be migrating, or might have migrated, to a node
+// that has just been fenced from storage. Call it before the node's history is erased.
 //
-// The result also includes the resources that an earlier fencing has put in the node's [activelist.ArrivalsAttr].
-// Such a resource is omitted if it has been probed on the node in the meantime, because the node's executor then
-// knows whether the resource is active.
+// The result also includes the resources that are still listed in the node's
+// [activelist.ArrivalsAttr] from an earlier fencing. A listed resource is left out once it has
+// been probed on the node, because the node's executor then knows whether the resource is
+// active.
 func (s *nodeStates) arrivalsOn(uuid, name string) []string {
 	state := s.NodeState(uuid)
 	ids := slices.DeleteFunc(strings.Fields(document.Get(state, activelist.ArrivalsAttr)), func(id string) bool {

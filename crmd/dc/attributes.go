@@ -79,9 +79,10 @@ func (s *nodeStates) expireAttributes() {
 		if n.Online() || len(paths) == 0 && !s.hasUnmarkedTerminate(n) {
 			continue
 		}
-		// The CIB might refuse the deletion, for example during a merge. Start another grace period, so that the
-		// deletion is retried only if the node is still absent. A node that returns with running services still
-		// needs its attributes.
+		// The CIB might refuse the deletion, for example during a merge. Start another grace
+		// period, and retry at its end if the node is still absent. An unconditional retry
+		// could delete the attributes of a node that has returned with running services and
+		// still needs them.
 		a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
 		if s.Stale {
 			continue
@@ -100,16 +101,18 @@ func (s *nodeStates) expireAttributes() {
 	s.setExpiryTimer()
 }
 
-// hasUnmarkedTerminate reports whether a node's attribute "terminate" requests fencing with a value other than
-// [status.TerminatePending].
+// hasUnmarkedTerminate reports whether a node's attribute "terminate" requests fencing and has
+// not been changed to [status.TerminatePending] yet.
 func (s *nodeStates) hasUnmarkedTerminate(n *peer.Node) bool {
 	v := s.Seen.Attr(n.UUID(), status.TerminateAttr)
 	return status.IsFencingRequest(v) && v != status.TerminatePending
 }
 
-// markTerminatePending sets a lost node's attribute "terminate" to [status.TerminatePending], so that the request is
-// safe to keep even if a node of an older release becomes the DC. The write does not create the attribute, because a
-// fencing may just have deleted it.
+// markTerminatePending changes a lost node's attribute "terminate" to
+// [status.TerminatePending], which still requests fencing. The change protects against a DC of
+// an older release, which would assume that a lost node with terminate=true has already been
+// fenced. The write only updates an existing attribute, because a fencing may just have
+// deleted the attribute.
 func (s *nodeStates) markTerminatePending(n *peer.Node) {
 	for nv := range document.All(document.Child(s.NodeState(n.UUID()), "transient_attributes"), "nvpair") {
 		if document.Get(nv, "name") == status.TerminateAttr {
@@ -121,11 +124,15 @@ func (s *nodeStates) markTerminatePending(n *peer.Node) {
 
 func attributesPath(n *peer.Node) string { return view.StatePath(n.UUID(), "transient_attributes") }
 
-// pathsToExpire returns the XPaths of the attributes to delete when a node's grace period has ended. Normally, all
-// of the node's transient attributes are deleted. A partition without quorum keeps most attributes of a lost node,
-// including the boot ID, which the DC needs to detect a reboot. However, another partition might fence the lost
-// node, so the record of its unfencing is still deleted. The same applies to a lost node whose fencing an
-// administrator has requested, because the request must still stand if the node returns.
+// pathsToExpire returns the XPaths of the attributes to delete when a node's grace period has
+// ended. Normally, all of the node's transient attributes are deleted. A lost node keeps most
+// of its attributes in two cases:
+//   - This partition has no quorum. The DC then needs the node's boot ID to detect a reboot.
+//   - An administrator has requested the node's fencing. The request must still stand if the
+//     node returns.
+//
+// Even in these cases, the attributes that record the node's unfencing are deleted, because
+// another partition might fence the node.
 func (s *nodeStates) pathsToExpire(n *peer.Node) (paths []string) {
 	if !s.hasAttributes(n) {
 		return nil

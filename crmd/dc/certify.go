@@ -27,7 +27,7 @@ type certifier struct {
 	cachedAt cib.Version
 }
 
-// certificateWriter is what a [certifier] needs from the CIB writer.
+// certificateWriter lists the methods of the CIB [writer] that a [certifier] calls.
 type certificateWriter interface {
 	isErasing(uuid string) bool
 }
@@ -124,10 +124,10 @@ func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kin
 	return certificate.Unpromoted, ""
 }
 
-// allowsPromotion reports whether a resource may be promoted elsewhere although it seems to be still promoted on
-// the given node. The argument "last" is the operation record that suggests the promoted role. The result normally
-// depends on the role that the scheduler computes for the resource on the given node. However, the result is
-// always false if the given node is online and the record leaves the role uncertain.
+// allowsPromotion reports whether a resource may be promoted elsewhere although the operation
+// record "last" suggests that it is still promoted on the given node. The result is false if
+// that node is online and the record leaves the role uncertain. Otherwise the result depends
+// on the role that the scheduler computes for the resource on that node.
 func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool {
 	c := ce.clusterState()
 	if c == nil {
@@ -146,10 +146,12 @@ func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool
 	})
 }
 
-// leavesRoleOpen reports whether the role of a resource is uncertain after the given operation. The role is always
-// uncertain while the operation is pending, and after a failed promotion. The role is also uncertain if a demotion
-// has failed, or if a stop has failed that was run instead of a demotion. These last two cases do not apply if the
-// failed operation has on-fail=ignore.
+// leavesRoleOpen reports whether the role of a resource is uncertain after the given
+// operation. That is the case if:
+//   - the operation is pending,
+//   - a promotion has failed, or
+//   - a demotion, or a stop that ran instead of a demotion, has failed and does not have
+//     on-fail=ignore.
 func leavesRoleOpen(c *status.Cluster, n *status.Node, rsc string, last *etree.Element) bool {
 	id := status.StripInstance(rsc)
 	switch task := document.Get(last, "operation"); {

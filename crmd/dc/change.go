@@ -127,12 +127,15 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 	t.onEvent(ev)
 }
 
-// onPendingMonitor handles the pending record of a recurring operation. No transition waits for a monitor with a start
-// delay, so the DC may have planned again before the record arrived. That plan could not cancel the monitor, as it must when
-// maintenance begins. The scheduler therefore runs once more if the transition that ordered the monitor is outdated.
+// onPendingMonitor handles the pending record of a recurring monitor, and requests a scheduler
+// run if the record arrived too late for the latest plan. That can happen because transitions
+// do not wait for monitors that have a start delay. A plan that was made without the record
+// could not cancel the monitor, for example when maintenance began. The record counts as late
+// if the transition that ordered the monitor is outdated.
 //
-// The new run does not make any transition outdated. It may order the monitor again, as it does if the node's clock is far
-// behind, and the resulting record must not trigger yet another run.
+// The requested run does not mark any transition as outdated, in order to avoid an endless
+// loop. The run may order the same monitor again, for example if the node's clock is far
+// behind, and the new pending record must not trigger yet another run.
 func (t *transitions) onPendingMonitor(key graph.Key, record string) {
 	r, id := t.findAction(key)
 	isAwaited := r != nil && r.ledger.State(id) < replan.Done

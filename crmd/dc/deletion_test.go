@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that the DC does not admit a rebooted node while the node's old "terminate" attribute is still
-// in the CIB. After a merge or a failed write of dc-uuid, the CIB can briefly name another node as the DC. During
-// that time, deletions by the real DC report success but have no effect.
+// This test checks that the DC does not admit a rebooted node while the node's old "terminate"
+// attribute is still in the CIB. The DC's deletions apply only if dc-uuid names that DC. After
+// a merge or a failed write, dc-uuid can briefly name another node. The deletion of the
+// attribute then reports success but has no effect.
 func TestJoinWaitsForDeletionOfOldAttributes(t *testing.T) {
 	for dc, erased := range map[string]bool{"1": true, "3": false} {
 		d := controllerWith(t, `<node_state id="2" uname="node2"><transient_attributes id="2"><instance_attributes id="status-2">`+

@@ -54,17 +54,18 @@ func displacedNodes(v *view.Cluster) map[string]string {
 	return moves
 }
 
-// The function "describes" reports whether a node_state belongs to node n. The node_state has n's ID, but might
-// belong to an earlier machine with the same ID. A different name does not prove that: if n was renamed while it
-// was running, n's controller keeps writing the old name.
+// The function "describes" reports whether a node_state that has the ID of node n really
+// belongs to n, and not to an earlier machine with the same ID. Comparing the names is not
+// enough: if n was renamed while it was running, n's controller keeps writing the old name.
 func describes(v *view.Cluster, state *etree.Element, n *peer.Node) bool {
 	hasStayed := n.Ring && !v.Record(n).Away() && document.Get(state, "in_ccm") == "true"
 	return n.Name == "" || hasStayed || hasName(state, n) || hasName(v.NodeEntry(n.UUID()), n)
 }
 
-// hasOtherState reports whether the status section has a node_state with the name of node n. If n has been
-// renumbered, that node_state has to move to n's new ID. Another node_state might still use the new ID, and the
-// caller must then move the other node_state out of the way.
+// hasOtherState reports whether the status section has a node_state with the name of node n.
+// The caller uses it when the node_state with n's ID belongs to a different machine. If n has
+// its own node_state under an old ID, the other machine's node_state must move away to make
+// room for it.
 func hasOtherState(v *view.Cluster, n *peer.Node) bool {
 	return document.ChildWith(document.Section(v.Root, "status"), "node_state", "uname", n.Name) != nil
 }

@@ -139,10 +139,10 @@ func (s *nodeStates) remove(name string) {
 
 // removeNode deletes a node's CIB entries after the node was removed from the cluster.
 //
-// If m.DeletesEntry is set, the sender of the message deletes the entry in the nodes section itself. The sender
-// might already have replied to its client, and an administrator might then have added the node again. In that
-// case, the DC therefore deletes the entry only if the entry is empty. An empty entry can exist because
-// [nodeStates.restoreUnfencedNodes] might have added one in the meantime.
+// If m.DeletesEntry is set, the sender of the message deletes the node's entry in the nodes
+// section itself. The DC then deletes that entry only if it is empty, like the entries that
+// [nodeStates.restoreUnfencedNodes] adds. An entry with attributes must be kept, because an
+// administrator might already have added the node again.
 func (s *nodeStates) removeNode(m *wire.RemoveNode) {
 	name := m.Name
 	s.removing[name] = fmt.Sprintf("/configuration/nodes/node[@uname='%s']", xpathSafe(name))

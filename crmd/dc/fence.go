@@ -64,8 +64,9 @@ func (f *fencer) adoptFencing() {
 	}
 }
 
-// The reconcile method brings the fencing operations up to date. In its election vote, each member reports the
-// fence agents that are running on its node or have just succeeded there. The method uses those reports.
+// The reconcile method updates the fencing operations from the members' election votes. Each
+// vote lists the fence agents that are running on the voter's node or have just succeeded
+// there.
 func (f *fencer) reconcile() {
 	f.sendOutput(f.coordinator.Reconcile(f.Now.Mono, f.Now.Wall, f.levelsFor, f.Options.Duration("stonith-timeout"), f.eligibleRunners()))
 }
@@ -147,8 +148,8 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	n := f.Peers.ByName(target)
 	if action != "on" && n != nil && f.Record(n).Is(nodes.Member) && f.joins.phase(n.Member) != join.Confirmed &&
 		f.joins.phase(n.Member) != join.Nacked && !f.joins.isWaived(n.Member) {
-		// The target is joining. The scheduler never runs during a join, so this plan predates the node's return and
-		// is out of date.
+		// The target is joining. The scheduler never runs during a join, so the current plan
+		// was made before the target returned, and is out of date.
 		f.transitions.invalidate(target + " is joining")
 		f.transitions.skipAction(a)
 		return
@@ -184,8 +185,9 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		ID: id, Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
 		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a), Epoch: f.Fences.Epoch(),
 		IfAbsent: action != "on" && n != nil && (!n.Online() || f.Record(n).Is(nodes.CrashLooping)),
-		// IfAbsent causes the request to be dropped if the node returns, and IfNoQuorum causes it to be dropped if
-		// quorum returns. If there is another reason to fence the node, the next plan requests the fencing again.
+		// With IfAbsent, the request is dropped if the node returns. With IfNoQuorum, it is
+		// dropped if quorum returns. Dropping it is safe: if the node still has to be fenced
+		// for another reason, the next plan requests the fencing again.
 		IfNoQuorum: action != "on" && !f.Quorum.Quorate,
 	})
 }
@@ -341,9 +343,10 @@ func (f *fencer) onFenced(e fencing.Event) {
 	f.checkUnfencingNeeded(e)
 	f.overtaken.noteResult(e, f.Now.Mono)
 	if e.Abandoned || e.Withdrawn() {
-		// While two partitions merge, the DC of the other partition might mark this DC's request as abandoned. The
-		// fencing log accepts only one result for each request, so the graph must not keep waiting for another
-		// result.
+		// This DC's own request can end up here: while two partitions merge, the DC of the
+		// other partition might mark the request as abandoned. The fencing log accepts only
+		// one result for each request, so no success can follow, and the graph must stop
+		// waiting.
 		f.onInconclusiveFencing(e)
 		return
 	}

@@ -101,7 +101,10 @@ func (t *transitions) noteUnfenced(e fencing.Event) {
 // second node.
 func (t *transitions) mustAwaitFencing(r *run, a *graph.Action) bool {
 	if a.Operation == "migrate_to" {
-		// A storage fencing waits only for the migrations that began before its device. The router is the host of a guest.
+		// Do not begin a migration from a node that is being fenced. A storage fencing waits
+		// for running migrations to end, but only for those that began before the fence device
+		// started. For a migration from a guest, also check RouterNode, which is the guest's
+		// host.
 		return t.fencer.mayTakeDown(a.Attr("CRM_meta_migrate_target")) || t.fencer.takesDown(a.OnNode) || t.fencer.takesDown(a.RouterNode)
 	}
 	if a.Operation != "start" && a.Operation != "promote" && a.Operation != "migrate_from" {

@@ -38,13 +38,13 @@ type fencer struct {
 	migrationLog  map[string]time.Duration // for each target, the end of the migration that was last logged as delaying its fencing
 }
 
-// fenceJoins is what a [fencer] needs from the join protocol.
+// fenceJoins lists the methods of [joins] that a [fencer] calls.
 type fenceJoins interface {
 	isWaived(m messaging.MemberID) bool
 	phase(m messaging.MemberID) join.Phase
 }
 
-// fenceStates is what a [fencer] needs from the node states.
+// fenceStates lists the methods of [nodeStates] that a [fencer] calls.
 type fenceStates interface {
 	markDown(n *peer.Node, then func(error))
 	clearCutOff(n *peer.Node)
@@ -54,7 +54,7 @@ type fenceStates interface {
 	syncNodeStates()
 }
 
-// fenceTransitions is what a [fencer] needs from the transitions.
+// fenceTransitions lists the methods of [transitions] that a [fencer] calls.
 type fenceTransitions interface {
 	confirmFencing(e fencing.Event, failed bool)
 	confirmFencingLater(e fencing.Event) func(error)
@@ -66,7 +66,7 @@ type fenceTransitions interface {
 	skipAction(a *graph.Action)
 }
 
-// fenceWriter is what a [fencer] needs from the CIB writer.
+// fenceWriter lists the methods of the CIB [writer] that a [fencer] calls.
 type fenceWriter interface {
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
 }
@@ -86,7 +86,8 @@ func (f *fencer) takesDown(target string) bool {
 	return target != "" && f.coordinator.TakesDown(target)
 }
 
-// isMigrating reports whether a live migration delays the storage fencing of a target, and logs each such migration once.
+// isMigrating reports whether the storage fencing of a target has to wait for a live migration
+// to end. It logs the delay once for each migration.
 func (f *fencer) isMigrating(target string) bool {
 	uuid := f.Remote(target)
 	if n := f.Peers.ByName(target); n != nil {

@@ -40,8 +40,8 @@ func (d *Controller) OnFenced(e fencing.Event) {
 	d.fencer.onFenced(e)
 }
 
-// ReconcileFencing brings the fencing operations up to date. In its election vote, each member reports the fence
-// agents that are running on its node or have just succeeded there. The method uses those reports.
+// ReconcileFencing updates the fencing operations from the members' election votes. Each vote
+// lists the fence agents that are running on the voter's node or have just succeeded there.
 func (d *Controller) ReconcileFencing() {
 	d.fencer.reconcile()
 }

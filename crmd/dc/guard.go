@@ -142,7 +142,8 @@ func (w *writer) repeatAttrs() {
 	}
 }
 
-// mergeInto merges an element into the existing element at an XPath. Neither may contain any configuration.
+// mergeInto merges the element e into the existing CIB element at the given XPath. Use it only
+// for status data, never for the configuration.
 func (w *writer) mergeInto(what, xpath string, e *etree.Element) {
 	w.writeIfDC(w.UUID(), what, cib.Request{Op: cib.OpModify, XPath: xpath, Data: document.Compact(e)}, nil)
 }
@@ -185,9 +186,9 @@ func (w *writer) eraseHistory(uuid string, then func(error)) {
 	})
 }
 
-// unplannedErasure returns the time of the earliest history erasure that the scheduler has not seen yet. The
-// scheduler has not seen an erasure if [writer.eraseHistory] was called after the latest scheduler run began. The
-// result is unset if there is no such erasure.
+// unplannedErasure returns the time of the first call of [writer.eraseHistory] since the
+// latest scheduler run began. The scheduler has not seen that erasure yet. The result is unset
+// if there has been no such call.
 func (w *writer) unplannedErasure() nodes.Mark { return w.unplanned }
 
 // noteErasuresPlanned records that the scheduler's input includes all history erasures so far. Call it when a

@@ -44,9 +44,10 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 		return
 	}
 	if msg.Client == fencing.Controller && f.Options.Bool("maintenance-mode") {
-		// A node can ask the DC to fence that same node. Ignore such a request in maintenance mode. The node sends
-		// the request only if it does not know about maintenance mode, for example because its CIB daemon is down.
-		// The node's controller will exit on its own.
+		// This request comes from a node that asks for its own fencing. Ignore it in
+		// maintenance mode. The node would not have sent the request if it knew about
+		// maintenance mode, but its CIB might be outdated, for example because its CIB daemon
+		// is down. The node's controller will exit even without the fencing.
 		f.Log(step.Warn, "ignoring a node's request to be fenced because the cluster is in maintenance mode", "target", msg.Target)
 		return
 	}

@@ -88,9 +88,10 @@ func graceLeft(v *view.Cluster) time.Duration {
 	return left
 }
 
-// mergeWait returns how long a partition that has gained quorum through a merge waits for the remaining nodes.
-// Separate rings look for each other periodically, and the minimum is long enough for several such attempts. If
-// several rings try to merge at once, one of them can also lose its commit token and has to wait for a timeout.
+// mergeWait returns how long a partition that has gained quorum through a merge waits for the
+// remaining nodes. The wait is at least two seconds, which gives separate rings several
+// chances to discover each other. It also covers the time that a ring needs to form again,
+// because a ring can lose its commit token and time out if several rings try to merge at once.
 func mergeWait(v *view.Cluster) time.Duration { return max(2*time.Second, v.Timeouts.Reform()) }
 
 // mergeWaitLeft returns how much longer the DC waits for absent nodes that it would otherwise fence. After an

@@ -51,7 +51,7 @@ type lateMember struct {
 	deadline time.Duration
 }
 
-// joinStates is what [joins] needs from the node states.
+// joinStates lists the methods of [nodeStates] that [joins] calls.
 type joinStates interface {
 	cancelExpiry(n *peer.Node, req *wire.JoinRequest)
 	cancelRemoval(name string)
@@ -60,7 +60,7 @@ type joinStates interface {
 	syncNodeStates()
 }
 
-// joinTransitions is what [joins] needs from the transitions.
+// joinTransitions lists the methods of [transitions] that [joins] calls.
 type joinTransitions interface {
 	hasComputed() bool
 	invalidate(why string)
@@ -68,7 +68,7 @@ type joinTransitions interface {
 	schedule(why string)
 }
 
-// joinWriter is what [joins] needs from the CIB writer.
+// joinWriter lists the methods of the CIB [writer] that [joins] calls.
 type joinWriter interface {
 	deleteStatus(uuid, xpath string, then func(error))
 	requireVersion(v cib.Version)
@@ -135,8 +135,9 @@ func (j *joins) allOffered() bool {
 	return true
 }
 
-// phase returns how far a member has come in its join. A member that has missed its deadline counts
-// as refused, although it may still complete the join.
+// phase returns how far a member has come in its join. For a member that has missed its
+// deadline, it returns [join.Nacked] (refused), although the member may still complete the
+// join.
 func (j *joins) phase(m messaging.MemberID) join.Phase {
 	if j.hasFailedToJoin(m) {
 		return join.Nacked
@@ -144,9 +145,9 @@ func (j *joins) phase(m messaging.MemberID) join.Phase {
 	return j.round.Phase(m)
 }
 
-// isWaived reports whether the DC has stopped waiting for a member to join. If the DC has declared the member
-// failed, the wait ends only when the CIB shows that failure. A scheduler run before that time would not fence the
-// member.
+// isWaived reports whether the DC has stopped waiting for a member to join. If the DC has
+// declared the member failed, it keeps waiting until the CIB shows that failure. Otherwise the
+// scheduler could run without seeing the failure, and would not fence the member.
 func (j *joins) isWaived(m messaging.MemberID) bool {
 	if !j.hasFailedToJoin(m) {
 		return j.late[m].state != lateAwaited

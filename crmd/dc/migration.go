@@ -83,13 +83,14 @@ func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.reprobeTargets()
 }
 
-// isOpenOnSource reports whether a resource might still arrive on the target of a migration, judging by the
-// source's operation history. While the resource might arrive, not even a stop on the target proves that the
-// migration is over. The argument is the source's <lrm_resource> element, or nil.
+// isOpenOnSource reports whether the operation history of a migration's source shows that the
+// resource might still arrive on the target. As long as that is possible, even a successful
+// stop on the target does not end the migration. The argument is the source's <lrm_resource>
+// element, or nil.
 //
-// The result is false if the source has run other operations after the migrate_to and the target has shut down.
-// Such a migration must be over, because the scheduler lets a target shut down only after the source has stopped
-// the resource or has been fenced.
+// The result is false if the source has run other operations after the migrate_to and the
+// target has shut down. Such a migration must be over, because the scheduler lets a target
+// shut down only after the source has stopped the resource or has been fenced.
 func (s *nodeStates) isOpenOnSource(records *etree.Element) bool {
 	record := migrateToRecord(records)
 	if record == nil {
@@ -110,9 +111,9 @@ func (s *nodeStates) hasStoppedCleanly(uuid string) bool {
 	return s.hasShutDown(uuid) && s.Record(s.Peers.ByUUID(uuid)).Is(nodes.Stopped)
 }
 
-// takeMigrationOrders stops tracking the migrate_to actions that were sent to lost nodes. The argument is a
-// function that reports whether a source node is lost. If the CIB has no record of such an action, the method
-// treats the action as an interrupted migration.
+// takeMigrationOrders stops tracking the migrate_to actions that were sent to lost nodes. The
+// argument reports whether a source node is lost. If one of these actions has left no record
+// in the CIB, the migration might have begun anyway, so the method records it as interrupted.
 func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 	var kept []view.MigrationOrder
 	for _, o := range s.MigrationOrders {
@@ -120,8 +121,9 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 		case !isLost(o.Source):
 			kept = append(kept, o)
 		case o.Arrived:
-			// The migration is over. Its record might be missing only because a former DC has fenced the source
-			// and erased the source's history.
+			// The resource has arrived on the target, so the migration was not interrupted. If
+			// the migrate_to record is missing, the reason is that a former DC has fenced the
+			// source and erased its history.
 		case s.isWrittenOff(o.Source) && !s.HasHistory(o.Source) && s.hasStoppedCleanly(attrs.NodeID(s.Root, o.Target)):
 			// A former DC has fenced the source. Nothing is left to do here: if the target still needed a probe,
 			// the former DC would have listed the migration in [unprobedAttr].
@@ -194,8 +196,9 @@ func (s *nodeStates) findErasedMigrations() {
 				s.noteMigration(document.ID(state), document.ID(rsc), migrateToRecord(rsc))
 			}
 		}
-		// A migrate_to record might have been written and erased while there was no DC to see it, so also check
-		// the migrate_to actions that were sent. Skip an action whose target has shut down, because the DC that
+		// The CIB alone is not enough, because a migrate_to record might have been written and
+		// erased while there was no DC to see it. Also check the list of migrate_to actions
+		// that DCs have sent. Skip an action whose target has shut down, because the DC that
 		// allowed the shutdown had already handled the migration.
 		for _, o := range s.MigrationOrders {
 			remote := s.Remote(o.Target)
@@ -213,10 +216,13 @@ func (s *nodeStates) findErasedMigrations() {
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
 		switch record := migrateToRecord(records); {
 		case s.isOver(m, records) && (!joining || s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target))):
-			// The migration is over, so stop tracking it. If the source is joining, the join might erase the
-			// migrate_to record, and the target would then need a probe. The next case therefore keeps tracking
-			// the migration during a join. The exception is a target that has shut down: it cannot be probed, so
-			// it would be fenced.
+			// The migration is over, so stop tracking it.
+			//
+			// A migration whose source is joining normally goes to the next case instead and
+			// stays tracked. The join might erase the migrate_to record, and the target would
+			// then need a probe. If the target has shut down, however, tracking ends here even
+			// during a join. Such a target cannot be probed, so requiring a probe would get it
+			// fenced.
 		case joining:
 			unfinished = append(unfinished, m)
 		case record == nil, s.isWrittenOff(m.source), !s.isOpenOnSource(records) && s.targetHistoryMayMislead(m, record):
@@ -245,18 +251,20 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 	return last == nil || history.Runs(last) || s.hasMigrateFrom(m, record) || status.NewerOp(last, record) > 0
 }
 
-// targetHistoryMayMislead reports whether the history on a migration's target might wrongly show the resource as
-// stopped. The risk exists if the last operation on the target appears to be newer than the migration. The result
-// is always false if a migrate_from record refers to the migration. Otherwise the result is true in two cases:
+// targetHistoryMayMislead reports whether the history on a migration's target might wrongly
+// show the resource as stopped. That can happen if the last operation on the target appears to
+// be newer than the migration. The result is true in two cases:
 //
-//   - The migrate_to has failed, and the last operation on the target is a probe that has not found the resource.
-//     The resource might have arrived after the probe.
-//   - One DC requested the migrate_to, and another DC requested the last operation on the target. The two operations
-//     are then ordered by timestamp, but the clocks might differ. This case also requires a sign that the order is
-//     wrong. Either the target still expects the resource, or [status.PrecedesMigration] returns true.
+//   - The migrate_to has failed, and the last operation on the target is a probe that has not
+//     found the resource. The resource might have arrived after the probe.
+//   - The last operation on the target might really be older than the migrate_to. Operations
+//     that different DCs requested are ordered by timestamp, and clock skew can reverse that
+//     order. The method suspects a reversal only if the target is still waiting for the
+//     resource, or if [status.PrecedesMigration] returns true.
 //
-// The result is false for a target that has shut down. Such a node cannot be probed, so distrusting its history would
-// get it fenced.
+// The result is always false if the target has a migrate_from record for this migration. It is
+// also false if the target has shut down. Such a node cannot be probed, so distrusting its
+// history would get it fenced.
 func (s *nodeStates) targetHistoryMayMislead(m migration, record *etree.Element) bool {
 	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
 	if s.hasShutDown(uuid) || s.hasMigrateFrom(m, record) {
@@ -281,9 +289,10 @@ func haveSameDC(a, b *etree.Element) bool {
 	return errA == nil && errB == nil && keyA.UUID == keyB.UUID
 }
 
-// expectsArrival reports whether a node is waiting for a resource to migrate to it. Each node keeps a list of
-// resources that might be active, and an expected resource appears in that list without an agent name. Entries
-// with an agent name are ignored, because they remain in the list after the resource has stopped.
+// expectsArrival reports whether a node is waiting for a resource to migrate to it. The method
+// looks for the resource in the node's list of possibly active resources. In that list, the
+// entry for an incoming migration has no agent name. An entry with an agent name proves
+// nothing, because it remains in the list after the resource has stopped.
 func (s *nodeStates) expectsArrival(uuid, resource string) bool {
 	list := activelist.Parse(document.Get(document.Child(s.NodeState(uuid), "lrm"), activelist.Attr))
 	return slices.ContainsFunc(list, func(e activelist.Entry) bool { return e.ID == resource && e.Type == "" })
@@ -299,9 +308,10 @@ func (s *nodeStates) reprobeTargets() {
 	var changed []string // the sources whose unprobedAttr is out of date
 	for _, m := range s.migrations {
 		if !m.fenced && s.Root != nil && s.hasStoppedCleanly(m.source) && s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target)) {
-			// Drop the migration, because a DC lets nodes shut down only after it has handled their migrations.
-			// The migrate_to record might be missing merely because of a refresh, and treating the migration as
-			// interrupted would get the target fenced.
+			// The source and the target have both shut down cleanly. Drop the migration,
+			// because a DC lets nodes shut down only after it has handled their migrations.
+			// The migrate_to record might be missing merely because of a refresh, and treating
+			// the migration as interrupted would get the target fenced.
 			continue
 		}
 		m.fenced = m.fenced || s.isWrittenOff(m.source) || s.hasReturnedWithoutRecord(m)

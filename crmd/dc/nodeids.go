@@ -64,7 +64,9 @@ func identifiedNodes(v *view.Cluster) []*peer.Node {
 	})
 }
 
-// contradicts reports whether a cluster node's entry or state has either the ID or the name of n, but not both.
+// contradicts reports whether the element e, which is a cluster node's entry or state,
+// conflicts with node n. It conflicts if it has n's ID with another name, or n's name with
+// another ID.
 func contradicts(e *etree.Element, n *peer.Node) bool {
 	return document.Get(e, "type") != "remote" && (document.ID(e) == n.UUID()) != hasName(e, n)
 }

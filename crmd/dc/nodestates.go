@@ -31,7 +31,7 @@ type nodeStates struct {
 	scanned    bool                        // the CIB has been searched for unfinished migrations
 }
 
-// stateJoins is what [nodeStates] needs from the join protocol.
+// stateJoins lists the methods of [joins] that [nodeStates] calls.
 type stateJoins interface {
 	isFirstRelease(m messaging.MemberID) bool
 	isWaived(m messaging.MemberID) bool
@@ -39,13 +39,13 @@ type stateJoins interface {
 	restoreMembers()
 }
 
-// stateTransitions is what [nodeStates] needs from the transitions.
+// stateTransitions lists the methods of [transitions] that [nodeStates] calls.
 type stateTransitions interface {
 	invalidate(why string)
 	schedule(why string)
 }
 
-// stateWriter is what [nodeStates] needs from the CIB writer.
+// stateWriter lists the methods of the CIB [writer] that [nodeStates] calls.
 type stateWriter interface {
 	claimRole()
 	forgetRefusals()

@@ -29,10 +29,10 @@ type overtakenFencing struct {
 // overtakenFencings maps lowercase node names to their [overtakenFencing] entries.
 type overtakenFencings map[string]*overtakenFencing
 
-// noteResult records the result of a fencing. A fencing is "overtaken" if the fence devices succeeded, but the
-// target might have rejoined in the meantime. If the retry of an overtaken fencing is overtaken too, the method
-// delays the next attempt. An event describes an overtaken fencing in two cases: the field Back is set, or the
-// event is withdrawn and names a device.
+// noteResult records the result of a fencing, and delays the next attempt if the fencing has
+// been overtaken twice in a row. A fencing is "overtaken" if the fence devices succeeded, but
+// the target might have rejoined in the meantime. The event e shows this in one of two ways:
+// e.Back is set, or e is withdrawn and names a device.
 func (o overtakenFencings) noteResult(e fencing.Event, now time.Duration) {
 	if e.Action == "on" || e.Manual() {
 		return

@@ -48,9 +48,10 @@ func withTargetLastKey(c *view.Cluster, a graph.Action) graph.Action {
 	return a
 }
 
-// finishedMigrations returns the transition keys of finished migrate_to operations, at most one for each source
-// node. A migrate_to is known to be finished if the target's current migrate_from record contains its key. The
-// next migrate_from will overwrite that record, so the new record must contain these keys too.
+// finishedMigrations returns the transition keys of a resource's finished migrations to the
+// given target, at most one for each source node. The target's migrate_from record lists the
+// keys of the migrate_to operations that are known to be finished. Each new migrate_from
+// overwrites that record, so the caller must carry the returned keys over into the new record.
 func finishedMigrations(c *view.Cluster, target, resource string) []string {
 	from := migrateFromRecord(historyByName(c, target, resource))
 	var keys []string
@@ -66,8 +67,9 @@ func finishedMigrations(c *view.Cluster, target, resource string) []string {
 	return keys
 }
 
-// hasMigrateFrom reports whether the target of a migration has a migrate_from record that names the given migrate_to
-// record. If so, the target's history is newer than the migrate_to, whatever the timestamps say.
+// hasMigrateFrom reports whether the target of a migration has a migrate_from record that
+// refers to the migrate_to record in the argument "to". If so, the target's history is newer
+// than the migrate_to, whatever the timestamps say.
 func (s *nodeStates) hasMigrateFrom(m migration, to *etree.Element) bool {
 	from := migrateFromRecord(historyByName(s.Cluster, m.target, m.resource))
 	return status.NamesMigration(from, document.Get(to, "transition-key"))

@@ -30,8 +30,9 @@ func (s *nodeStates) syncRemoteCutOff(name string) {
 	isConnected, fencedAt := document.Get(state, "in_ccm") == "true", document.Get(state, "node_fenced")
 	switch {
 	case s.IsRemoteCutOff(name):
-		// If node_fenced is "0", the CIB shows the remote node's resources. The cluster node that runs the
-		// connection writes those resources to the CIB before it resets node_fenced.
+		// Once node_fenced is "0", the CIB's list of the remote node's resources can be
+		// trusted. The cluster node that runs the connection writes that list before it resets
+		// node_fenced to "0".
 		isUnfenced := !slices.Contains([]string{"", "0"}, s.Seen.Attr(name, nodes.UnfencedAttr))
 		if isConnected && fencedAt == "0" && (isUnfenced || staleResource(s.Cluster, name, name, true) == "") {
 			path := fmt.Sprintf("/configuration/nodes/node[@id='%s']/*/nvpair[@name='%s']", xpathSafe(name), view.RemoteCutOffAttr)

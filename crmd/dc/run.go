@@ -63,9 +63,10 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		t.schedule("a result arrived during the scheduler run")
 	}
 	if previous.leaves && !t.shutsDownSelf(plan.Graph) {
-		// The DC exits only at the end of a transition that contains the DC's shutdown action. The previous
-		// transition contained that action, but has just been replaced. The new graph omits the action, because
-		// the action had already completed. Request another scheduler run, so that the shutdown is planned again.
+		// The DC exits at the end of a transition that contains its own shutdown action. The
+		// previous transition had completed that action, but was replaced before it ended. The
+		// new graph omits completed actions, so the DC would never exit. Request another
+		// scheduler run, which plans the shutdown again.
 		t.schedule("the new transition lacks the shutdown of the DC")
 	}
 	if len(plan.Held) > 0 {
@@ -217,10 +218,12 @@ func (t *transitions) releaseSelf() {
 	t.Send(&wire.Message{Shutdown: &wire.Shutdown{To: t.Cfg.Self}})
 }
 
-// cannotAct reports whether the member n is unable to complete actions because its executor or CIB daemon is
-// unusable. The result is always false for the DC's own node. In maintenance mode, such an outage can last
-// indefinitely. A DC that is shutting down therefore does not wait for the member's actions, and leaves them to
-// the next DC.
+// cannotAct reports whether the member n is unable to complete actions because its executor or
+// CIB daemon is unusable. The result is always false for the DC's own node.
+//
+// A DC that is shutting down does not wait for the actions of such a member, and leaves them
+// to the next DC. The wait could be endless, because in maintenance mode the outage can last
+// indefinitely.
 func (t *transitions) cannotAct(n *peer.Node) bool {
 	return n != nil && n.ID != t.Cfg.Self && n.Online() && t.Record(n).VitalOutage
 }

@@ -120,9 +120,11 @@ func (t *transitions) haltTransition(why string) {
 	}
 }
 
-// recheck requests the periodic scheduler run. During a transition, the method requests the run only if a
-// time-based event is due, such as the expiry of a failure. The method does nothing if the DC is about to exit. If
-// it requested a run then, repeated attempts to reach a remote node could keep the DC from exiting.
+// recheck requests the periodic scheduler run. During a transition, it requests the run only
+// if a time-based event is due, such as the expiry of a failure.
+//
+// The method does nothing if the DC is about to exit. Each new run could plan another attempt
+// to reach a remote node, and those attempts could keep the DC from exiting.
 func (t *transitions) recheck() {
 	if t.run != nil && t.run.leaves {
 		return

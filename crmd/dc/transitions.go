@@ -68,14 +68,14 @@ type transitions struct {
 	failedProbes map[failedProbe]time.Duration // when the result of each recently failed probe arrived
 }
 
-// transitionCertifier is what [transitions] needs from the certifier.
+// transitionCertifier lists the methods of the [certifier] that [transitions] calls.
 type transitionCertifier interface {
 	withCertificate(a graph.Action) graph.Action
 	clusterState() *status.Cluster
 	dropCache()
 }
 
-// transitionFencer is what [transitions] needs from fencing.
+// transitionFencer lists the methods of the [fencer] that [transitions] calls.
 type transitionFencer interface {
 	fireFencing(a *graph.Action)
 	mayTakeDown(target string) bool
@@ -83,7 +83,7 @@ type transitionFencer interface {
 	notePlan(g *graph.Graph)
 }
 
-// transitionJoins is what [transitions] needs from the join protocol.
+// transitionJoins lists the methods of [joins] that [transitions] calls.
 type transitionJoins interface {
 	allOffered() bool
 	electionSettled() bool
@@ -91,19 +91,19 @@ type transitionJoins interface {
 	phase(m messaging.MemberID) join.Phase
 }
 
-// transitionStates is what [transitions] needs from the node states.
+// transitionStates lists the methods of [nodeStates] that [transitions] calls.
 type transitionStates interface {
 	noteInterruptedMigration(resource, source, target string)
 	markRemoteDown(name string, then func(error))
 	syncRemoteEntries()
 }
 
-// transitionWarnings is what [transitions] needs from the configuration checks.
+// transitionWarnings lists the methods of [warnings] that [transitions] calls.
 type transitionWarnings interface {
 	checkDevices()
 }
 
-// transitionWriter is what [transitions] needs from the CIB writer.
+// transitionWriter lists the methods of the CIB [writer] that [transitions] calls.
 type transitionWriter interface {
 	isCIBBehind() bool
 	deleteStatus(uuid, xpath string, then func(error))
