@@ -132,9 +132,10 @@ func (n *planner) findBlockedSets() {
 		}
 	}
 	for _, a := range begun {
-		// Suppose that the new graph says that a running action must wait for another action, which has not
-		// finished. The running action has then begun too early, so the new graph cannot take it over. Fencing is
-		// an exception, because fencing a node earlier than planned does no harm.
+		// The new graph cannot take over a running action if it orders that action after
+		// another action that has not finished. According to the new graph, the running action
+		// began too early. Fencing is an exception, because fencing a node earlier than
+		// planned does no harm.
 		if !isFencing(a) && !n.areInputsSatisfied(n.synapse[a.ID], map[int]bool{}) {
 			n.block(n.counterparts[a.ID])
 		}
@@ -191,9 +192,12 @@ func (n *planner) isCarriedOver(a *trackedAction) bool {
 	return n.isBlocked(a.src)
 }
 
-// haveSameParams reports whether two actions have the same parameters. Notification data is
-// compared only for notify actions. The clone instance number is ignored, because the next plan may
-// renumber the instances of an anonymous clone. So is the list of prerequisites, which does not affect the agent.
+// haveSameParams reports whether two actions have the same parameters. It ignores:
+//
+//   - the notification data, except in notify actions;
+//   - the clone instance number, because the next plan may renumber the instances
+//     of an anonymous clone;
+//   - the list of the resource's prerequisites, which does not affect the agent.
 func haveSameParams(a, b *graph.Action) bool { return maps.Equal(params(a), params(b)) }
 
 func params(a *graph.Action) map[string]string {
@@ -236,7 +240,8 @@ func (n *planner) mustWait(a *graph.Action) bool {
 	case a.Kind == graph.PseudoEvent || n.isAlreadyRunning(a):
 		return false
 	case isFencing(a):
-		// A fencing action waits only for another fencing action against the same node, or for the end of a reconnection.
+		// A fencing action waits in only two cases: another fencing action against the same
+		// node is running, or the node is a remote node that is being reconnected.
 		return n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) && n.isCarriedOver(o) }) ||
 			n.isReconnecting(a.OnNode)
 	case isProbe(a) && n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) }):
@@ -260,8 +265,10 @@ func (n *planner) mustWait(a *graph.Action) bool {
 	return n.blockedNodes[a.OnNode] || n.isBlocked(a)
 }
 
-// mustArrivalWait reports whether the migrate_from that follows a migrate_to has to wait for another plan. The migration must
-// not begin in that case, because it would activate the resource on a target that may be going down.
+// mustArrivalWait reports whether the second step of a migration (migrate_from) has to wait
+// for another plan. Its argument is the first step (migrate_to). If the second step has to
+// wait, the first step must not run either, because it would activate the resource on a target
+// node that may be going down.
 func (n *planner) mustArrivalWait(to *graph.Action) bool {
 	id := identityOf(to)
 	id.operation, id.node = "migrate_from", to.Attr("CRM_meta_migrate_target")
@@ -269,8 +276,11 @@ func (n *planner) mustArrivalWait(to *graph.Action) bool {
 	return from != nil && n.mustWait(from)
 }
 
-// isReconnecting reports whether the connection of a remote node is in the last step of a migration that the new graph
-// abandons, or was when the scheduler began. The scheduler considers such a node unreachable, although it is being connected again.
+// isReconnecting reports whether the cluster is reconnecting to a remote node in a way that
+// the new graph does not expect. That is the case if the node's connection resource is running
+// a migrate_from that the new graph does not take over. A migrate_from that finished while the
+// scheduler was running counts too. The scheduler considers the remote node unreachable in
+// this situation, although the connection is about to be restored.
 func (n *planner) isReconnecting(node string) bool {
 	for _, a := range n.l.acts {
 		isArrival := a.src.Operation == "migrate_from" && a.src.OfConnection() && a.src.Primitive.ID == node

@@ -13,8 +13,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The list of prerequisites changes when a distant constraint does. That must not hold back the resources that are
-// related to a running action.
+// This test checks that two actions count as the same action if they differ only in the list
+// of the resource's prerequisites. That list can change when a constraint on another resource
+// is edited. If the actions counted as different, the new plan could not take over the running
+// action, and all related resources would have to wait for it.
 func TestPrerequisitesDoNotDistinguishActions(t *testing.T) {
 	start := func(name, value string) *graph.Action {
 		return &graph.Action{Operation: "start", Attributes: []graph.Attr{{Name: name, Value: value}}}
@@ -26,7 +28,10 @@ func TestPrerequisitesDoNotDistinguishActions(t *testing.T) {
 	}
 }
 
-// A resource can be deleted while its start is running and before its node has recorded that start.
+// This test checks that the scheduler's input records the prerequisites of a resource whose
+// start is still running. The resource can be deleted from the configuration before its node
+// has written a history entry for the start. The pending entry that [Ledger.Show] adds is then
+// the only record of the prerequisites.
 func TestRunningStartShowsItsPrerequisites(t *testing.T) {
 	cib, err := document.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes>
 <resources/></configuration><status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`))

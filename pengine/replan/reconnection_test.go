@@ -10,7 +10,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This test checks that a new plan postpones the fencing of a remote node only while its own connection runs migrate_from.
+// This test checks that a new plan postpones the fencing of a remote node while that node's
+// connection resource is running a migrate_from. Neither a start of the connection nor the
+// migration of another node's connection may delay the fencing.
 func TestFencingOfRemoteNodeWaitsForItsReconnection(t *testing.T) {
 	graphWith := func(a *graph.Action) *graph.Graph {
 		return &graph.Graph{Synapses: []*graph.Synapse{{Actions: []*graph.Action{a}}}}
@@ -37,8 +39,10 @@ func TestFencingOfRemoteNodeWaitsForItsReconnection(t *testing.T) {
 	}
 }
 
-// This test checks that a migration does not begin while its second step has to wait. That is the case if an action of
-// the previous transition is taking the target down, and the new plan does not expect that action.
+// This test checks that a migration does not begin while its target node is going down. A
+// running action of the previous transition is fencing the target or stopping the connection
+// to it, and the new graph does not contain that action. The migrate_from on the target has to
+// wait for another plan, so the migrate_to must wait too.
 func TestMigrationWaitsWhileItsTargetIsTakenDown(t *testing.T) {
 	stopOf := func(connection string) *graph.Action {
 		return &graph.Action{

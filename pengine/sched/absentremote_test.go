@@ -19,8 +19,9 @@ ran n2 p monitor rc=7 target=7
 xml nodes <node id="far" uname="far" type="remote"/>
 `
 	const state = `xml status <node_state id="far" uname="far" remote_node="true" `
-	// Add a second remote connection on n1, which gives n1 and n2 the same load. Resource "p" then moves from n1
-	// to n2 only if the connection resource "far" counts as additional load on n1.
+	// Add a second remote connection on n1, so that n1 and n2 have the same number of
+	// resources without counting the connection "far". If "far" counts as load on n1, resource
+	// "p" moves to n2. Otherwise, "p" stays on n1.
 	const second = "\nprimitive other ocf:pacemaker:remote\nlocation second other n1 100\nran n1 other start\nlocation ban2 p other -INFINITY"
 	t.Run("the remote node is down", func(t *testing.T) {
 		w := scheduleOnTwoNodes(t, "", config+state+`in_ccm="false" absent="true" node_fenced="1"/>`+second)
@@ -69,8 +70,10 @@ xml status <node_state id="far" uname="far" remote_node="true" kind="remote" `
 	w.checkAbsent(t, "stonith-far")
 }
 
-// This test checks that no resource moves to a remote node that has been disconnected, although the stop of its connection
-// has not been recorded yet. A node that is absent counts as idle, so a resource that migrated there would be forgotten.
+// This test checks that no resource moves to a remote node whose connection is being stopped.
+// The node is already marked as absent, but the connection's history does not show the stop
+// yet. The scheduler assumes that an absent node runs nothing, so it would lose track of a
+// resource that migrated there.
 func TestResourceDoesNotMoveToRemoteNodeWhoseConnectionIsStopping(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p meta.allow-migrate=true

@@ -9,11 +9,15 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The primary resource of a mandatory anti-colocation is normally placed first, and the dependent resource then leaves
-// that node. A dependent resource that is blocked or unmanaged cannot leave, so in a Quorate cluster the primary resource
-// avoids it instead. That only prevents starts and promotions. A primary resource that is already there stays.
+// This file handles a mandatory anti-colocation whose dependent resource cannot move.
+//
+// Normally the scheduler places the primary resource first, and moves the dependent resource
+// away from the primary's node. A blocked or unmanaged dependent cannot be moved. In a Quorate
+// cluster, the primary is therefore neither started nor promoted on the node of such a
+// dependent. A primary that is already running on that node stays there.
 
-// avoidImmovableDependents bans r and its descendants from the nodes that their anti-colocated dependents cannot leave.
+// avoidImmovableDependents bans r from each node that runs a resource which is anti-colocated
+// with r and cannot be moved. It does the same for the descendants of r.
 func (r *rsc) avoidImmovableDependents() {
 	for _, k := range r.children {
 		k.avoidImmovableDependents()
@@ -33,8 +37,9 @@ func (r *rsc) avoidImmovableDependents() {
 	}
 }
 
-// isPromotionExcluded reports whether an anti-colocated dependent that cannot leave prevents the promotion of the
-// instance r on node n.
+// isPromotionExcluded reports whether an anti-colocation forbids promoting the instance r on
+// node n. That is the case if the anti-colocation's dependent resource runs on n and cannot be
+// moved.
 func (r *rsc) isPromotionExcluded(n *node) bool {
 	if r.State(true) == status.RolePromoted && slices.Contains(r.Nodes(false), n) {
 		return false
@@ -52,8 +57,9 @@ func (r *rsc) isPromotionExcluded(n *node) bool {
 	return false
 }
 
-// excludedNodes returns the nodes on which the primary resource would violate a mandatory anti-colocation, because the
-// dependent resource cannot leave.
+// excludedNodes returns the nodes that the primary resource of a mandatory anti-colocation
+// must avoid. These are the nodes on which the dependent resource is active and cannot be
+// moved, and all nodes with the same value of the colocation's node attribute.
 func (c *colocation) excludedNodes() (excluded []*node) {
 	s := c.primary.s
 	if c.score > -infinity || !s.c.IsRunByQuorate() || c.dependent.Top(true) == c.primary.Top(true) {
@@ -75,8 +81,9 @@ func (c *colocation) excludedNodes() (excluded []*node) {
 	return excluded
 }
 
-// isImmovableIn reports whether a primitive has the given role, and the cluster cannot end that role. An unmanaged
-// resource that has failed is ignored unless it is blocked, because it has usually been stopped by hand.
+// isImmovableIn reports whether a primitive has the given role and the cluster is unable to
+// stop or demote it. It returns false for a failed unmanaged resource that is not blocked,
+// because an administrator has usually stopped such a resource by hand.
 func (r *rsc) isImmovableIn(role status.Role) bool {
 	switch {
 	case r.Is(status.Managed), r.Is(status.Failed) && !r.Is(status.Blocked):
@@ -93,7 +100,9 @@ func (r *rsc) isImmovableIn(role status.Role) bool {
 	return r.hasLastingRole(taskStop)
 }
 
-// canHaveRole reports whether an active primitive can match the role that a colocation names.
+// canHaveRole reports whether the primitive, while it is active, can have the role that a
+// colocation names. For example, only an instance of a promotable clone can have the Promoted
+// role.
 func (r *rsc) canHaveRole(role status.Role) bool {
 	if role == status.RolePromoted || role == status.RoleUnpromoted {
 		return r.top().Is(status.Promotable)

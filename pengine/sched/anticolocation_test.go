@@ -35,8 +35,9 @@ colocation apart b a -INFINITY`)
 	}
 }
 
-// This test checks that a resource is neither started nor promoted beside an anti-colocated resource that cannot leave.
-// The resource "a" prefers n1, where "b" is active.
+// This test checks that a resource is not started or promoted on a node where an
+// anti-colocated resource is stuck. The resource "a" prefers n1. The anti-colocated resource
+// "b" is active on n1, and cannot be moved because it is blocked or unmanaged.
 func TestPrimaryAvoidsDependentThatCannotLeave(t *testing.T) {
 	const (
 		running   = "ran n1 b start\n"
@@ -85,8 +86,10 @@ func TestPrimaryAvoidsDependentThatCannotLeave(t *testing.T) {
 	}
 }
 
-// This test checks that an anti-colocation of a bundle's unpromoted role does not keep a resource away from the host
-// of the promoted replica. The resource can run only there. In the control case, the bundle is managed.
+// This test checks that an anti-colocation with a bundle's unpromoted role does not apply to a
+// promoted replica. The unmanaged bundle "b" has a promoted replica on n1, which is the only
+// node that the resource "a" may use. Resource "a" must start on n1. The control case uses a
+// managed bundle.
 func TestPrimaryStartsBesideUnmanagedPromotedReplica(t *testing.T) {
 	const rest = `
   primitive bp

@@ -40,9 +40,10 @@ func (h *roleHolds) add(r *rsc, task string, cause *action) {
 	h.add(r, taskStop, cause)
 }
 
-// isAlreadyEnded reports whether the action is an unnecessary stop or demotion of a clone or bundle. A stop is
-// unnecessary if no instance is active. A demotion is unnecessary if no instance is promoted. An unnecessary
-// action is marked as unrunnable although nothing is wrong, so it must not block other actions.
+// isAlreadyEnded reports whether the action stops a clone or bundle that has no active
+// instance, or demotes one that has no promoted instance. The scheduler marks such an action
+// as unrunnable merely because there is nothing to do. The action must therefore not block
+// other actions.
 func (a *action) isAlreadyEnded() bool {
 	if a.rsc == nil || a.rsc.Variant < status.Clone || !a.s.c.IsRunByQuorate() {
 		return false
@@ -103,18 +104,21 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 	}
 }
 
-// rolesThatCannotEnd returns the stops and demotions that cannot run. There are four possible reasons: the primitive
-// is blocked, its node is unreachable, an asymmetrical order blocks the action, or an earlier scheduling round found the
-// action to be unsafe.
+// rolesThatCannotEnd returns the stops and demotions that cannot run. There are four possible
+// reasons:
 //
-// A primitive on an unreachable node normally keeps its prerequisites running, but there are two exceptions.
+//   - The primitive is blocked.
+//   - The primitive's node is unreachable.
+//   - An asymmetrical order blocks the action.
+//   - An earlier scheduling round found the action to be unsafe.
 //
-// The first exception applies when the local partition has no quorum and must stop its resources. Nearly every
-// clone then has an instance on an unreachable node. Without the exception, the prerequisites of those clones
-// would keep running in the local partition. Meanwhile, the partition that has quorum would start the same
-// prerequisites.
+// The caller keeps the prerequisites of these primitives running. To let prerequisites stop
+// when they must, the actions on unreachable nodes are left out in two cases:
 //
-// The second exception applies when a prerequisite has lost its ticket and must be stopped or demoted.
+//   - The local partition has no quorum and must stop its resources. Nearly every
+//     clone then has an instance on an unreachable node. The prerequisites of those
+//     clones would keep running here while the partition with quorum starts them too.
+//   - A prerequisite has lost its ticket and must be stopped or demoted.
 func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 	h := &roleHolds{causes: map[heldRole]*action{}}
 	for _, top := range s.rscs {
@@ -174,8 +178,9 @@ func (s *scheduler) stopsForLackOfQuorum() bool {
 	return !s.c.Quorate && policy != status.NoQuorumIgnore && policy != status.NoQuorumFreeze
 }
 
-// anyYieldsTicket reports whether any of the resources lacks a ticket and must be stopped or demoted. That is urgent,
-// because another site may be about to start or promote the resource.
+// anyYieldsTicket reports whether any of the resources must be stopped or demoted because it
+// has lost a ticket. Such a stop or demotion is urgent, because another site may be about to
+// start or promote the resource.
 func anyYieldsTicket(list []*rsc) bool {
 	return slices.ContainsFunc(list, func(r *rsc) bool { return slices.ContainsFunc(r.actions, (*action).followsTicketLoss) })
 }
@@ -196,8 +201,8 @@ func (s *scheduler) ordersAfterEndings() map[heldRole][]heldRole {
 	return orders
 }
 
-// followsEnding reports whether the ordering is a mandatory one between two top-level resources, and its first action
-// is a stop or demotion.
+// followsEnding reports whether the ordering makes an action wait for a stop or demotion. Only
+// a mandatory ordering between two different top-level resources counts.
 func (o *ordering) followsEnding() bool {
 	return o.rel.is(relOrdered) && o.rel&relMandatory != 0 && o.first != nil && o.then != nil &&
 		o.first.Top(true) != o.then.Top(true) && endsRole(taskOf(o.firstAction, o.firstKey))
@@ -226,10 +231,10 @@ func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRo
 	}
 }
 
-// instancesNeededBy returns the instances of r that must not be stopped or demoted, because a dependent primitive
-// needs them. Normally these are only the instances on the dependent's host. However, all instances are returned
-// if the transition would otherwise leave too few instances in the needed role. The minimum is clone-min, or one
-// instance if clone-min is not set.
+// instancesNeededBy returns the instances of r that a dependent primitive needs, and that must
+// therefore not be stopped or demoted. Normally these are the instances on the dependent's
+// host. If the transition would leave fewer than clone-min instances in the needed role, the
+// result is all instances. Without clone-min, the minimum is one instance.
 func (r *rsc) instancesNeededBy(dependent *rsc, task string) []*rsc {
 	if r.Variant < status.Clone {
 		return []*rsc{r}
@@ -313,11 +318,12 @@ func (held heldRole) blockReplacements(cause *action) (changed bool) {
 	return changed
 }
 
-// blockSuccessors enforces orderings such as "stop A, then start B", where A is a primitive whose stop or demotion
-// is blocked. It blocks the start or promotion of B as well, and reports whether it has blocked any action.
+// blockSuccessors enforces orderings such as "stop A, then start B" when the primitive A
+// cannot be stopped or demoted. It blocks the start or promotion of B, and reports whether it
+// has blocked any action.
 //
-// A might have to keep running only because a blocked resource depends on A. In that case, B is blocked only if a
-// stop or demotion of A is actually scheduled.
+// There is one exception. If A is kept running only because a blocked resource depends on it,
+// and no stop or demotion of A is scheduled, B is not blocked.
 func (held heldRole) blockSuccessors(cause *action, orders map[heldRole][]heldRole) (changed bool) {
 	r := held.rsc
 	if r != cause.rsc && !slices.ContainsFunc(r.findTask(held.task, nil, false), func(a *action) bool { return !a.is(optional) }) {

@@ -11,8 +11,10 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// This test checks that a node's shutdown waits for a blocked resource that is active on two nodes, whatever multiple-active says.
-// The controllers assume that only an unmanaged resource can stay active after a clean shutdown.
+// This test checks that a node does not shut down while a blocked resource is active on it.
+// The resource is also active on a second node, and the test tries two multiple-active
+// policies. The shutdown has to wait because the controllers assume that a cleanly shut down
+// node runs no managed resources.
 func TestShutdownWaitsForBlockedResourceThatIsActiveTwice(t *testing.T) {
 	for _, policy := range []string{"stop_start", "stop_unexpected"} {
 		t.Run(policy, func(t *testing.T) {

@@ -21,8 +21,10 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 		// An instance of the bundle's primitive might be running outside the replicas, for example directly on a
 		// host. Count the stop of that instance as a part of the bundle's stop.
 		parts = slices.Concat(parts, slices.DeleteFunc(slices.Clone(k.children), func(r *rsc) bool { return !r.Is(status.Removed) }))
-		// Also count the stop of a managed instance that runs in an unmanaged container. The container's stop
-		// normally represents the instance's stop, but the stop of an unmanaged container is unrunnable.
+		// Also count the stop of a managed instance that runs in an unmanaged container.
+		// Normally only the container's stop is counted, because it implies the instance's
+		// stop. An unmanaged container is never stopped, so the instance's own stop has to be
+		// counted.
 		for _, rep := range b.bundle.replicas {
 			if !rep.container.Is(status.Managed) && rep.child.Is(status.Managed) {
 				parts = append(parts, rep.child)
@@ -44,9 +46,9 @@ func (r *rsc) isCompletedStart(a *action) bool {
 	return a.task == taskStarted && r.bundle != nil && r.bundle.child != nil && r.s.c.IsRunByQuorate()
 }
 
-// willRun reports whether an instance of the bundle's primitive can be running after the transition. It returns
-// false for an unmanaged instance whose container stops, because nothing would start the instance in the new
-// container.
+// willRun reports whether an instance of the bundle's primitive can be running after the
+// transition. It returns false for an unmanaged instance whose container stops. The instance
+// goes down with the container, and the cluster does not start an unmanaged instance again.
 func (b bundleVariant) willRun(instance *rsc) bool {
 	return instance.canStart() && !slices.ContainsFunc(b.bundle.replicas, func(rep *replica) bool {
 		if rep.child != instance || instance.Is(status.Managed) {
@@ -84,12 +86,14 @@ func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter
 	return b.s.updateInstances(first, then, n, flags, filter, rel) | b.blockInstances(first, then, flags, rel)
 }
 
-// blockInstances handles a bundle whose start or promotion is ordered after an unrunnable action. It also blocks
-// the start or promotion of the instances inside the bundle's containers. If the ordering is asymmetrical, it
-// skips the instances that are already started or promoted.
+// blockInstances handles a bundle whose start or promotion is ordered after an unrunnable
+// action. It blocks the start or promotion of the clone instances inside the bundle's
+// containers. If the ordering is asymmetrical, it skips the instances that are already started
+// or promoted.
 //
-// Pacemaker applies the ordering only to the containers. That is not enough, because containers are
-// never promoted and an asymmetrical ordering leaves them running.
+// Pacemaker blocks only the containers, which misses two cases. An ordering on a promotion has
+// no effect, because containers are never promoted. An asymmetrical ordering leaves running
+// containers alone, so the instances can still start in them.
 func (b bundleVariant) blockInstances(first, then *action, flags actionFlags, rel relation) changedActions {
 	applies := then.task == taskPromote || then.task == taskStart && rel.is(relAsymmetric)
 	if !applies || then.rsc != b.rsc || b.bundle.child == nil {
@@ -161,10 +165,11 @@ func (b bundleVariant) createProbe(n *node) bool {
 		if probe := rep.remote.latestAction(rep.remote.key(taskMonitor), "", n); probe != nil {
 			any = true
 			if rep.remote.isReportedBy(n) {
-				// The connection to the replica has no history on this node, but the node reports that the
-				// connection might still be active. Probe the connection without waiting for the container.
-				// Otherwise, the scheduler could run after the container has been probed but before the connection
-				// has. The scheduler would then consider the replica lost and would fence it.
+				// The replica's connection resource has no history on this node, but the node
+				// reports that the connection might still be active. Probe the connection at
+				// once, without waiting for the container. If the probe waited, the scheduler
+				// could run between the two probes. It would see a running container without a
+				// connection, and would fence the replica as lost.
 				continue
 			}
 			b.s.addOrdering(ordering{

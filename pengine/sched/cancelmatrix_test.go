@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// A cancellation on a remote node must run entirely before or after a change of the connection, and must not hold up
-// a demotion.
+// This test checks the cancellation of a recurring operation on a remote node whose connection
+// moves, stops or restarts in the same transition. The cancellation needs the connection, so
+// it must run entirely before or entirely after that change. It must also not block a
+// demotion.
 func TestCancellationsFitEveryConnectionChange(t *testing.T) {
 	const base = "primitive base\norder o base far\n"
 	for title, change := range map[string]string{

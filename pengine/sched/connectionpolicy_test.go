@@ -5,8 +5,9 @@ package sched_test
 
 import "testing"
 
-// This test checks that the on-fail policy of a remote connection does not punish the cluster node that holds the
-// connection. Every cluster node would otherwise be lost in turn when the remote node is down.
+// This test checks that on-fail=fence and on-fail=standby on a remote connection do not apply
+// to the cluster node that hosts the connection. Otherwise, a remote node that is down would
+// take out all cluster nodes, as one after another tried to connect to it and failed.
 func TestFailureOfRemoteConnectionSparesItsHolder(t *testing.T) {
 	for _, policy := range []string{"fence", "standby"} {
 		config := `xml resources <primitive id="far" class="ocf" provider="pacemaker" type="remote"><operations>` +

@@ -37,9 +37,9 @@ func (s *scheduler) applyHealth() {
 	}
 }
 
-// applyNodeCriteria applies the node scores that do not depend on other resources: shutdown locks,
-// locations, stickiness, migration thresholds and exclusive discovery. It also applies those that depend only on
-// resources that cannot move.
+// applyNodeCriteria applies the node scores that are known before any resource has been
+// assigned. They come from shutdown locks, location constraints, stickiness, migration
+// thresholds, exclusive discovery, and anti-colocations with resources that cannot move.
 func (s *scheduler) applyNodeCriteria() {
 	if s.c.Options.ShutdownLock {
 		for _, r := range s.rscs {

@@ -40,12 +40,13 @@ func (s *scheduler) avoidCutOffNodes() {
 	}
 }
 
-// holdMovesUntilUnfenced postpones moving a resource to a node until that node has been unfenced, provided that the
-// resource can stay where it is. Otherwise the resource would stop first and stay down for as long as the unfencing
-// fails. The move happens in the transition after the unfencing.
+// holdMovesUntilUnfenced postpones a resource's move until the target node has been unfenced.
+// The move then happens in the next transition. Otherwise, the resource would stop first, and
+// would stay down for as long as the unfencing kept failing. A resource that cannot stay on
+// its current node is not held back.
 //
-// Moving the promoted role of a clone is postponed in the same way. While the promoted instance can stay where it
-// is, no new instance of the clone starts on a node that still needs unfencing.
+// The promoted role of a clone is protected in the same way. If the promoted instance can stay
+// on its node, no new instance of the clone starts on a node that still needs unfencing.
 func (s *scheduler) holdMovesUntilUnfenced() {
 	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
 		return
@@ -84,8 +85,10 @@ func (s *scheduler) isCutOff(n *node) bool {
 	return document.Get(state, "cut_off") == "true"
 }
 
-// mayBeCutOffOn reports whether the resource needs the disks and its node has not been unfenced. Unlike
-// [scheduler.isCutOff], it also covers a fencing whose record was lost in a cold start.
+// mayBeCutOffOn reports whether the resource requires unfencing and node n has not been
+// unfenced, so that the resource may have lost access to its disks. Unlike
+// [scheduler.isCutOff], it does not need a record that the node was fenced. That record is
+// lost when the whole cluster restarts.
 func (r *rsc) mayBeCutOffOn(n *node) bool {
 	return r.Is(status.NeedsUnfencing) && r.s.c.EnableUnfencing && r.s.c.IsRunByQuorate() && !n.IsGuest() && !isUnfenced(n)
 }

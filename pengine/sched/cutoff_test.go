@@ -20,7 +20,10 @@ func putInStandby(root *etree.Element) {
 	document.Set(root.FindElement("//nodes//nvpair[@name='standby']"), "value", "on")
 }
 
-// A node that has not been unfenced may have been cut off. A migration would give its outdated copy the disks again.
+// This test checks that a resource with requires=unfencing does not migrate away from a node
+// that has not been unfenced. Fencing may have cut that node off from the disks, so the
+// running resource may have outdated state. A live migration would carry that state to a node
+// that can write to the disks.
 func TestResourceDoesNotMigrateFromCutOffNode(t *testing.T) {
 	for requires, want := range map[string]string{"unfencing": "stop vm on n1", "fencing": "migrate_to vm on n1"} {
 		root := settledStack(t, diskDevice+"primitive vm meta.allow-migrate=true meta.requires="+requires+"\nlocation l vm n1 10\n")
@@ -36,7 +39,9 @@ func TestResourceDoesNotMigrateFromCutOffNode(t *testing.T) {
 	}
 }
 
-// The instances of an anonymous clone are the same service, so the stop of one would end another that has just arrived.
+// This test checks that an instance of an anonymous clone does not migrate to a node on which
+// another instance is about to stop. The agent cannot tell anonymous instances apart, so that
+// stop could end the instance that has just arrived.
 func TestInstanceDoesNotMigrateOntoSurplusInstance(t *testing.T) {
 	root := settledStack(t, "clone vms meta.clone-max=2\n  primitive vm meta.allow-migrate=true\n")
 	document.Set(root.FindElement("//nvpair[@name='clone-max']"), "value", "1")
@@ -48,7 +53,9 @@ func TestInstanceDoesNotMigrateOntoSurplusInstance(t *testing.T) {
 	}
 }
 
-// A removed resource may have overridden the default, and its history does not record that.
+// This test checks that a resource that was deleted from the configuration is assumed to
+// require unfencing, even if the resource default is requires=fencing. The deleted definition
+// may have overridden the default, and the operation history does not record the setting.
 func TestRemovedResourceRequiresUnfencingDespiteDefault(t *testing.T) {
 	root := settledStack(t, diskDevice+"defaults requires=fencing\nprimitive db meta.requires=unfencing\n")
 	db := document.ByID(root, "primitive", "db")

@@ -56,10 +56,10 @@ func (a *action) removesRole() bool {
 	return (a.task == taskStop || a.task == taskDemote) && a.is(runnable) && a.rsc.losesRole(a.task)
 }
 
-// restartsBelow reports whether a promoted resource (the argument "dependent") temporarily loses its prerequisite.
-// The receiver is the stop or demotion of the prerequisite, which must be a clone or bundle. The result is true if
-// two conditions hold. First, the transition stops or demotes the prerequisite on the host of the dependent.
-// Second, the dependent will be promoted again afterward.
+// restartsBelow reports whether a promoted resource (the argument "dependent") temporarily
+// loses its prerequisite, which must be a clone or bundle. The receiver is the prerequisite's
+// stop or demotion. The result is true if the transition stops or demotes the prerequisite on
+// the dependent's host, and later promotes the dependent again.
 func (a *action) restartsBelow(dependent *rsc) bool {
 	n := dependent.soleActiveNode()
 	if a.task != taskStop && a.task != taskDemote || !a.is(runnable) || a.rsc.Variant < status.Clone || n == nil {
@@ -72,9 +72,10 @@ func (a *action) restartsBelow(dependent *rsc) bool {
 	required := slices.ContainsFunc(promotions, (*action).isRequired)
 	return slices.ContainsFunc(a.rsc.roleHolders(), func(instance *rsc) bool {
 		_, ends := instance.roleChange(a.task)
-		// Also check whether the prerequisite regains its role, because the dependent's promotion is not always
-		// marked as required. The promotion stays optional if the prerequisite restarts inside its container, or
-		// if the dependent runs in a container.
+		// If the dependent's promotion is not marked as required, check instead whether the
+		// prerequisite regains its role. The promotion is still marked as optional in two
+		// cases: the prerequisite restarts inside its container, or the dependent runs in a
+		// container.
 		return ends && instance.sharesHostWith(dependent) && (required || instance.regainsRole(a.task))
 	})
 }
@@ -125,14 +126,15 @@ func (r *rsc) roleChangeThrough(task string, counts func(*action) bool) (keeps, 
 	return keeps, ends
 }
 
-// restoresRoleFor reports whether the action restores a role that a clone or bundle loses on all nodes. The action
-// must be either a start after all instances have stopped, or a promotion after all instances have been demoted.
-// The argument "then" is an action that is ordered after the receiver. The result is false if both actions belong
-// to the same resource.
+// restoresRoleFor reports whether the action ends a complete outage of a clone or bundle. The
+// action does so if it is a start after all instances have stopped, or a promotion after all
+// instances have been demoted. The argument "then" is the dependent action, which is ordered
+// after the receiver. The result is false if both actions belong to the same resource.
 //
-// Pacemaker checks the prerequisite only on the node of the dependent resource. Suppose that the dependent runs on
-// node1 while the Promoted role of the prerequisite moves from node2 to node3. Pacemaker leaves the dependent
-// running, even though no instance is promoted during the move.
+// Pacemaker misses some of these outages, because it checks the prerequisite only on the
+// dependent's node. Suppose that the dependent runs on node1 while the prerequisite's Promoted
+// role moves from node2 to node3. Pacemaker leaves the dependent running, even though no
+// instance is promoted during the move.
 func (a *action) restoresRoleFor(then *action) bool {
 	if a.rsc == nil || a.rsc.Variant < status.Clone || then.rsc == nil || then.rsc.Top(true) == a.rsc.Top(true) ||
 		!a.s.c.IsRunByQuorate() {
@@ -147,11 +149,11 @@ func (a *action) restoresRoleFor(then *action) bool {
 	return false
 }
 
-// isSpareFor reports whether a dependent resource can stay promoted while more instances of its prerequisite are
-// started or promoted. The receiver is the start or promotion of the prerequisite. Such an action normally forces
-// the dependent to be promoted again. The new promotion is unnecessary if the instances that keep their role
-// already satisfy the order constraint. For compatibility, the result is always false for a CIB that comes from
-// Pacemaker.
+// isSpareFor reports whether the receiver only starts or promotes extra instances of a
+// prerequisite, which a promoted dependent does not need. Starting or promoting a prerequisite
+// normally forces the dependent to be promoted again. That is unnecessary if the
+// prerequisite's other instances satisfy the order constraint throughout the transition. For
+// compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (a *action) isSpareFor(promotion *action) bool {
 	if promotion.task != taskPromote || promotion.rsc == nil || a.rsc == nil || a.rsc.Variant < status.Clone ||
 		promotion.rsc.Top(true) == a.rsc.Top(true) || !a.s.c.IsRunByQuorate() {
@@ -222,12 +224,12 @@ func (s *scheduler) updateCollectiveOrders(then *action) {
 	}
 }
 
-// promoteAfterRestart promotes an instance again after an ordering has forced the instance to be demoted. If the
-// receiver is the optional promotion of such an instance, it marks the promotion as required. It does nothing for
-// other actions.
+// promoteAfterRestart promotes an instance again after an ordering has forced the instance to
+// be demoted. If the receiver is the optional promotion of such an instance, it marks the
+// promotion as required. It does nothing for other actions.
 //
-// Pacemaker omits this promotion. As a result, Pacemaker does not restart dependent resources, and the monitor of
-// the promoted role fails.
+// Pacemaker leaves the instance demoted in this transition. It therefore does not restart the
+// dependent resources, and the monitor for the promoted role fails.
 func (a *action) promoteAfterRestart() {
 	if a.task == taskPromote && a.is(optional|runnable) && a.rsc.isVariant(status.Primitive) &&
 		slices.ContainsFunc(a.rsc.findTask(taskDemote, nil, false), (*action).interruptsResource) {
@@ -311,9 +313,9 @@ func (s *scheduler) awaitStopsAfterFailedDemotions() {
 	}
 }
 
-// replacesDemotion reports whether the action is a stop that recovers an instance from a failed demotion. The stop
-// must be required, unless the resource is blocked. For example, the result is false with on-fail=ignore, because
-// that policy requires no stop.
+// replacesDemotion reports whether the action is a stop that recovers an instance from a
+// failed demotion. An optional stop counts only if the resource is blocked. With
+// on-fail=ignore, for example, the stop is optional and the result is false.
 func (a *action) replacesDemotion() bool {
 	return a.task == taskStop && a.rsc != nil && a.rsc.Is(status.DemoteFailed) && (!a.is(optional) || a.rsc.Is(status.Blocked))
 }

@@ -52,10 +52,10 @@ func (a *action) keepsRoleUnattended() bool {
 	return !r.Any(status.Managed|status.Failed) && r.PendingAction == "" && r.activeOn(a.node) && r.s.runsUnattended(a.node)
 }
 
-// mayLoseUnmanaged reports whether the unmanaged resources on node n might be down by the time a dependent starts.
-// That is the case if n is disconnected, or if n is a guest node whose container stops. The result is true even if
-// n was recorded as cleanly disconnected. The reason is that a crash or shutdown of n during maintenance is also
-// recorded as a clean disconnection.
+// mayLoseUnmanaged reports whether the unmanaged resources on node n might be down by the time
+// a dependent starts. That is the case if n is disconnected, or if n is a guest node whose
+// container stops. A clean disconnection is no exception, because a node that crashes or shuts
+// down during maintenance is also recorded as cleanly disconnected.
 func (s *scheduler) mayLoseUnmanaged(n *node) bool { return s.lacksConnection(n) || s.endsGuest(n) }
 
 // withholdDependentsOfUnattended blocks each start or promotion that depends on an unmanaged resource, if that
@@ -86,10 +86,10 @@ func endingGuestWarning(n *node) string {
 		"because the unmanaged resource will stop together with that guest node"
 }
 
-// avoidEndingGuests bans a resource from a guest node on which the resource cannot start. The ban applies if the
-// guest's container stops and takes an unmanaged prerequisite of the resource down with it. An earlier scheduling
-// round detects that case and blocks the start on the guest. If the prerequisite is a clone, the ban lets the
-// resource start immediately on a node that runs another instance of the clone.
+// avoidEndingGuests bans a resource from a guest node if an earlier scheduling round has
+// blocked the resource's start there. Such a start is blocked if the guest's container stops,
+// which takes down an unmanaged prerequisite in the guest. The ban helps if the prerequisite
+// is a clone: the resource can then start at once on a node that runs another instance.
 func (s *scheduler) avoidEndingGuests() {
 	for _, n := range s.nodes {
 		if len(s.withheld) == 0 || !n.IsGuest() {
@@ -148,7 +148,8 @@ func (s *scheduler) pinWithheldResources() {
 	}
 }
 
-// warningOfWithheldMove returns the reason why the resource's start on another node was withheld, or "" if it was not.
+// warningOfWithheldMove returns the warning that explains why an earlier scheduling round
+// blocked the resource's start on another node. It returns "" if no such start was blocked.
 func (r *rsc) warningOfWithheldMove() string {
 	start := r.key(taskStart)
 	for _, n := range r.s.nodes {
@@ -159,9 +160,10 @@ func (r *rsc) warningOfWithheldMove() string {
 	return ""
 }
 
-// isOnlyProvidedBy reports whether r is an unmanaged primitive that is available only on node n. It returns false
-// if r is cloned and another instance can serve the dependents of r. That instance must be assigned to a reachable
-// node, in the role that the dependents need.
+// isOnlyProvidedBy reports whether r is an unmanaged primitive that is available only on node
+// n. If r is a clone instance, the result is false if another instance can take its place.
+// That other instance must be assigned to a reachable node and have the role that the
+// dependents of r need.
 func (r *rsc) isOnlyProvidedBy(n *node) bool {
 	if r.Variant != status.Primitive || r.Is(status.Managed) || !r.activeOn(n) {
 		return false

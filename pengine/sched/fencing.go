@@ -53,9 +53,10 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 
 // fencingAction returns the action with which a node is fenced, such as "reboot" or "off".
 //
-// The configured fencing action does not apply to a guest node. For a guest, the result is "reboot" if the guest's
-// container starts again, and "off" otherwise. With any other result, the fencing request would be sent to a fence
-// device, and no device can fence a guest.
+// A guest node is fenced by stopping its container, so the configured fencing action does not
+// apply. For a guest, the result is "reboot" if the container starts again, and "off"
+// otherwise. Any other result would cause a request to a fence device, and no device can fence
+// a guest.
 func (s *scheduler) fencingAction(n *node) string {
 	switch {
 	case !n.IsGuest():
@@ -122,8 +123,9 @@ func (s *scheduler) nodePriority(n *node) int {
 	return priority
 }
 
-// unprobedPriority returns the total priority of a node's active resources whose history a refresh has erased. Their role
-// is unknown until they have been probed, so a promoted instance gets no extra point.
+// unprobedPriority returns the total priority of the resources that were active on a node when
+// a refresh erased their history. A promoted instance normally counts one extra point, but not
+// here, because the role is unknown until the resource has been probed again.
 func (s *scheduler) unprobedPriority(n *node) (priority int) {
 	for _, id := range n.Unprobed {
 		r := cmp.Or(s.c.FindResource(id, status.MatchExact), s.c.FindResource(id+":0", status.MatchExact))
@@ -141,9 +143,10 @@ func seconds(ms uint) uint {
 	return max(1, (ms+500)/1000)
 }
 
-// The unfence method schedules the unfencing of a node. A non-nil r is a resource whose definition has changed. In
-// that case, the node is unfenced only if r is an unfencing device and the change affects unfencing. Needless
-// unfencing must be avoided, because it restarts the node's resources.
+// The unfence method schedules the unfencing of a node. If the request is caused by a change
+// to a resource's definition, the caller passes that resource as r. The node is then unfenced
+// only if r is an unfencing device and the change affects unfencing. This check matters
+// because unfencing restarts the node's resources.
 func (s *scheduler) unfence(r *rsc, n *node, reason string) {
 	if !s.c.EnableUnfencing || r != nil && !r.Unfences() {
 		return

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Each case checks that two actions have the same order whether the resources are stopped or deleted. The subtest
-// "stopped" is the control.
+// This test checks that resources that are deleted from the configuration stop in the same
+// order as resources that are merely disabled. Each test case uses a different kind of order
+// constraint. The subtest "stopped" disables the resources and serves as the control.
 func TestDeletedResourcesKeepEveryKindOfOrder(t *testing.T) {
 	const (
 		pair     = "primitive a\nprimitive b\n"
@@ -73,7 +74,9 @@ func TestDeletedResourcesKeepEveryKindOfOrder(t *testing.T) {
 	}
 }
 
-// The dependent b keeps its name, and its order or group now names the renamed prerequisite.
+// This test checks that a renamed resource stops after its dependent. The running resource "a"
+// is renamed to "a2", and the order constraint or group is updated to the new name. The
+// scheduler must stop the old resource "a", but only after the dependent "b" has stopped.
 func TestRenamedPrerequisiteStopsAfterItsDependent(t *testing.T) {
 	const history = "ran n1 a start\nran n1 b start\nran n2 a monitor rc=7 target=7\nran n2 b monitor rc=7 target=7\n"
 	for title, config := range map[string]string{
@@ -88,8 +91,9 @@ func TestRenamedPrerequisiteStopsAfterItsDependent(t *testing.T) {
 	}
 }
 
-// Each member of a deleted, cloned group waits only for the instances of the next member. An input for every later
-// member would make the graph of a large cluster very slow to compute.
+// This test checks that the stops of a deleted, cloned group have no redundant inputs. The
+// stop of each member must wait only for the instances of the next member. If it also waited
+// for all later members, the graph of a large cluster would be very slow to compute.
 func TestDeletedClonedGroupHasNoRedundantOrders(t *testing.T) {
 	const members = 10
 	var config, history strings.Builder
@@ -104,8 +108,10 @@ func TestDeletedClonedGroupHasNoRedundantOrders(t *testing.T) {
 	}
 }
 
-// The resource b migrated while it was ordered after a. The order was then reversed, and both resources were restarted.
-// The entry of the migration is still in the history, and must not override the order of the later starts.
+// This test checks that an outdated history entry does not determine the stop order of deleted
+// resources. Resource "b" once migrated while it was ordered after "a", and the migration's
+// history entry recorded that order. The constraint was then reversed, and both resources were
+// restarted. The scheduler must use the order that the newer start entries have recorded.
 func TestOldMigrationDoesNotReverseFormerOrder(t *testing.T) {
 	const (
 		first     = "ran n1 a start\n"

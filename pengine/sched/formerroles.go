@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles a clone or bundle that still has a promoted instance although it is no longer configured as
-// promotable. The scheduler demotes that instance. Order constraints refer to the pseudo actions of the whole
-// clone or bundle, so this file creates the pseudo actions for the demotion. It creates no pseudo actions for a
-// promotion. If those existed, resources that are ordered after the promotion would keep running.
+// This file handles a clone or bundle that is no longer configured as promotable but still has
+// a promoted instance. The scheduler demotes that instance. Order constraints refer to the
+// pseudo actions of the whole clone or bundle, so this file creates the pseudo actions for the
+// demotion. It deliberately creates none for promotion. They would make orderings on the
+// promotion appear satisfied, and the dependent resources would keep running.
 
 // hasFormerRole reports whether a clone or bundle that is not promotable has a promoted instance.
 func (r *rsc) hasFormerRole() bool { return r.cannotBePromoted() && len(r.promotedParts()) > 0 }
@@ -42,7 +43,9 @@ func (r *rsc) promotedParts() []*rsc {
 	return promoted
 }
 
-// createFormerDemotion creates the pseudo actions around the demotion of a clone or bundle, and of the groups in it.
+// createFormerDemotion creates the "demote" and "demoted" pseudo actions for a clone or bundle
+// that is no longer promotable. It also creates them for each group inside that has a promoted
+// member.
 func (r *rsc) createFormerDemotion() {
 	_, demoting := r.roleChanges()
 	r.pseudoOp(taskDemote, !demoting, true)

@@ -5,17 +5,20 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// futileActions holds the keys of actions that are required but can never take effect. These actions come up again in
-// every transition. In Pacemaker, they make their clone's action required too, so the resources that are ordered after
-// the clone restart forever. This scheduler detects them in one scheduling round, and treats them as optional in the
-// next. Three kinds of action can be futile:
-//   - The start or promotion of a clone instance or of a part of a bundle, if it was left out of the
-//     graph.
-//   - The stop or demotion of a primitive, if another resource blocks it.
-//   - The pseudo action of an ordering with clone-min or require-all=false, if the stops or demotions
-//     that made it required are blocked.
+// futileActions holds the keys of actions that are required but can never take effect, and are
+// therefore planned again in every transition. In Pacemaker, such an action of an instance
+// makes the whole clone's action required, so the resources that are ordered after the clone
+// restart forever. This scheduler detects futile actions in one scheduling round, and treats
+// them as optional in the next round. Three kinds of action can be futile:
 //
-// If a later scheduling round finds that an action takes effect after all, its map entry is set to false permanently.
+//   - The start or promotion of a clone instance or of a part of a bundle, if the
+//     action was left out of the graph.
+//   - The stop or demotion of a primitive, if another resource blocks the action.
+//   - The pseudo action of an ordering with clone-min or require-all=false, if it is
+//     required only because of stops or demotions that are blocked.
+//
+// If a later round finds that an action takes effect after all, its map entry is set to false
+// permanently.
 type futileActions map[string]bool
 
 // isFutile reports whether the action must be treated as optional by the actions that follow it.

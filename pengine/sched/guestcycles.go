@@ -9,11 +9,16 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file breaks ordering cycles in the fencing of guest nodes. A guest node is fenced by stopping
-// its container, and the resources in the guest count as stopped only after that. But if one of those
-// resources is ordered after the container, it has to stop before the container does. The container's stop
-// may also need a remote connection whose start waits for every fencing. Pacemaker leaves these cycles in the
-// graph, and the guest is never recovered.
+// This file breaks ordering cycles in the fencing of guest nodes. A guest node is fenced by
+// stopping its container. Two kinds of cycle can result:
+//
+//   - The resources in the guest count as stopped only after the container has
+//     stopped. A resource that is ordered after the container, however, has to stop
+//     before the container does.
+//   - The container's stop may need a remote connection to start first, but that
+//     start waits for all fencing actions, including this one.
+//
+// Pacemaker leaves these cycles in the graph, and the guest is never recovered.
 
 // breakGuestFencingCycles removes the cycles in which the fencing of a guest node waits for itself.
 func (s *scheduler) breakGuestFencingCycles() {
@@ -68,8 +73,9 @@ func (s *scheduler) stopOutsideGuestFirst(f *action) {
 			}
 		}
 	}
-	// Without the removed orderings, a group or clone might count as stopped while it is still running in the
-	// guest. To be safe, make starts, promotions and migrations wait for the fencing.
+	// Now that these orderings are removed, a group or clone might count as stopped while a
+	// part of it is still running in the guest. To be safe, make starts, promotions and
+	// migrations wait for the fencing.
 	earlier := s.predecessors(f)
 	for _, a := range s.actions {
 		if a.activates() && !earlier[a] {

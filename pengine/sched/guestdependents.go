@@ -9,15 +9,17 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// stopDependentsBeforeContainers delays the stop of a container whose guest node is disconnected. The container
-// stops only after the dependents of the resources in the guest have been stopped or demoted.
+// stopDependentsBeforeContainers delays the stop of a container whose guest node is
+// disconnected. Resources outside the guest that depend on resources inside it must be stopped
+// or demoted first.
 //
-// The resources in a disconnected guest cannot be stopped individually. They go down with the container and have
-// no stop actions of their own, so the usual orderings do not protect their dependents. The stops and demotions of
-// the dependents do not wait for the guest, so a dead guest cannot block the container's stop.
+// The usual orderings do not protect those dependents. The resources in a disconnected guest
+// simply go down with the container, and have no stop actions to order against. The dependents
+// stop without waiting for the guest to reconnect, so a dead guest cannot block the
+// container's stop.
 //
-// Pacemaker stops the container at once. For compatibility, the orderings are omitted for a CIB that comes from
-// Pacemaker.
+// Pacemaker stops the container at once. For compatibility, the orderings are omitted for a
+// CIB that comes from Pacemaker.
 func (s *scheduler) stopDependentsBeforeContainers() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return
@@ -57,11 +59,12 @@ func isDisconnectedGuest(n *node) bool {
 	return conn.Is(status.StartPending) || !slices.ContainsFunc(conn.ActiveOn, isHealthy)
 }
 
-// stopsOfGuestDependents returns the planned stops and demotions of a guest node's dependents. A dependent is a
-// resource that runs outside the guest and depends on a resource that might be running inside.
+// stopsOfGuestDependents returns the planned stops and demotions of a guest node's dependents.
+// A dependent is a resource that runs outside the guest and depends on a resource that might
+// be running inside.
 //
-// There is one exception. A dependent might also be the prerequisite of an unprobed resource that could be running
-// in the guest. That dependent is omitted, because it has to stop after the guest's container; see
+// A dependent is omitted if an unprobed resource in the guest might in turn depend on it. Such
+// a dependent has to keep running until the guest's container has stopped; see
 // [scheduler.awaitHiddenDependents].
 func (s *scheduler) stopsOfGuestDependents(guest *node, needs requirements) (ends []*action) {
 	isInGuest := func(r *rsc) bool { return r.mayProvideServiceIn(guest) }
@@ -100,12 +103,13 @@ func (r *rsc) mayProvideServiceIn(guest *node) bool {
 	return !slices.ContainsFunc(r.top().primitives(), isActiveCopy)
 }
 
-// skipWaitsForGuest lets a stop or demotion run without waiting for a guest node's connection or for the probes in
-// that guest. It also applies to all stops and demotions that precede the receiver.
+// skipWaitsForGuest lets a stop or demotion run without waiting for a guest node's connection
+// to start or for the probes in that guest. It does the same for all stops and demotions that
+// are ordered before the receiver.
 //
-// Neither wait is needed. The cluster connects to the guest only after the container has restarted, so the probes
-// would find no running resources. The wait for the connection is only a precaution; see
-// [scheduler.breakConnectionCycles].
+// The probes can be skipped because they would run only after the container has restarted, and
+// would therefore find no running resources. The wait for the connection can be skipped
+// because it is only a precaution; see [scheduler.breakConnectionCycles].
 func (a *action) skipWaitsForGuest(guest *node, seen map[*action]bool) {
 	if seen[a] {
 		return

@@ -111,10 +111,14 @@ func TestRecoveryOfGuestIsNotDelayedByDependents(t *testing.T) {
 	}
 }
 
-// This test checks that the resource "app" stops only after the container of the disconnected guest g has stopped.
-// Three resources start in the order "base", "app", "p", and none of them has been probed on g. Because "p" might
-// be running on g, its prerequisite "app" has to keep running until g is down. In contrast, "base" is known to run
-// outside the guest. The dependency of "app" on "base" therefore must not make "app" stop before the container.
+// This test checks that the resource "app" stops only after the container of the disconnected
+// guest g has stopped. The start order is "base", then "app", then "p". None of the three has
+// been probed on g.
+//
+// The resource "p" might be running on g, so its prerequisite "app" has to keep running until
+// g is down. If "base" could be running on g too, its dependent "app" would instead have to
+// stop before g. The scheduler must rule that out, because "base" is known to run on another
+// node.
 func TestUnprobedDependentInDisconnectedGuestDelaysStop(t *testing.T) {
 	text := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="base app p"`, 1) +
 		stoppingBase + appOnN2 + "primitive p\norder o1 base app\norder o2 app p"

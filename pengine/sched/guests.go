@@ -158,8 +158,9 @@ func (s *scheduler) awaitUnknownGuests() {
 		if len(waiting) == 0 {
 			continue
 		}
-		// Use one pseudo action per guest as a barrier, so that the number of graph inputs
-		// grows only linearly.
+		// Put one pseudo action per guest between the two lists of actions. Ordering every
+		// waiting action directly after every probe or fencing action would need a quadratic
+		// number of graph inputs.
 		barrier := s.pseudoAction("probed-" + n.Name + "-host")
 		for _, proof := range proofs {
 			order(proof, barrier, relFirstImpliesThen|relUnrunnableFirstBlocks)
@@ -290,8 +291,8 @@ func (s *scheduler) nodesNotReconnected() []string {
 	return names
 }
 
-// interruptions returns the stops of a resource that the graph requires. The stop that cleans up the source of
-// a live migration is left out.
+// interruptions returns the required stops that actually interrupt the resource. It omits the
+// cleanup stop on the source node of a live migration.
 func (r *rsc) interruptions() (stops []*action) {
 	for _, stop := range r.findTask(taskStop, nil, false) {
 		if !stop.is(optional) && !stop.is(migratable) && !stop.is(migrationAbort) {

@@ -44,8 +44,10 @@ func TestWarningAboutResourceOrderedBetweenContainerAndGuest(t *testing.T) {
 	}
 }
 
-// The warning in the previous test suggests adding symmetrical=false to the order "vm, then mid". This test checks
-// that the suggestion works: when the guest has to be fenced, mid does not stop before the fencing is complete.
+// This test checks the fix that the scheduler suggests in its warning about the order "vm,
+// then mid". The resource vm is a guest node's container, and a resource in the guest depends
+// on mid. With the suggested symmetrical=false, mid must not stop until the failed guest has
+// been fenced.
 func TestAsymmetricalOrderKeepsPrerequisiteUntilGuestIsFenced(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", serviceNeedsOutside+`order o2 vm mid symmetrical=false
 ran n1 g monitor interval=30s rc=1 type=remote container=vm`)

@@ -35,9 +35,9 @@ func (s *scheduler) holdMigrations() {
 	}
 }
 
-// recheckAfterHolds requests another scheduler run for the time when the DC becomes idle. In that run, resources
-// that were pinned to a migration's target can move to their preferred nodes. The run is requested only if the
-// graph contains a stop of a pinned resource.
+// recheckAfterHolds requests another scheduler run after the current transition. A resource
+// that is pinned to its migration's target can then move on to its preferred node. The run is
+// requested only if the graph contains a stop of a pinned resource.
 func (s *scheduler) recheckAfterHolds() {
 	if slices.ContainsFunc(s.actions, func(a *action) bool {
 		return a.task == taskStop && a.rsc != nil && a.rsc.heldOn != nil && a.is(inGraph)
@@ -46,8 +46,8 @@ func (s *scheduler) recheckAfterHolds() {
 	}
 }
 
-// migratingTo returns the target of the resource's unfinished migration, or nil. A migration ends
-// with the stop on its source.
+// migratingTo returns the target node of the resource's unfinished migration, or nil. A
+// migration counts as unfinished until the cleanup stop on its source node has run.
 func (r *rsc) migratingTo() *node {
 	if len(r.ActiveOn) == 1 && slices.ContainsFunc(r.DanglingMigrations, func(n *node) bool {
 		return n.Online && !n.Unclean && !n.Maintenance
@@ -129,10 +129,11 @@ func (a *action) relationAfter(first *action, rel relation) relation {
 	return rel
 }
 
-// flagsBefore returns the flags to use for the receiver when it is ordered before the stop or demotion of a
-// prerequisite. Such an ordering normally cancels a live migration. However, a half-finished migration can
-// continue if the prerequisite is a clone whose instance on the target node keeps its role. In that case,
-// flagsBefore omits the "migratable" flag, which prevents the ordering from canceling the migration.
+// flagsBefore returns the flags to use for the receiver when it is ordered before the stop or
+// demotion of a prerequisite. Such an ordering normally cancels a live migration. A
+// half-finished migration may continue, however, if the prerequisite is a clone whose instance
+// on the target node keeps its role. To hide the migration from the ordering in that case,
+// flagsBefore omits the "migratable" flag.
 func (a *action) flagsBefore(then *action, flags actionFlags) actionFlags {
 	target := a.rsc.MigrationTarget
 	if target == nil || !then.rsc.isVariant(status.Clone) || then.task != taskStop && then.task != taskDemote ||

@@ -8,11 +8,13 @@ import (
 	"testing"
 )
 
-// This test checks that the container of a disconnected guest node stops before the resource "app", which runs on
-// n2. Three resources start in the order "c" (a clone), "app", "top". The resource "top" has not been probed on
-// the guest and might be running there. Its prerequisite "app" must therefore keep running until the guest is
-// down. The order is the same if the guest also runs an instance of "c", because another instance of "c" is
-// available to "app" on n2.
+// This test checks that the resource "app" on n2 keeps running until the container of a
+// disconnected guest node has stopped. The start order is clone "c", then "app", then "top".
+// The resource "top" has not been probed on the guest and might be running there, so it might
+// still need "app".
+//
+// In one test case, the guest also runs an instance of "c". The loss of that instance must not
+// make "app" stop earlier, because "app" can use the instance on n2.
 func TestStopOrderWithCloneInstanceInDisconnectedGuest(t *testing.T) {
 	hidden := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="top"`, 1)
 	const chain = "primitive app meta.target-role=Stopped\nran n2 app start\nprimitive top\nlocation inside top g 100\n" +

@@ -25,8 +25,9 @@ func (s *scheduler) internalConstraints() {
 func (s *scheduler) checkHistory() {
 	for _, n := range s.nodes {
 		if s.c.IsReaddressed(n) {
-			// Stop the node's resources through the old connection, and then disconnect. The next
-			// transition connects to the new address.
+			// The address of this remote node has changed. Stop the node's resources through
+			// the old connection, and then disconnect. The next transition connects to the new
+			// address.
 			n.Connection.SetNextRole(status.RoleStopped, "a change of its address")
 		}
 		canRunResources := n.Maintenance || isAvailable(n)
@@ -104,9 +105,11 @@ func (r *rsc) agentChanged(e *etree.Element, n *node, active bool) bool {
 	return true
 }
 
-// keepHistoryUntilStopped prevents the deletion of an active resource's history while its stop is blocked. A removed clone
-// instance would be forgotten. A resource whose agent has changed would be probed with the new agent, and the node would
-// then lose its record of the old agent.
+// keepHistoryUntilStopped prevents the deletion of an active resource's history while the
+// resource's stop is blocked. Deleting the history would cause two problems. The cluster would
+// forget a clone instance that was removed from the configuration but is still running. A
+// resource whose agent has changed would be probed with the new agent, and the node would lose
+// its record of the old agent.
 func (r *rsc) keepHistoryUntilStopped(n *node) {
 	if !r.activeOn(n) || !r.s.c.IsRunByQuorate() {
 		return
@@ -274,9 +277,10 @@ func (r *rsc) reload(n *node) {
 		beforeStop |= relIfOnSameNode // The final stop on the source of a finished migration leaves the resource running.
 	}
 	r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskStop), rel: beforeStop})
-	// In Pacemaker, a demotion also cancels the reload, and a promotion does not wait for the reload. A monitor or
-	// promotion can then fail, because it gets the new parameters while the instance still runs with the old
-	// parameters.
+	// For a CIB that comes from Pacemaker, behave like Pacemaker: a demotion cancels the
+	// reload, and a promotion does not wait for the reload. A monitor or promotion can then
+	// fail, because it gets the new parameters while the instance still runs with the old
+	// ones. In a Quorate cluster, the reload therefore runs before the demotion or promotion.
 	if !r.s.c.IsRunByQuorate() {
 		r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskDemote), rel: relOrdered | relThenCancelsFirst})
 		return

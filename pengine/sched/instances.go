@@ -144,9 +144,9 @@ func (b backup) restore(r *rsc) {
 	}
 }
 
-// tryKeepOnNode tries to assign a clone instance to the node on which it already runs. If another
-// node scores higher, tryKeepOnNode reserves that node for one of the remaining instances and tries
-// again.
+// tryKeepOnNode tries to assign a clone instance to the node on which it already runs. If the
+// assignment picks a node with a higher score instead, tryKeepOnNode undoes the assignment,
+// reserves the better node for one of the unassigned instances, and tries again.
 func (r *rsc) tryKeepOnNode(current *node, perNode, left int) bool {
 	if !r.allowed.get(current).isUsable() {
 		return false

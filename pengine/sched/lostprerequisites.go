@@ -23,7 +23,9 @@ func (s *scheduler) stopDependentsOfLostPrerequisites() {
 		return
 	}
 	for _, o := range s.orderings {
-		// Look for the inverse of a mandatory order: "stop the dependent, then stop the prerequisite".
+		// Consider only orderings of the form "stop the dependent, then stop the
+		// prerequisite". The scheduler creates one as the inverse of each symmetrical
+		// mandatory order.
 		dependent, prerequisite := o.first, o.then
 		if !o.rel.is(relThenImpliesFirst) || dependent == nil || prerequisite == nil || o.firstAction != nil || o.thenAction != nil {
 			continue
@@ -39,10 +41,10 @@ func (s *scheduler) stopDependentsOfLostPrerequisites() {
 	}
 }
 
-// holdGains makes the starts or promotions of a prerequisite wait for the stops or demotions of a dependent. The
-// argument "gains" lists the starts or promotions. The argument staysAvailable is true if the prerequisite keeps
-// running on other nodes. In that case, an action waits only for actions on the same host, which is enough for
-// interleaved clones.
+// holdGains makes the starts or promotions of a prerequisite (the argument "gains") wait for
+// the stops or demotions of a dependent. If staysAvailable is true, the prerequisite keeps
+// running on other nodes. Each start or promotion then waits only for the dependent's actions
+// on the same host, which is enough for interleaved clones.
 func (s *scheduler) holdGains(dependent *rsc, task string, gains []*action, staysAvailable bool) {
 	for _, p := range dependent.primitives() {
 		for _, end := range p.findTask(task, nil, false) {
@@ -77,8 +79,10 @@ func endingTask(task string) string {
 	return ""
 }
 
-// gainsOfRole returns the planned starts of the resource's inactive primitives if task is taskStop. If task is
-// taskDemote, it returns the planned promotions of the primitives that are not promoted.
+// gainsOfRole returns the planned actions that give the resource's primitives a role that they
+// do not have yet. The argument task selects the role by naming the action that would end it.
+// For taskStop, the result is the starts of inactive primitives. For taskDemote, it is the
+// promotions of primitives that are not promoted.
 func (r *rsc) gainsOfRole(task string) (gains []*action) {
 	for _, instance := range r.roleHolders() {
 		for _, p := range instance.primitives() {
@@ -90,9 +94,10 @@ func (r *rsc) gainsOfRole(task string) (gains []*action) {
 	return slices.DeleteFunc(gains, func(a *action) bool { return !a.isRequired() || a.isFutile() })
 }
 
-// lacksRole reports whether no instance of the resource keeps its role throughout the transition. The role is
-// Started if the task is a stop, and Promoted if it is a demotion. Unlike [rsc.losesRole], lacksRole also works if
-// the history of the instance that had the role has been erased.
+// lacksRole reports whether a role is missing from the whole resource at some point in the
+// transition, because no instance has the role throughout. The role is Started if the task is
+// a stop, and Promoted if the task is a demotion. Unlike [rsc.losesRole], lacksRole needs no
+// stop or demotion as evidence, so it also works after an instance's history has been erased.
 func (r *rsc) lacksRole(task string) bool {
 	return !slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool {
 		keeps, _ := instance.roleChange(task)
@@ -143,14 +148,16 @@ func (a *action) demoteAfterLossOfPrerequisite() {
 	}
 }
 
-// mustRunWith reports whether a mandatory colocation places the resource with another one.
+// mustRunWith reports whether r has a mandatory colocation with the resource "other". The two
+// resources are compared by their top-level ancestors.
 func (r *rsc) mustRunWith(other *rsc) bool {
 	return slices.ContainsFunc(r.s.of[r.Top(true)].thisWith, func(c *colocation) bool {
 		return c.score >= infinity && c.primary.Top(true) == other.Top(true)
 	})
 }
 
-// keepsEnoughInstances reports whether enough instances keep their role throughout the transition to satisfy an order.
+// keepsEnoughInstances reports whether at least clone-min instances keep their role throughout
+// the transition. Without clone-min, one instance is enough.
 func (r *rsc) keepsEnoughInstances(task string) bool {
 	keeping := 0
 	for _, instance := range r.roleHolders() {

@@ -37,8 +37,9 @@ func (r *rsc) canMigrate(current *node) bool {
 		!slices.Contains(r.s.noMigration, r.ID)
 }
 
-// replacesOtherInstance reports whether an instance of an anonymous clone is assigned to a node on which another
-// instance is still active. A migration would not wait until that instance has left.
+// replacesOtherInstance reports whether an instance of an anonymous clone is assigned to a
+// node on which another instance is still active. Such an instance must not migrate, because
+// it could arrive before the other instance has left.
 func (r *rsc) replacesOtherInstance() bool {
 	return r.s.c.IsRunByQuorate() && r.top().isAnonymousClone() && slices.ContainsFunc(r.top().primitives(), func(other *rsc) bool {
 		return other != r && other.XMLID() == r.XMLID() && other.activeOn(r.node())
@@ -197,13 +198,14 @@ func (r *rsc) createMigrationActions(current *node) {
 	}
 }
 
-// stopSourceBeforeTarget makes a resource stop on the source of a failed migration before it stops on the target.
-// Until the resource has stopped on the source, an external service such as a hypervisor could still complete the
-// migration.
+// stopSourceBeforeTarget makes a resource stop on the source of a failed migration before it
+// stops on the target. Until the resource has stopped on the source, an external service such
+// as a hypervisor could still complete the migration.
 //
-// If the source node is lost, the ordering is normally omitted, because the DC probes the target after fencing the
-// source. That probe is impossible if the target is a remote node that is shutting down. In that case the ordering
-// is kept, and the stop on the target waits until the source has been fenced.
+// If the source node is lost, the ordering is normally unnecessary. The DC probes the target
+// after fencing the source, and so detects a migration that completed late. However, the DC
+// cannot probe a remote node that is shutting down. On such a target, the stop waits until the
+// source has been fenced.
 func (r *rsc) stopSourceBeforeTarget() {
 	source, target := r.FailedSource, r.FailedTarget
 	if source == nil || target == nil || r.Is(status.IsConnection) || !r.s.c.IsRunByQuorate() {

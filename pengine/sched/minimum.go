@@ -101,13 +101,15 @@ func (a *action) delayMigrations() {
 	}
 }
 
-// keepsRole reports whether at least one instance of the resource keeps its role throughout the
-// transition. The role is Started if the task is a stop, and Promoted if it is a demotion. All
-// primitives of the instance must keep the role. An instance whose start or promotion is pending does not have it yet.
+// keepsRole reports whether at least one instance of the resource keeps its role throughout
+// the transition. The role is Started if the task is a stop, and Promoted if the task is a
+// demotion. All primitives of the instance must keep the role. An instance does not count if
+// its start or promotion is still pending.
 func (r *rsc) keepsRole(task string) bool {
 	isPending := func(p *rsc) bool {
-		// The StartPending flag is also set if the resource's agent has changed. If the resource is unmanaged, it
-		// will not be restarted for that change, so ignore the flag.
+		// The StartPending flag also marks a resource that needs a restart because its agent
+		// has changed. An unmanaged resource is not restarted for that change, so ignore its
+		// flag.
 		return p.Is(status.StartPending) && !p.hasUnknownDefinition() || task == taskDemote && p.Is(status.PromotePending)
 	}
 	return slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool {

@@ -75,10 +75,11 @@ func (a *action) orderBefore(then *rsc, task string, rel relation) {
 	}
 }
 
-// interleaveMinimumOrders interleaves the instances of two ordered clones even though the "first" clone has a
-// clone-min. Normally clone-min overrides interleave=true on the "then" clone, because clone-min is typically used
-// when the two clones run on different nodes. This method makes an exception if mandatory colocations keep both
-// clones on the same nodes. It must be called after all constraints have been parsed.
+// interleaveMinimumOrders applies interleave=true to some orderings between two clones whose
+// "first" clone has a clone-min. Normally clone-min disables interleaving, because clone-min
+// is typically used for clones that run on different nodes. This method restores interleaving
+// if mandatory colocations keep both clones on the same nodes. It must be called after all
+// constraints have been parsed.
 func (s *scheduler) interleaveMinimumOrders() {
 	for _, o := range s.minimumOrders {
 		if s.c.IsRunByQuorate() && o.first.cloneMin() > 0 && o.then.Variant >= status.Clone && value.True(o.then.Meta["interleave"]) &&

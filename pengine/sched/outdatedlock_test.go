@@ -5,8 +5,9 @@ package sched_test
 
 import "testing"
 
-// A shutdown lock is cleared by deleting the resource's history on the node. That must not happen while the history
-// shows that the resource may be active there.
+// This test checks that the scheduler does not clear a shutdown lock while the resource may
+// still be active on the locked node. Clearing the lock deletes the resource's history on that
+// node, so the cluster would forget that the resource may be running there.
 func TestShutdownLockDoesNotEraseHistoryOfActiveResource(t *testing.T) {
 	const text = `primitive base
 primitive svc
