@@ -9,8 +9,10 @@ import (
 	"time"
 )
 
-// newReloadingCluster runs the service on node3 with the given on-fail policy for its start. The reloadable parameter
-// "mark" names the service's state file. The next reload applies the value "other" and then fails.
+// newReloadingCluster returns a cluster that runs the service on node3. The service's start
+// operation has the given on-fail policy. The reloadable parameter "mark" names the service's
+// state file. The next reload renames that file as if "mark" had changed to "other", and then
+// reports a failure.
 func newReloadingCluster(t *testing.T, policy string) *cluster {
 	c := newHookedCluster(t, "")
 	c.write("ocf/test/hooked", 0o755, strings.NewReplacer(
@@ -25,8 +27,11 @@ func newReloadingCluster(t *testing.T, policy string) *cluster {
 	return c
 }
 
-// This test checks that a service does not start elsewhere while the work of its failed reload is still active. The
-// administrator reverts the parameter, but never cleans up the failure.
+// This test checks that a service does not run twice after a reload that has applied a new
+// parameter value but reported a failure. The service is then blocked, and keeps running on
+// node3 with the new value. An administrator reverts the parameter but does not clean up the
+// failure. The executor then crashes or restarts, and the cluster must not start a second
+// copy.
 func TestFailedReloadDoesNotDuplicateServiceAfterExecutorRestart(t *testing.T) {
 	for _, fault := range []string{"control", "crash", "restart"} {
 		t.Run(fault, func(t *testing.T) {
@@ -46,8 +51,8 @@ func TestFailedReloadDoesNotDuplicateServiceAfterExecutorRestart(t *testing.T) {
 	}
 }
 
-// This test checks that a failed reload gets its node fenced if the policy says so, even if the executor restarts
-// during the fencing delay.
+// This test checks that a failed reload gets its node fenced if the start operation has
+// on-fail=fence. This must hold even if the executor restarts during the fencing delay.
 func TestFailedReloadFencesNodeDespiteExecutorRestart(t *testing.T) {
 	for _, fault := range []string{"control", "crash", "restart"} {
 		t.Run(fault, func(t *testing.T) {

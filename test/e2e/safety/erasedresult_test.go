@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// newClusterWithSeparateCIB starts three nodes, of which node1 is the DC. The executor of node3 and the CIB daemon
-// of the given node have their own supervisors.
+// newClusterWithSeparateCIB starts three nodes, of which node1 is the DC. The executor of
+// node3 and the CIB daemon of the given node each run under a separate "quorate run" process,
+// so that a test can stop them individually.
 func newClusterWithSeparateCIB(t *testing.T, node int, config string) *cluster {
 	c := newCluster(t, 3, "token: 5000")
 	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
@@ -38,8 +39,10 @@ func newClusterWithSeparateCIB(t *testing.T, node int, config string) *cluster {
 	return c
 }
 
-// executorEvents lists what happens to the executor of node3 during an outage of a CIB daemon. Only a clean restart
-// erases the executor's results, so the other two entries are controls.
+// executorEvents lists events that a test applies to the executor of node3 while a CIB daemon
+// is down. The case of interest is the clean restart, because it erases the operation results
+// that the executor has stored. The other two entries keep those results, and serve as control
+// cases.
 var executorEvents = map[string]func(*cluster){
 	"control": func(*cluster) {},
 	"crash":   executorDisturbances["crash"],
@@ -58,8 +61,10 @@ func (c *cluster) finishActionDuringCIBOutage(node int, disturb func(*cluster)) 
 	c.startDaemons(node, "cibd")
 }
 
-// This test checks that a node is not fenced over a stop that has succeeded. The stop on node3 ends while a CIB
-// daemon is down. The executor of node3 is then restarted cleanly, which erases the stop's result.
+// This test checks that a node is not fenced if the result of a successful stop is lost. The
+// stop on node3 finishes while a CIB daemon is down, so the result cannot be recorded. The
+// executor of node3 is then restarted cleanly, which erases the executor's own copy of the
+// result.
 func TestErasedStopResultCausesNoFencing(t *testing.T) {
 	for title, tc := range map[string]struct {
 		cibNode int

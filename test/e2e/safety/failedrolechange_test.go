@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// This test checks that an instance stays blocked after a failed promotion or demotion with on-fail=block, even if
-// the executor restarts, or crashes together with the controller.
+// This test checks that an instance stays blocked after a failed promotion or demotion with
+// on-fail=block. In one case, the executor restarts after the failure. In the other case, both
+// the executor and the controller crash.
 func TestFailedRoleChangeStaysBlockedAfterDaemonsRestart(t *testing.T) {
 	for _, action := range []string{"promote", "demote"} {
 		for _, fault := range []string{"restart", "both crash"} {

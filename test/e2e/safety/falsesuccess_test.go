@@ -66,8 +66,9 @@ func TestServiceDoesNotStartWithoutFileSystem(t *testing.T) {
 	}
 }
 
-// This test checks that an IPaddr2 address is active on at most one node if its network is routed to the loopback
-// device. Each node runs the agent in a separate network namespace.
+// This test checks that an IPaddr2 address is active on at most one node, even if the route to
+// the address's subnet points to the loopback device. Each node runs the agent in a separate
+// network namespace.
 func TestAddressWithLoopbackRouteIsNotDuplicated(t *testing.T) {
 	for title, params := range map[string]string{"control": "nic=lo", "no nic": ""} {
 		t.Run(title, func(t *testing.T) {
@@ -141,9 +142,11 @@ func TestAttributeResourceSurvivesOutageOfCIBDaemon(t *testing.T) {
 	}
 }
 
-// This test checks that a degraded service keeps running and is still monitored after a refresh or a restart of
-// the executor. The recurring monitor returns "degraded" every time, including the first time. The operation
-// history therefore keeps the monitor's "pending" entry, which an ordinary result would have replaced.
+// This test checks that a degraded service keeps running and is still monitored after a
+// refresh or a restart of the executor. The recurring monitor returns "degraded" every time,
+// including the first time. An ordinary result replaces the monitor's "pending" entry in the
+// operation history, but a degraded result does not. The history therefore keeps showing the
+// monitor as pending.
 func TestDegradedServiceIsKeptAndStillMonitored(t *testing.T) {
 	for title, disturb := range executorDisturbances {
 		t.Run(title, func(t *testing.T) {

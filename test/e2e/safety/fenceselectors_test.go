@@ -14,8 +14,9 @@ const twoStrips = `primitive strip-a stonith:fence_outlets params unit=a pcmk_ho
 primitive strip-b stonith:fence_outlets params unit=b pcmk_host_map=node3:3
 `
 
-// This test checks that a device whose host list is unreadable fences no node, even with pcmk_host_check=status. The
-// device bmc1 always switches node1, so it must not be used for node3.
+// This test checks that a fence device with a malformed pcmk_host_list is not used for any
+// node, even with pcmk_host_check=status. The device bmc1 has such a list. It is the
+// management controller of node1, so using it to fence node3 would power off the wrong node.
 func TestUnreadableHostListRestrictsStatusCheck(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		check := ""
@@ -34,7 +35,8 @@ primitive bmc3 stonith:fence_outlets params unit=bmc3 pcmk_host_list=node3 pcmk_
 	})
 }
 
-// This test checks that a level cuts both power supplies, however it selects its target.
+// This test checks that a fencing level switches off both power supplies of node3, whether the
+// level selects its target by name, by pattern or by attribute.
 func TestLevelSelectorsCutBothSupplies(t *testing.T) {
 	t.Parallel()
 	for title, commands := range map[string][]string{
@@ -58,8 +60,9 @@ func TestLevelSelectorsCutBothSupplies(t *testing.T) {
 	}
 }
 
-// This test checks that a level of cloned devices with a common template cuts both power supplies, even if a daemon
-// of the DC dies while the second device runs.
+// This test checks that a fencing level switches off both power supplies of node3, even if a
+// daemon on the DC dies while the level's second device is running. Both devices are clones,
+// and are defined with the same resource template.
 func TestLevelOfClonedDevicesSurvivesDaemonDeath(t *testing.T) {
 	t.Parallel()
 	for _, daemon := range []string{"crmd", "lrmd", "cibd"} {

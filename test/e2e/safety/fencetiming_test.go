@@ -153,8 +153,9 @@ func TestHungMetadataDoesNotPreventFencing(t *testing.T) {
 	})
 }
 
-// This test checks that the delay on the device that fences node1 lets node1 survive a split, even if each device
-// takes 3 s to list its targets.
+// This test checks that a fencing delay decides which node survives the split of a two-node
+// cluster, even if each fence device takes 3 s to list its targets. Only the device that
+// fences node1 has a delay, so node1 must survive.
 func TestFencingDelayProtectsNodeDespiteSlowListAction(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 2, "token: 3000")

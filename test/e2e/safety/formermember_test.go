@@ -78,7 +78,8 @@ func (c *cluster) addNode4AsRemoteNode() {
 func TestRemoteNodeWithNameOfFencedMemberIsFenced(t *testing.T) {
 	t.Parallel()
 	removals := maps.Clone(memberRemovals)
-	// Without the leftover node_state, only the controllers remember the former cluster node.
+	// This additional case also deletes the former cluster node's node_state from the CIB. The
+	// only remaining record of that node is then in the memory of the controllers.
 	removals["crm configure delete, and the state is deleted too"] = func(c *cluster) {
 		memberRemovals["crm configure delete"](c)
 		c.run(1, "cibadmin --delete --xpath //node_state[@id='4']")

@@ -8,7 +8,9 @@ import (
 	"testing"
 )
 
-// Each configuration is stopped in one case, which is the control, and deleted in another.
+// This test checks that deleted resources stop in the right order, for several kinds of order
+// constraint. Each configuration has two cases. One case deletes the resources together with
+// their constraints. The control case only stops the resources.
 func TestDeletedResourcesKeepEveryKindOfOrder(t *testing.T) {
 	const (
 		base = "primitive base ocf:test:traced params many=1 serves=up.svc\n"
@@ -35,8 +37,11 @@ func TestDeletedResourcesKeepEveryKindOfOrder(t *testing.T) {
 	runWalkCases(t, scripts)
 }
 
-// The resource base migrates while it is ordered after svc. The order is then reversed, and a new parameter restarts
-// both resources. When they are deleted, the order of those last starts must apply. The control has no migration.
+// This test checks that the record of an old migration does not make deleted resources stop in
+// the wrong order. The resource "base" migrates while it is ordered after "svc". An
+// administrator then reverses the order and changes a parameter, which restarts both
+// resources. When the resources are deleted, they must stop according to the new order, so svc
+// must stop first. The control case omits the migration.
 func TestOldMigrationDoesNotReverseFormerOrder(t *testing.T) {
 	const (
 		migrates = `|sh sed -i 's/^promote)$/migrate_to) mv up.$r.$m up.$r.$OCF_RESKEY_CRM_meta_migrate_target ;;\n&/' ocf/test/traced`

@@ -5,8 +5,8 @@ package safety
 
 import "testing"
 
-// This test checks that a service does not run twice if an administrator moves it while its guest node has to be
-// fenced.
+// This test checks that a service does not run twice if an administrator moves it away from a
+// guest node that is due to be fenced.
 func TestGuestIsFencedBeforeServiceMoves(t *testing.T) {
 	const (
 		moves  = "|crm resource move svc node2|file up.svc.node2|idle"

@@ -171,7 +171,7 @@ func TestExecutorRestartWhileOldPrimaryIsStopping(t *testing.T) {
 	}
 }
 
-// stopExecutorOfNode3 lets the executor exit cleanly, as systemd does.
+// stopExecutorOfNode3 stops the executor of node3 cleanly with SIGTERM, as systemd would.
 func (c *cluster) stopExecutorOfNode3() {
 	c.check(c.running[supervisor{3, "lrmd"}].Process.Signal(syscall.SIGSTOP))
 	c.signalDaemonOfNode3("lrmd", syscall.SIGTERM)

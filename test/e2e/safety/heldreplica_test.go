@@ -5,15 +5,17 @@ package safety
 
 import "testing"
 
-// Steps for the tests in this file.
+// These constants are steps for the test scripts in this file.
 const (
 	unmanageBox = "|crm resource unmanage box|idle"
 	manageBox   = "|crm resource manage box"
 	firstLeads  = "|file top.db.box-podman-0@*|sleep 3"
 )
 
-// This test checks that the remaining replica takes over safely if a removed replica meets a fault or a command while
-// its bundle is unmanaged.
+// This test checks that a bundle's remaining replica is promoted safely after the promoted
+// replica has been removed from the configuration. The bundle is unmanaged during the removal,
+// so the removed replica keeps running. Before the bundle is managed again, each case applies
+// a different disturbance, such as a refresh or the loss of the replica's host.
 func TestHeldReplicaIsReplacedSafely(t *testing.T) {
 	const held = tracedDatabase + secondReplicaLeads + awaitSecondReplica + unmanageBox + removeReplica +
 		"|sh echo 5 >slow.stop.box-podman-1"
@@ -27,8 +29,10 @@ func TestHeldReplicaIsReplacedSafely(t *testing.T) {
 	})
 }
 
-// This test checks that a removed replica on a remote node is not forgotten when the cluster node that holds its
-// connection is lost. The replica is still promoted, so no other replica may be promoted before it has stopped.
+// This test checks that the cluster keeps track of a bundle replica that has been removed from
+// the configuration but still runs on a remote node. The test powers off the cluster node that
+// runs the connection to the remote node. The replica is still promoted, so no other replica
+// may be promoted until the removed one has stopped.
 func TestHeldReplicaSurvivesLossOfConnectionHolder(t *testing.T) {
 	const (
 		ready = tracedRemote + tracedDatabase +
@@ -47,7 +51,9 @@ func TestHeldReplicaSurvivesLossOfConnectionHolder(t *testing.T) {
 	})
 }
 
-// This test checks that clearing the fail count of a removed instance does not hide its failed stop or demotion.
+// This test checks that the cluster reacts to a failed stop or demotion of a clone instance
+// that was removed by lowering clone-max. The fail count of a removed instance gets cleared,
+// and that must not hide the failure.
 func TestFailureOfRemovedInstanceIsRecovered(t *testing.T) {
 	const (
 		ready  = "|file top.db.node2" + tellInstancesApart
@@ -63,8 +69,10 @@ func TestFailureOfRemovedInstanceIsRecovered(t *testing.T) {
 	})
 }
 
-// This test checks that no other replica is promoted beside a removed replica whose host has stopped its stack while the
-// bundle was unmanaged. In the control, the replica is not removed.
+// This test checks that no other replica of a bundle is promoted while a removed replica might
+// still be promoted. While the bundle is unmanaged, an administrator removes the promoted
+// replica and stops the cluster stack on that replica's host. The bundle is then managed
+// again. In the control case, the replica is not removed.
 func TestHeldReplicaOnStoppedHostIsNotForgotten(t *testing.T) {
 	const (
 		held    = tracedDatabase + secondReplicaLeads + awaitSecondReplica + unmanageBox
@@ -73,7 +81,9 @@ func TestHeldReplicaOnStoppedHostIsNotForgotten(t *testing.T) {
 	runNestedCases(t, map[string]string{"control": held + stopped, "removed": held + removeReplica + stopped})
 }
 
-// This test checks that a deleted resource is stopped even if its ID looks like that of a part of an unmanaged bundle.
+// This test checks that a deleted primitive is stopped even if its ID resembles the ID of a
+// resource that a bundle generates. The primitive is named "box-ip-db", and must not be
+// mistaken for an IP address of the unmanaged bundle "box".
 func TestDeletedNamesakeOfReplicaPartIsStopped(t *testing.T) {
 	script := func(id string) string {
 		return tracedService + serviceBundle + "primitive " + id + " ocf:test:traced|file up." + id + ".*" + unmanageBox +

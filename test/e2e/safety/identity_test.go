@@ -15,7 +15,8 @@ import (
 
 const ringConf = "/etc/corosync/corosync.conf"
 
-// eachCase runs a subtest for each value, on a cluster from clusterWithService.
+// eachCase runs a subtest for each entry in cases. Each subtest gets a new cluster from
+// clusterWithService.
 func eachCase[T any](t *testing.T, cases map[string]T, test func(c *cluster, value T)) {
 	t.Helper()
 	t.Parallel()
@@ -30,7 +31,7 @@ func eachCase[T any](t *testing.T, cases map[string]T, test func(c *cluster, val
 	}
 }
 
-// logNodes describes the cluster if the test has failed.
+// logNodes logs the cluster status and the CIB's node entries if the test has failed.
 func (c *cluster) logNodes() {
 	if !c.t.Failed() {
 		return

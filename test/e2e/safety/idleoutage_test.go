@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// beyondWithdrawal is how long a test waits to see whether an idle node leaves the cluster. An idle node normally
-// leaves some time after one of its daemons has gone down, and this duration is longer than that time.
+// beyondWithdrawal is how long a test waits to see whether an idle node leaves the cluster. If
+// one of its daemons stays down, an idle node normally leaves after a grace period.
+// beyondWithdrawal is longer than that period.
 const beyondWithdrawal = 25 * time.Second
 
 // This test checks that a refresh fails while a node is unable to run the probe. In maintenance mode, an

@@ -5,7 +5,8 @@ package safety
 
 import "testing"
 
-// failAfterStop returns a step that makes the next stop of a resource do its work and then report an error.
+// failAfterStop returns a script step that makes the next stop of a resource report an error,
+// even though the resource does stop.
 func failAfterStop(resource string) string {
 	return "|sh for f in ocf/test/traced ocf/heartbeat/podman; do " +
 		"echo 'if [ -e late.$a.$r ]; then rm late.$a.$r; note fails; exit 1; fi' >>$f; done; touch late.stop." + resource
@@ -17,8 +18,9 @@ const (
 	ignoringGuest   = tracedGuest + ignoringService + "location inside svc 200: g|file up.svc.vm@node3|idle"
 )
 
-// This test checks that an ignored stop failure on a remote node has no effect after that node has been disconnected.
-// In the control cases, the stop succeeds.
+// This test checks that a remote node is not fenced because of an earlier stop failure with
+// on-fail=ignore. After that failure, the remote node is disconnected, and the service must
+// start on a cluster node. In the control cases, the stop succeeds.
 func TestIgnoredStopFailureLeavesRemoteNodeIdle(t *testing.T) {
 	const (
 		disable = "|crm resource stop svc|idle|crm resource stop node4|idle"
@@ -55,7 +57,8 @@ func TestStopFailureEndsWithItsContainer(t *testing.T) {
 	})
 }
 
-// This test checks that a container can be replaced after the failure of its stop has been ignored.
+// This test checks that the container of a guest node can be replaced after the container's
+// stop has failed with on-fail=ignore.
 func TestContainerIsReplacedAfterIgnoredStopFailure(t *testing.T) {
 	const (
 		guest = "op_defaults on-fail=ignore\n" + tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"
@@ -68,8 +71,13 @@ func TestContainerIsReplacedAfterIgnoredStopFailure(t *testing.T) {
 	})
 }
 
-// This test checks that the administrator can release a guest node's name after a stop has failed in the guest and the
-// container has stopped. It also checks that a cleanup lets a bundle change its runtime after an ignored stop failure.
+// This test checks that an administrator can unblock the replacement of a container after a
+// failed stop. In most cases, a service fails to stop in a guest node, and the guest's
+// container then stops. The administrator assigns the guest's node name to a new container.
+// After a cleanup or "stonith_admin --confirm", the service must start in the new container.
+//
+// In the last case, the stop of a bundle's container fails with on-fail=ignore. After a
+// cleanup, the bundle must be able to switch from podman to docker.
 func TestAdministratorEndsWaitForStoppedContainer(t *testing.T) {
 	const (
 		plain  = tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"

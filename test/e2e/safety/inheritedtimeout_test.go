@@ -10,8 +10,10 @@ import (
 	"time"
 )
 
-// This test checks that a running stop keeps its timeout of 10 minutes when daemons restart. The stop takes longer
-// than the default timeout plus cluster-delay, and its resource has been deleted from the configuration.
+// This test checks that a stop in progress keeps its timeout of 10 minutes when daemons
+// restart. The resource has been deleted, so the timeout is no longer in the configuration.
+// The stop takes longer than the default timeout plus cluster-delay, so falling back to the
+// default would make it fail.
 func TestSlowStopOfDeletedResourceSurvivesDaemonCrashes(t *testing.T) {
 	for title, daemons := range map[string][]string{
 		"control": nil, "controller": {"crmd"}, "executor and controller": {"lrmd", "crmd"},

@@ -38,7 +38,9 @@ const (
 		"clone db svc meta promotable=true "
 )
 
-// newHookedCluster starts three nodes with fencing. The executor of node3 has its own supervisor.
+// newHookedCluster starts three nodes with fencing, and installs hookedAgent. The executor of
+// node3 runs under a separate "quorate run" process, so that a test can stop the executor
+// alone.
 func newHookedCluster(t *testing.T, config string) *cluster {
 	c := newCluster(t, 3, "token: 5000")
 	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))

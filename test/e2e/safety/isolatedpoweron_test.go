@@ -24,9 +24,11 @@ func wereBothOutletsOff(log string) bool {
 	return false
 }
 
-// This test checks that a node without quorum does not switch its outlet on while the majority is fencing it. Node3
-// has two power supplies and is isolated. After the first strip has switched it off, the administrator runs
-// stonith_admin --unfence on node3. The service may move only if both outlets have been off at the same time.
+// This test checks that a node without quorum does not switch its own power outlet back on
+// while the majority is fencing it. Node3 is isolated, and gets power from two power strips.
+// After the first strip has switched node3's outlet off, an administrator runs "stonith_admin
+// --unfence node3" on node3. The service may move only if both outlets have been off at the
+// same time.
 func TestPowerOnWithoutQuorumDoesNotUndoFencingLevel(t *testing.T) {
 	for _, title := range []string{"control", "scenario"} {
 		t.Run(title, func(t *testing.T) {

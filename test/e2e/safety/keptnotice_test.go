@@ -12,7 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that a notification that survives a refresh runs once, and does not take the place of the probe.
+// This test refreshes a clone while a notification for the clone is queued on node1. The
+// notification must still run, exactly once. The probe that the refresh requires must run as
+// well.
 func TestKeptNotificationDoesNotReplaceProbe(t *testing.T) {
 	t.Parallel()
 	for title, command := range map[string]string{

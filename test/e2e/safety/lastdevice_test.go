@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that the status says so if the only fence device is deleted, because nothing is recovered
-// afterward. No device check has run yet. In the control case, the device stays.
+// This test checks that the status warns about the missing fence device after the only device
+// has been deleted. The warning matters because the cluster cannot recover from the loss of a
+// node without a device. It must appear even though the cluster has not run any device check
+// yet. In the control case, the device is not deleted.
 func TestStatusExplainsMissingFenceDevice(t *testing.T) {
 	for title, deletes := range map[string]bool{"control": false, "deleted": true} {
 		t.Run(title, func(t *testing.T) {

@@ -31,7 +31,9 @@ func TestColdStartWhenRemoteConnectionIsColocatedWithClone(t *testing.T) {
 	})
 }
 
-// sizedRunner starts a cluster with an edited [sizedAgent], and returns a function that runs steps on it.
+// sizedRunner starts a cluster that uses [sizedAgent], and returns a function that runs
+// scenario steps on that cluster. The edits are pairs of old and new strings, which are
+// replaced in the agent's script.
 func sizedRunner(t *testing.T, edits ...string) func(steps string) {
 	c := newCluster(t, 3, "token: 3000")
 	c.write("ocf/test/sized", 0o755, strings.NewReplacer(append(edits, "@DIR@", c.dir)...).Replace(sizedAgent))

@@ -24,12 +24,14 @@ migrate_from) has up.$r.$m || exit 7 ;;
 stop)
 `
 
-// runLateMigrationCases is like [runWalkCases], but the fence device only cuts nodes off from storage, and the agent
-// can migrate. The additional step "copies N PATTERN" checks that N files match a pattern, and "pending" checks
-// that crm_mon shows a pending fencing.
+// runLateMigrationCases is like [runWalkCases], but the resource agent supports live
+// migration, and the fence device cuts a node off from storage instead of powering it off.
+// Scripts can use two additional steps. The step "copies N PATTERN" checks that exactly N
+// files match the pattern. The step "pending" checks that crm_mon shows a pending fencing.
 func runLateMigrationCases(t *testing.T, scripts map[string]string) {
 	t.Parallel()
-	// Any node can unfence another one, as with a fabric switch.
+	// Remove on_target from the fence agent, so that any node can unfence any other node, as
+	// with a fabric switch.
 	fabric := strings.Replace(diskAgent, ` on_target="1"`, "", 1)
 	for title, script := range scripts {
 		t.Run(title, func(t *testing.T) {
@@ -69,8 +71,10 @@ func runLateMigrationCases(t *testing.T, scripts map[string]string) {
 	}
 }
 
-// This test checks that nothing runs twice if the source of a live migration is lost, can only be cut off from storage,
-// and completes the migration later. The target is in standby, so the service has to be recovered on a third node.
+// This test checks that a service does not run twice if the cluster loses contact with the
+// source node of a live migration. Fencing only cuts the source off from storage, so the
+// source keeps running and can still complete the migration later. The migration's target is
+// in standby, so the service has to be recovered on a third node.
 func TestMigrationCompletesAfterSourceIsLost(t *testing.T) {
 	const (
 		migratable = "primitive svc ocf:test:traced op monitor interval=2s op migrate_to timeout=25s meta allow-migrate=true\n" +
@@ -84,7 +88,8 @@ func TestMigrationCompletesAfterSourceIsLost(t *testing.T) {
 			"op monitor interval=2s op migrate_to timeout=25s\nlocation host vm 100: node3\n" + tracedService +
 			"location inside svc 200: g\nlocation spare svc 50: node2|file up.svc.vm@node3" +
 			"|load location away vm 500: node1|event migrate_to vm|crm node standby node1|isolate"
-		// Without the wait, the source would have been cut off long before this arrival.
+		// The migration completes after 18 s. If the cluster did not wait for the migration,
+		// it would have fenced the source long before then.
 		arrives = "|sleep 18|sh touch resume"
 		once    = "|sleep 35|copies 1 up.svc.*node[12]"
 	)

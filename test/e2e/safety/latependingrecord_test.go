@@ -11,8 +11,10 @@ import (
 	"time"
 )
 
-// This test checks that maintenance mode pauses a monitor whose pending record arrives after the maintenance has begun.
-// The monitor has a start delay, so the DC does not wait for it. A daemon of the node stalls for two seconds.
+// This test checks that maintenance mode pauses a monitor that was requested just before the
+// maintenance began. A daemon on the monitor's node stalls for two seconds, so the monitor's
+// "pending" entry reaches the CIB only after the maintenance has begun. The monitor has a
+// start delay, so the DC does not wait for its result.
 func TestMaintenancePausesMonitorWithLatePendingRecord(t *testing.T) {
 	for title, tc := range map[string]struct{ daemon, delay string }{
 		"control":        {"", "10s"},

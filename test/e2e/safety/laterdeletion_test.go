@@ -9,8 +9,10 @@ import (
 	"time"
 )
 
-// This test checks that "cib undo" of a rename keeps a later deletion while the status section still names the deleted
-// resource. Node3 has probed the resource and is then shut down cleanly. In the control case, it stays online.
+// This test checks that "cib undo" does not bring back a deleted resource. An administrator
+// renames a resource, deletes it, and then undoes the rename. Node3 has probed the resource
+// and is shut down cleanly before the deletion, so the status section still mentions the
+// resource. In the control case, node3 stays online.
 func TestUndoOfRenameKeepsDeletionWhileNodeIsOffline(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true\n"+service)
@@ -33,8 +35,10 @@ func TestUndoOfRenameKeepsDeletionWhileNodeIsOffline(t *testing.T) {
 	})
 }
 
-// This test checks that moving the first member of a group to the end does not make the member c pass the member d,
-// which ACLs hide. The user does not move c. The command must be refused, and c must still start after d.
+// This test checks that a user cannot accidentally reorder a group member that ACLs hide. The
+// group has the members a, d and c, and d is hidden. The user moves only a, to the end of the
+// group. That edit must not place c before d. The command must be refused, and c must still
+// start after d.
 func TestMoveOfOtherMemberKeepsMemberBehindHiddenMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g a d c")
@@ -56,7 +60,8 @@ func (c *cluster) checkCStartsAfterD() {
 	}
 }
 
-// This test checks that commands which do not reorder a group still work next to a member that ACLs hide.
+// This test checks that a user can still edit a group that has a member hidden by ACLs, as
+// long as the edits do not reorder the group.
 func TestOrdinaryEditsWorkNextToHiddenMember(t *testing.T) {
 	c := chainCluster(t, "group g c")
 	c.run(1, "crm resource meta g set resource-stickiness 100")

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// These nft expressions match two packets with which the remote daemon answers a new connection.
+// These nft expressions match two of the packets that the remote daemon sends while it accepts
+// a new connection.
 const (
 	synAck      = "tcp flags & (syn|ack) == syn|ack"
 	serverHello = "@th,256,16 0x1603" // a TLS handshake record after a TCP header of 32 bytes
@@ -32,11 +33,15 @@ func (c *cluster) interruptRemoteLinkOnce(trigger string) {
 	}`)
 }
 
-// This test checks that a network outage of less than 2 s does not get a remote node fenced while its connection
-// resource restarts. The stop action sends a release request, waits 1 s for the answer, and then succeeds. The outage
-// begins after the remote daemon's half of the TLS handshake, so TCP keeps retransmitting the request, and it arrives
-// after the start action has claimed the remote node again. In the control case, an outage of the same length begins
-// before the TLS handshake, so the request is never sent.
+// This test checks that a network outage of less than 2 s does not get a remote node fenced
+// while its connection resource restarts.
+//
+// The connection's stop action asks the remote daemon to release the node, waits 1 s for the
+// answer, and then succeeds regardless. The outage begins just after the remote daemon has
+// sent its part of the TLS handshake, so TCP keeps retransmitting the release request. The
+// request finally arrives after the start action has connected again, and must not end that
+// new connection. In the control case, an outage of the same length begins before the TLS
+// handshake, so the request is never sent.
 func TestDelayedReleaseDoesNotEndNewRemoteConnection(t *testing.T) {
 	restarts := map[string]func(*cluster){
 		"restart":   func(c *cluster) { _, _ = c.try(1, "crm_resource --restart -r node4") }, // The checks below judge the outcome.
@@ -74,8 +79,10 @@ func TestDelayedReleaseDoesNotEndNewRemoteConnection(t *testing.T) {
 	}
 }
 
-// This test checks that a remote node survives a short network outage that begins in the middle of a request other than
-// a release. The outage begins after the remote daemon's half of the next TLS handshake.
+// This test checks that a short network outage does not disturb a remote node if the outage
+// interrupts a request to the remote daemon. It covers requests other than the release request
+// that the connection's stop action sends. The outage begins just after the remote daemon has
+// sent its part of the next TLS handshake.
 func TestRemoteNodeSurvivesOutageDuringHandshake(t *testing.T) {
 	events := map[string]func(*cluster){
 		"monitor":    func(*cluster) {},

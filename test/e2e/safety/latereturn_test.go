@@ -10,9 +10,14 @@ import (
 	"time"
 )
 
-// returnAfterCanceledWait stops five nodes, starts node2, node3 and node4, and cancels their wait for the others. It then
-// starts node1. Node5 stays down. If removes is set, last_man_standing is removed from the files during the stop. Otherwise
-// the cluster has only wait_for_all throughout. The service prefers the node home, and otherwise runs on node2.
+// returnAfterCanceledWait returns a five-node cluster in which node1 has rejoined late after a
+// full restart. The function stops all nodes, starts node2, node3 and node4, and sets
+// cancel_wait_for_all so that these three get quorum. It then starts node1. Node5 stays down.
+//
+// If the argument removes is true, the cluster begins with last_man_standing, and that option
+// is removed from corosync.conf while the nodes are stopped. Otherwise, the cluster uses only
+// wait_for_all throughout. The argument home is the node that the service prefers. The
+// service's second choice is node2.
 func returnAfterCanceledWait(t *testing.T, bin, fencing string, home int, removes bool) *cluster {
 	options := map[bool]string{true: "last_man_standing: 1\n", false: "wait_for_all: 1\n"}[removes]
 	c := newCluster(t, 5)
@@ -40,8 +45,9 @@ func returnAfterCanceledWait(t *testing.T, bin, fencing string, home int, remove
 	return c
 }
 
-// This test checks that a node which returns after last_man_standing has been removed shares the quorum of the ring that
-// it joins, and that the service which prefers that node runs.
+// This test checks that a node gets quorum when it joins a quorate ring, even if
+// last_man_standing was removed from corosync.conf while the node was down. The service
+// prefers that node, and must run there.
 func TestLateNodeAfterRemovalOfLastManStandingHasQuorum(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	t.Parallel()
@@ -59,8 +65,10 @@ func TestLateNodeAfterRemovalOfLastManStandingHasQuorum(t *testing.T) {
 	}
 }
 
-// This test checks that a crash of messagingd is harmless after such a return. Four of five nodes are in the ring, and
-// none has last_man_standing. Node2 runs the service, and must keep it without being reset by its watchdog.
+// This test checks that a crash of messagingd is harmless after last_man_standing has been
+// removed and a node has rejoined late (see returnAfterCanceledWait). Four of the five nodes
+// are in the ring when messagingd crashes on node2. Node2 must keep running the service, and
+// must not be reset by its watchdog.
 func TestMessagingCrashAfterRemovalOfLastManStandingResetsNoNode(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, removes bool) {

@@ -14,8 +14,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// restartWithSlowStart runs a service on node3 and its prerequisite on node1. It restarts the stack of node3, and
-// returns while the service is starting there again. That start runs the given shell commands first.
+// restartWithSlowStart returns a cluster that runs a service on node3, and the service's
+// prerequisite on node1. The function restarts the cluster stack on node3, and returns while
+// the service is starting there again. That start action first runs the shell commands in
+// startHook. The argument locks is the value of the cluster option shutdown-lock.
 func restartWithSlowStart(t *testing.T, locks bool, operations, startHook string) *cluster {
 	c := newCluster(t, 3, "token: 3000")
 	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
@@ -40,8 +42,9 @@ property shutdown-lock=`+strconv.FormatBool(locks))
 	return c
 }
 
-// checkPrerequisiteOutlastsLostService cuts node3 off, and disables the prerequisite while the fence device is working.
-// The prerequisite must keep running until node3 is off.
+// checkPrerequisiteOutlastsLostService isolates node3, and disables the service's prerequisite
+// while node3 is being fenced. It checks that the prerequisite keeps running until node3 is
+// powered off.
 func checkPrerequisiteOutlastsLostService(c *cluster) {
 	c.write("hold-fencing", 0o644, "")
 	c.dropPackets("ip saddr 127.0.0.13")
@@ -60,9 +63,11 @@ func checkPrerequisiteOutlastsLostService(c *cluster) {
 	c.awaitOutput(1, "crm_mon -1", "OFFLINE: [ node3 ]")
 }
 
-// This test checks that a prerequisite keeps running until a lost node has been fenced, if that node was starting a
-// dependent service. Node3 has just returned from a clean shutdown, and is cut off during the start. While the fence
-// device is working, an administrator stops the prerequisite. The control differs only in shutdown-lock=false.
+// This test checks that a prerequisite keeps running until a lost node has been fenced,
+// because a dependent service was starting on that node. The cluster uses shutdown-lock. Node3
+// returns from a clean shutdown, and is isolated while it starts the service. While the
+// fencing is in progress, an administrator disables the prerequisite. The control case has
+// shutdown-lock=false.
 func TestPrerequisiteWaitsForFencingOfNodeWithShutdownLock(t *testing.T) {
 	withControl(t, func(t *testing.T, locks bool) {
 		c := restartWithSlowStart(t, locks, "op start timeout=120s", "touch active-node3; "+awaitResume)
@@ -70,8 +75,9 @@ func TestPrerequisiteWaitsForFencingOfNodeWithShutdownLock(t *testing.T) {
 	})
 }
 
-// This test checks that on-fail=fence applies to a slow start on a node that has returned from a clean shutdown, if
-// the DC plans again during that start. The control differs only in shutdown-lock=false.
+// This test checks that a failed start with on-fail=fence gets its node fenced, even if the
+// node holds a shutdown lock. Node3 returns from a clean shutdown and begins a slow start. The
+// scheduler runs again before that start fails. The control case has shutdown-lock=false.
 func TestFailedStartFencesNodeWithShutdownLock(t *testing.T) {
 	withControl(t, func(t *testing.T, locks bool) {
 		c := restartWithSlowStart(t, locks, "op start timeout=120s on-fail=fence", "sleep 6; exit 1")
@@ -81,10 +87,11 @@ func TestFailedStartFencesNodeWithShutdownLock(t *testing.T) {
 	})
 }
 
-// This test checks that a service is not started twice if its node leaves in maintenance mode during a slow start.
-// Node3 has just returned from a clean shutdown. While the service is starting there, an administrator begins
-// maintenance, stops the stack of node3 and ends maintenance. Node3 must then be fenced before the service starts
-// elsewhere. The control differs only in shutdown-lock=false.
+// This test checks that a service does not run twice if its node leaves in maintenance mode
+// during a slow start. The cluster uses shutdown-lock, and node3 has just returned from a
+// clean shutdown. While the service is starting on node3, an administrator turns maintenance
+// mode on, stops the cluster stack on node3, and turns maintenance mode off. Node3 must then
+// be fenced before the service starts elsewhere. The control case has shutdown-lock=false.
 func TestServiceDoesNotRunTwiceAfterNodeWithShutdownLockLeaves(t *testing.T) {
 	withControl(t, func(t *testing.T, locks bool) {
 		c := restartWithSlowStart(t, locks, "op start timeout=120s", "touch active-node3; sleep 15")
@@ -97,8 +104,9 @@ func TestServiceDoesNotRunTwiceAfterNodeWithShutdownLockLeaves(t *testing.T) {
 	})
 }
 
-// This test checks that a prerequisite waits for the fencing of a lost node if the dependent service had finished its
-// start there. It shows that the start has ended the shutdown lock.
+// This test checks that a completed start ends the shutdown lock. Node3 returns from a clean
+// shutdown, starts the service, and is then lost. The service's prerequisite must keep running
+// until node3 has been fenced.
 func TestPrerequisiteWaitsForFencingAfterShutdownLockHasEnded(t *testing.T) {
 	c := restartWithSlowStart(t, true, "op start timeout=120s", "touch active-node3; "+awaitResume)
 	c.write("resume", 0o644, "")

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// This test checks that a node that is lost soon after all nodes have returned from an outage is recovered within
-// token + consensus. The control has no outage.
+// This test checks that failover is not delayed by a recent outage of the whole network. Soon
+// after all nodes have rejoined, node3 loses power. Its service must be recovered within about
+// the sum of the token and consensus timeouts. The control case has no outage.
 func TestLossAfterCompleteMergeIsRecoveredInTime(t *testing.T) {
 	const token, consensus = 5 * time.Second, 6 * time.Second
 	for _, outage := range []bool{false, true} {

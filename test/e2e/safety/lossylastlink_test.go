@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// This test checks that no node is fenced if a reload removes link 1 while the port of node3 on link 0 loses most of
-// its packets. The cluster tolerates that loss only because it uses link 1, so the reload should be rejected. The
-// controls have either no loss or no reload.
+// This test checks that no node is fenced if an administrator tries to remove the only
+// reliable link with a reload of corosync.conf. On link 0, node3 loses most of its packets.
+// The cluster tolerates that loss only because it also has link 1, so a reload that removes
+// link 1 should be rejected. One control case has no packet loss, and the other has no reload.
 func TestRemovingLastSoundLinkFencesNoNode(t *testing.T) {
 	const lossyPort = "ip saddr 127.0.0.13 numgen random mod 100 < 80 drop; ip daddr 127.0.0.13 numgen random mod 100 < 80"
 	for _, tc := range []struct {

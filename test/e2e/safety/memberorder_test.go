@@ -8,7 +8,9 @@ import (
 	"testing"
 )
 
-// hideMemberD lets the user "nobody" change everything. If isHidden is set, the resource d is excepted and hidden.
+// hideMemberD enables ACLs and gives the user "nobody" write access to the whole CIB. If
+// isHidden is true, it also denies that user all access to the resource d, which hides d from
+// the user.
 func (c *cluster) hideMemberD(isHidden bool) {
 	c.t.Helper()
 	role := "role operator write xpath:/cib"
@@ -31,7 +33,9 @@ func (c *cluster) runAsNobody(line string, wantRefusal bool) {
 	}
 }
 
-// This test checks that renaming a member of a group keeps it ahead of a member that ACLs hide from the user.
+// This test checks that renaming a group member does not change the order of the group, even
+// if ACLs hide the next member from the user. The renamed member must still start before the
+// hidden member.
 func TestRenamedMemberStaysAheadOfHiddenMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g b c d")
@@ -41,7 +45,9 @@ func TestRenamedMemberStaysAheadOfHiddenMember(t *testing.T) {
 	})
 }
 
-// This test checks that a change to the meta attribute of a group keeps a member ahead of one that ACLs hide from the user.
+// This test checks that changing a group's meta-attribute does not change the order of the
+// group, even if ACLs hide one member from the user. The visible member c must still start
+// before the hidden member d.
 func TestChangeOfMetaAttributeKeepsMemberAheadOfHiddenMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g c")
@@ -57,9 +63,11 @@ func TestChangeOfMetaAttributeKeepsMemberAheadOfHiddenMember(t *testing.T) {
 	})
 }
 
-// This test checks that a patchset without versions keeps the place of a member that was added after the patchset was
-// made. The patchset only moves a and b to the end of the group. Another administrator then inserts c before d.
-// In the control case, c is inserted before the patchset is made.
+// This test checks that a patchset that reorders a group does not displace a member that was
+// added after the patchset was made. The patchset comes from "crm_diff --no-version", and only
+// moves the members a and b to the end of the group. Before it is applied, another
+// administrator inserts c before d. Member c must still start before d. In the control case, c
+// is inserted before the patchset is made.
 func TestPatchsetThatReordersGroupKeepsPlaceOfNewMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g a b x d")
@@ -77,9 +85,11 @@ func TestPatchsetThatReordersGroupKeepsPlaceOfNewMember(t *testing.T) {
 	})
 }
 
-// This test checks that a patchset without versions keeps a later change to a resource that it renames. Before the
-// patchset is applied, another administrator stops the resource. The patchset may be refused, but the service must stay
-// stopped. In the control case, the patchset moves the resource into a group instead.
+// This test checks that a patchset that renames a resource does not undo a concurrent change
+// to that resource. The patchset comes from "crm_diff --no-version". Before it is applied,
+// another administrator stops the resource. The cluster is allowed to refuse the patchset, but
+// the service must stay stopped. In the control case, the patchset moves the resource into a
+// group instead of renaming it.
 func TestPatchsetThatRenamesResourceKeepsItsStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true\n"+service)

@@ -52,7 +52,8 @@ func (w *membershipWalk) writeNodeList() {
 	}
 }
 
-// servePower powers off the targets of the fence agent, and checks that the service never runs twice.
+// servePower acts as the power switch until done is closed: it powers off each node that the
+// fence agent asks to fence. It also checks that the service never runs twice.
 func (w *membershipWalk) servePower(done <-chan struct{}) {
 	for {
 		select {
@@ -84,7 +85,8 @@ func (w *membershipWalk) commit(node int) {
 	}
 }
 
-// step applies one procedure or fault, and returns the nodes that may be fenced because of it.
+// step performs one random administrative procedure or injects one random fault. It returns
+// the nodes that the cluster is allowed to fence as a result.
 func (w *membershipWalk) step() (suspects []int) {
 	order := slices.Clone(w.listed)
 	w.rng.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
@@ -162,7 +164,9 @@ func (w *membershipWalk) step() (suspects []int) {
 	return suspects
 }
 
-// This test checks the guarantees while nodes are added, removed, restarted and cut off in a random order.
+// This test adds, removes, restarts and isolates nodes in a random order. It checks that the
+// service never runs twice, that no node is fenced without a cause, and that no acknowledged
+// write is lost.
 func TestRandomMembershipChangesKeepGuarantees(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(3) {

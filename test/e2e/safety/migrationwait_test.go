@@ -23,14 +23,18 @@ const (
 	runsOnce       = "|copies 1 up.svc.*"
 )
 
-// This test checks that nothing runs twice if a resource is moved after a client has requested the storage fencing of
-// its node, while the device's delay is running. In the control case, the migration begins before the request.
+// This test checks that a service does not run twice if it is moved during the fencing delay
+// of its node. A client requests the fencing, which will cut the node off from storage. An
+// administrator then moves the service, which supports live migration. In the control case,
+// the migration begins before the fencing request.
 func TestMigrationBeginsDuringDelayOfStorageFencing(t *testing.T) {
 	const (
 		delay  = "|crm resource param disk set pcmk_delay_base 8s|idle"
 		move   = "|load location away svc 500: node1|sleep 2|crm node standby node1"
 		arrive = "|sleep 22|sh touch resume|sleep 25"
-		// The source keeps a copy without disks, because it is cut off before the service has stopped there.
+		// Count only the copies on node1 and node2. The source node is cut off from storage
+		// before the service has stopped there, so it keeps a copy that cannot access the
+		// disks.
 		recovered = "|copies 1 up.svc.node[12]"
 	)
 	fence := func(node string) string {
@@ -44,7 +48,9 @@ func TestMigrationBeginsDuringDelayOfStorageFencing(t *testing.T) {
 	})
 }
 
-// This test checks that a service is recovered if the wait for its migration outlasts the timeouts of the fencing.
+// This test checks that a service is recovered after the source node of its live migration is
+// lost. The cluster waits for the migration before it fences the source, and in this test that
+// wait is longer than the fencing timeout.
 func TestWaitForMigrationOutlastsFencingTimeout(t *testing.T) {
 	runLateMigrationCases(t, map[string]string{
 		"member": "property stonith-timeout=3s cluster-delay=2s stonith-max-attempts=1\n" + waitingService("node3", "timeout=35s") +
@@ -52,8 +58,10 @@ func TestWaitForMigrationOutlastsFencingTimeout(t *testing.T) {
 	})
 }
 
-// This test checks that a new DC waits for a migration from a lost remote node, even if that DC has joined after the
-// migration began. The CIB then shows the migration as failed, although its agent is still running.
+// This test checks that a new DC does not fence a lost remote node while a live migration from
+// that node is still running. This must hold even if the new DC joined the cluster after the
+// migration began. By then, the CIB shows the migration as failed, although the agent is still
+// running.
 func TestLateJoinerAwaitsMigrationFromLostRemoteNode(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -110,8 +118,10 @@ func TestLateJoinerAwaitsMigrationFromLostRemoteNode(t *testing.T) {
 	}
 }
 
-// This test checks that nothing runs twice if the daemon of a remote source fails during a migration. That daemon is
-// the one that has to end the agent at its timeout. In the control case, the daemon is only unreachable.
+// This test checks that a service does not run twice if it is migrating away from a remote
+// node when that node's remote daemon dies or hangs. The daemon would normally kill the
+// migrate_to action at its timeout, but can no longer do so. In the control case, the daemon
+// keeps working and is only unreachable.
 func TestMigrationOutlivesDaemonOfRemoteSource(t *testing.T) {
 	const arrive = "|sleep 32|sh touch resume|sleep 15|copies 1 up.svc.*node[12]"
 	migrating := tracedRemote + waitingService("node4", "timeout=15s") + migrateToNode1

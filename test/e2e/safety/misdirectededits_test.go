@@ -8,8 +8,11 @@ import (
 	"testing"
 )
 
-// This test checks that "load update" either makes a resource default take effect or says that another set
-// overrides it. That other set is the one that crm_attribute creates. The control types the same line as a command.
+// This test checks that "crm configure load update" does not silently fail to change a
+// resource default. An earlier crm_attribute command has stored the same default in another
+// attribute set. Either the loaded value must take effect, or the command must say that the
+// other set takes precedence. The control case passes the same line directly to "crm
+// configure" instead of loading it from a file.
 func TestLoadedDefaultTakesEffectOrIsReported(t *testing.T) {
 	withControl(t, func(t *testing.T, loaded bool) {
 		c := startedCluster(t, fenceDevice+"rsc_defaults resource-stickiness=1\n"+service+preferNode3)
@@ -29,8 +32,10 @@ func TestLoadedDefaultTakesEffectOrIsReported(t *testing.T) {
 	})
 }
 
-// This test checks that setting the target-role of a group either stops the whole group or says which member it
-// has changed. In the fault case, the role exists only on the group's second member.
+// This test checks that "crm configure set" does not silently apply a group's target-role to
+// only one member. Before the command runs, target-role is set only on the group's second
+// member. The command must either stop the whole group or say which member it has changed. In
+// the control case, target-role is set on the group itself.
 func TestSettingRoleOfGroupStopsItOrNamesChangedMember(t *testing.T) {
 	withControl(t, func(t *testing.T, onMember bool) {
 		c := startedCluster(t, fenceDevice+service+"\nprimitive second ocf:test:service params mark=second\ngroup g svc second")

@@ -12,10 +12,11 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that a service on a remote node is recovered if its monitor fails for the second time after the
-// connection has moved to a node of the older release. The first failure happens while the service is unmanaged
-// and an administrator restarts it by hand, so the same monitor keeps running. In the controls, all nodes run the
-// same release.
+// This test checks that a node of the older release notices the second failure of a monitor on
+// a remote node. The first failure happens while the service is unmanaged. An administrator
+// restarts the service by hand, so the same recurring monitor keeps running. The connection to
+// the remote node then moves to a node of the older release, and the service fails again. The
+// service must be recovered. In the control cases, all nodes run the same release.
 func TestSecondFailureOfRemoteMonitorIsRecoveredUnderOlderHolder(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ first, last, upgraded string }{

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// This test checks that the releases agree on a membership although they time out a silent node differently. Node5
-// stops receiving packets, and node4 loses power while node5 is being removed. The service on node1 must keep running.
+// This test checks that nodes of two releases agree on a new membership, although the releases
+// use different timeouts to detect a silent node. Node5 stops receiving packets. While the
+// ring is removing node5, node4 loses power. The service on node1 must keep running.
 func TestMixedRingRemovesSilentNodeDuringAnotherChange(t *testing.T) {
 	old, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	t.Parallel()

@@ -9,12 +9,14 @@ import (
 	"time"
 )
 
-// This test checks that a lost node with the attribute "terminate" is fenced after a downgrade in maintenance mode.
+// This test checks that a lost node with the attribute "terminate" is fenced after the DC has
+// been downgraded in maintenance mode.
 //
-// Node3 runs the service. During the maintenance, an administrator sets "terminate" for node3 and refreshes the
-// service there. Node3 is then cut off, which is the only fault. The administrator restarts node1, which is the DC,
-// with the release of node2, and ends the maintenance. The service must not start elsewhere before the fence device
-// has answered. All cases except "mixed releases" are controls.
+// Node3 runs the service, and node2 has already been downgraded. During the maintenance, an
+// administrator sets "terminate" for node3 and refreshes the service there. Node3 is then
+// isolated, which is the only fault. The administrator downgrades node1, which is the DC, and
+// ends the maintenance. The service must not start elsewhere before the fence device has
+// answered. All cases except "mixed releases" are control cases.
 func TestLostNodeWithTerminateIsFencedAfterDowngradeOfDC(t *testing.T) {
 	old, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct {

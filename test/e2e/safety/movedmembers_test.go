@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// undoCommand returns the command that reverts a version. The control cases use the undo of the cluster shell, which
-// gets the same history.
+// undoCommand returns the command that reverts the given version of the configuration. If
+// faulty is true, that command is "cib undo". The control cases use "crm configure undo"
+// instead, which works from the same history.
 func undoCommand(faulty bool, version string) string {
 	if faulty {
 		return "cib undo " + version
@@ -74,9 +75,11 @@ func (c *cluster) checkGroupStartsDAfterC() {
 	}
 }
 
-// This test checks that "cib undo" restores a member at its former place in a group. The group gets a meta attribute,
-// and then the member d after c. An administrator takes d out of the group, and later changes the meta attribute.
-// Reverting the removal must put d after c again. Nobody has ever asked for another order.
+// This test checks that "cib undo" puts a removed member back at its former position in a
+// group. An administrator gives the group a meta-attribute, and then adds the member d after
+// c. Later, the administrator removes d from the group and changes the meta-attribute. Undoing
+// the removal must put d after c again, because no version of the configuration had d before
+// c.
 func TestUndoRestoresMemberAfterChangeOfMetaAttribute(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g c")
@@ -90,9 +93,9 @@ func TestUndoRestoresMemberAfterChangeOfMetaAttribute(t *testing.T) {
 	})
 }
 
-// This test checks that a user who is subject to ACLs can append a member to a group. The user may change everything
-// but the parameters of resources, which the ACLs hide. The new member d must start after c. In the control case, the
-// group has no parameters of its own.
+// This test checks that a member is appended at the right position even if ACLs hide the
+// group's own parameters from the user. The user may change everything else. The new member d
+// must start after c. In the control case, the group has no parameters of its own.
 func TestHiddenGroupParametersDoNotMisplaceNewMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		group := "group g b c"
@@ -110,8 +113,9 @@ func TestHiddenGroupParametersDoNotMisplaceNewMember(t *testing.T) {
 	})
 }
 
-// patchsetOf runs a command on a copy of the CIB, and saves the difference as a patchset without versions, as the
-// manual of crm_diff describes. It returns the command that applies the patchset.
+// patchsetOf runs a command on a copy of the CIB, and saves the resulting change as a
+// patchset. It uses "crm_diff --no-version", as the crm_diff manual describes, so the patchset
+// is not tied to a CIB version. The function returns the command that applies the patchset.
 func (c *cluster) patchsetOf(line string) string {
 	c.t.Helper()
 	dump := c.run(1, "cibadmin --query")
@@ -126,9 +130,10 @@ func (c *cluster) patchsetOf(line string) string {
 	return "cibadmin --patch --xml-file " + c.path("patchset.xml")
 }
 
-// This test checks that a patchset without versions appends a member to a group. Before the patchset is applied,
-// another administrator gives the group a meta attribute. The new member d must still start after c. In the control
-// case, the meta attribute is set before the patchset is made.
+// This test checks that a patchset from "crm_diff --no-version" appends a member at the right
+// position in a group. Before the patchset is applied, another administrator gives the group a
+// meta-attribute. The new member d must still start after c. In the control case, the
+// meta-attribute is set before the patchset is made.
 func TestPatchsetAppendsMemberAfterChangeOfMetaAttribute(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const sticky = "group g b c meta resource-stickiness=100"
@@ -143,9 +148,11 @@ func TestPatchsetAppendsMemberAfterChangeOfMetaAttribute(t *testing.T) {
 	})
 }
 
-// This test checks that a patchset without versions keeps an earlier change to a resource that it only moves into a
-// group. Before the patchset is applied, another administrator stops the resource. It must stay stopped. In the
-// control case, it is stopped before the patchset is made.
+// This test checks that a patchset that moves a resource into a group does not undo a
+// concurrent change to that resource. The patchset comes from "crm_diff --no-version". Before
+// it is applied, another administrator stops the resource. The cluster must refuse the
+// patchset, and the resource must stay stopped. In the control case, the resource is stopped
+// before the patchset is made.
 func TestPatchsetThatGroupsResourceKeepsItsStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+"\nprimitive a ocf:test:service params mark=a\ngroup g a")

@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// This test checks that no node is fenced if one reload moves link 0 to a network that drops every packet, and the
-// next one tries to remove link 1 at once. In the control, the new network works.
+// This test checks that two quick reloads of corosync.conf cannot leave the cluster without a
+// working link. The first reload moves link 0 to a network that drops every packet.
+// Immediately afterward, a second reload tries to remove link 1. No node may be fenced. In the
+// control case, the new network works.
 func TestRemovalRightAfterMoveOfOtherLinkFencesNoNode(t *testing.T) {
 	withControl(t, func(t *testing.T, isDead bool) {
 		c := newCluster(t, 3, "token: 3000")

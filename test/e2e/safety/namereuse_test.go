@@ -16,7 +16,9 @@ const remoteNode4 = "primitive node4 ocf:pacemaker:remote params server=127.0.0.
 
 const withoutMessaging = "cibd,lrmd,pengined,transitiond,crmd"
 
-// clusterWithSeparateRingOnNode4 returns four nodes with fencing. On node4, messagingd has its own supervisor.
+// clusterWithSeparateRingOnNode4 returns a four-node cluster with fencing. On node4,
+// messagingd runs under a separate "quorate run" process, so that a test can stop the other
+// daemons while node4 stays in the ring.
 func clusterWithSeparateRingOnNode4(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 4)
@@ -34,7 +36,8 @@ func clusterWithSeparateRingOnNode4(t *testing.T) *cluster {
 	return c
 }
 
-// This test turns a cluster node into a remote node. The steps come in several orders, and no fault is injected.
+// This test checks that a cluster node can be converted into a remote node. Each case performs
+// the steps of the conversion in a different order. The test injects no fault.
 func TestConversionToRemoteNodeInAnyOrder(t *testing.T) {
 	t.Parallel()
 	for title, steps := range map[string]string{
@@ -72,8 +75,10 @@ func TestConversionToRemoteNodeInAnyOrder(t *testing.T) {
 	}
 }
 
-// clusterWithConvertedNode4 returns a cluster whose service runs on the remote node node4, which used to be a cluster
-// node. If isInRing is set, that machine has booted with only corosync before its entry is deleted.
+// clusterWithConvertedNode4 returns a cluster whose service runs on the remote node node4,
+// which used to be a cluster node. If isInRing is true, node4 starts its messaging daemon
+// again before its node entry is deleted from the CIB. The machine is then both a remote node
+// and a member of the ring.
 func clusterWithConvertedNode4(t *testing.T, isInRing bool) *cluster {
 	t.Helper()
 	c := clusterWithSeparateRingOnNode4(t)
@@ -139,8 +144,10 @@ func (c *cluster) unlistNode4WithoutWaiting() {
 	c.run(1, "corosync-cfgtool -R")
 }
 
-// This test checks that the DC discards the state of a former cluster node when that node leaves the ring after the
-// connection has been defined. The transient standby moves the service without changing the configuration.
+// This test checks that the DC discards the state of a former cluster node that leaves the
+// ring late. Node4 leaves the ring only after it has been defined as a remote node. The test
+// then puts node4 in standby, and the service must move. The standby attribute is transient,
+// so the configuration does not change.
 func TestServiceLeavesRemoteNodeThatLeftTheRingLate(t *testing.T) {
 	t.Parallel()
 	for title, isInRing := range map[string]bool{"control": false, "left late": true} {

@@ -58,8 +58,9 @@ func (c *cluster) startWitness(executor *client.Client, id string) {
 	}
 }
 
-// This test checks that an older executor rejects the newer calls with an error that the controller does not
-// retry, and that it keeps working.
+// This test checks how an executor of the older release handles the calls SetUnits and
+// ExpectArrival, which it does not know. It must reject them with an error that the controller
+// does not retry, and must keep working afterward.
 func TestOlderExecutorRejectsNewerCalls(t *testing.T) {
 	old := releasePrograms(t)
 	c := newCluster(t, 1)
@@ -77,8 +78,10 @@ func TestOlderExecutorRejectsNewerCalls(t *testing.T) {
 	c.startWitness(executor, "vm")
 }
 
-// This test checks that an older executor opens a journal that was written after the newer calls, and that it
-// knows the running resources from before and after those calls. So does the upgraded executor that follows it.
+// This test checks that the executor's journal stays readable across a downgrade and an
+// upgrade. The current executor starts one resource, handles the calls SetUnits and
+// ExpectArrival, and starts a second resource. An older executor then opens the journal,
+// followed by the current executor again. Both must know about both resources.
 func TestOlderExecutorOpensJournalAfterNewerCalls(t *testing.T) {
 	old := releasePrograms(t)
 	for end, sig := range map[string]syscall.Signal{"crash": syscall.SIGKILL, "stop": syscall.SIGTERM} {
@@ -108,8 +111,10 @@ func TestOlderExecutorOpensJournalAfterNewerCalls(t *testing.T) {
 	}
 }
 
-// This test checks that an upgraded controller works with an older executor and an older remote executor, although
-// both reject the list of units, and the remote one rejects the announcement of a migration.
+// This test checks that an upgraded controller works with a local executor and a remote
+// executor of the older release. Both executors reject the call SetUnits, which lists the
+// configured units. The remote executor also rejects ExpectArrival, which announces an
+// incoming migration.
 func TestUpgradedControllerWorksWithExecutorsThatRejectNewerCalls(t *testing.T) {
 	old := releasePrograms(t)
 	c, key := newCluster(t, 3, "token: 3000"), string(lab.NewKey())
@@ -127,7 +132,8 @@ func TestUpgradedControllerWorksWithExecutorsThatRejectNewerCalls(t *testing.T) 
 		" | primitive vm AGENT meta allow-migrate=true | location home vm 100: node1"))
 	c.awaitOutput(1, "crm_mon -1", "RemoteOnline")
 	c.awaitIdle(1)
-	// The unit is neither probed nor started, so no executor calls the init system.
+	// Add an LSB resource, which makes the controller call SetUnits. The resource is banned
+	// from all nodes and is never probed, so no executor calls the host's init system.
 	c.write("unit.xml", 0o644, `<configuration><resources><primitive id="unit" class="lsb" type="absent"/></resources><constraints>`+
 		`<rsc_location id="nowhere" rsc="unit" resource-discovery="never"><rule id="all" score="-INFINITY">`+
 		`<expression id="any" attribute="#uname" operation="defined"/></rule></rsc_location></constraints></configuration>`)

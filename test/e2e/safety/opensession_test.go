@@ -40,9 +40,10 @@ func (c *cluster) commitAround(edit string, concurrent bool, other func()) bool 
 	return err == nil
 }
 
-// This test checks that the members of a deleted group inherit the current version of the group's order
-// constraint. A session deletes the group "a d". Before it commits, another administrator makes the group wait
-// for c. Whether the commit succeeds or is refused, d must start after c.
+// This test checks that the members of a deleted group inherit the latest version of the
+// group's order constraint. A "crm configure" session deletes a group with the members a and
+// d. Before the session commits, another administrator orders the group after resource c.
+// Whether the commit succeeds or is refused, d must start after c.
 func TestMembersOfDeletedGroupInheritConcurrentChangeOfOrder(t *testing.T) {
 	t.Parallel()
 	for title, before := range map[string]string{
@@ -72,9 +73,10 @@ func TestMembersOfDeletedGroupInheritConcurrentChangeOfOrder(t *testing.T) {
 	}
 }
 
-// This test checks that a committed node attribute takes effect. A session puts node3 in standby. Before it
-// commits, another administrator runs "crm node online node3", which creates the node's first attribute set. The
-// commit must either be refused or move the service away.
+// This test checks that a committed node attribute is not overridden by a concurrent change. A
+// "crm configure" session puts node3 in standby. Before the session commits, another
+// administrator runs "crm node online node3", which creates the node's first attribute set.
+// The commit must either be refused or move the service away from node3.
 func TestCommittedStandbyPrevailsOverConcurrentlyCreatedSet(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
@@ -89,9 +91,11 @@ func TestCommittedStandbyPrevailsOverConcurrentlyCreatedSet(t *testing.T) {
 	})
 }
 
-// This test checks that a committed resource default takes effect. A session makes all resources unmanaged. Before
-// it commits, another administrator sets the same default with crm_attribute, which creates a set with another ID.
-// The commit must either be refused or leave the service unmanaged.
+// This test checks that a committed resource default is not overridden by a concurrent change.
+// A "crm configure" session makes all resources unmanaged by default. Before the session
+// commits, another administrator sets the same option with crm_attribute, which creates an
+// attribute set with a different ID. The commit must either be refused or leave the service
+// unmanaged.
 func TestCommittedDefaultPrevailsOverConcurrentlyCreatedSet(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)

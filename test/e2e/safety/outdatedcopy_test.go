@@ -10,13 +10,15 @@ import (
 	"time"
 )
 
-// clusterWithSeparateCIBs starts three nodes whose CIB daemons have their own supervisors. Node1 is the DC.
+// clusterWithSeparateCIBs starts three nodes, of which node1 is the DC. Each CIB daemon runs
+// under a separate "quorate run" process, so that a test can stop that daemon alone.
 func clusterWithSeparateCIBs(t *testing.T, config string) *cluster {
 	t.Helper()
 	return clusterWithSeparateCIBsOf(t, 3, config)
 }
 
-// clusterWithSeparateCIBsOf is like [clusterWithSeparateCIBs] for up to five nodes.
+// clusterWithSeparateCIBsOf is like [clusterWithSeparateCIBs], but starts the given number of
+// nodes, at most five.
 func clusterWithSeparateCIBsOf(t *testing.T, size int, config string) *cluster {
 	t.Helper()
 	c := newCluster(t, size)

@@ -9,8 +9,10 @@ import (
 	"testing"
 )
 
-// This test checks that a site without the ticket fences no node while its probes are interrupted. The service has
-// loss-policy=fence and runs nowhere, so an unfinished probe must not count as a lost ticket.
+// This test checks that an interrupted probe causes no fencing at a site that does not hold
+// the ticket. The service depends on the ticket with loss-policy=fence, and is not running
+// anywhere. An unfinished probe must not make the cluster assume that the service is running
+// without its ticket.
 func TestInterruptedProbeCausesNoFencingWithoutTicket(t *testing.T) {
 	t.Parallel()
 	for title, fault := range map[string]func(c *cluster){

@@ -33,10 +33,11 @@ func TestHealthyRemoteNodeIsNotFencedForPastFailedStart(t *testing.T) {
 	})
 }
 
-// This test checks that a guest node that never answers does not keep a service from starting on a cluster node.
-// The guest has not been reachable at any time after the creation of the status section. In some cases, the
-// cluster retries the guest forever, because the failures of the connection expire or are not fatal. The service
-// must start in those cases too.
+// This test checks that a guest node that never answers does not keep a service from starting
+// on a cluster node. The cluster has not reached the guest since the CIB's status section was
+// created, so the status section has no history for the guest. In some cases, the cluster
+// retries the guest forever, because the failures of the connection expire or are not fatal.
+// The service must start in those cases too.
 func TestServiceAvoidsGuestThatHasNeverAnswered(t *testing.T) {
 	const (
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 " +

@@ -37,8 +37,9 @@ func TestFailedStopSurvivesExecutorRestartWhileControllerIsPaused(t *testing.T) 
 	}
 }
 
-// This test checks that a daemon survives if a promotion launches it in the agent's own process group while the
-// executor is down.
+// This test checks that a restarted executor does not kill a daemon that a promote action has
+// launched. The promotion finishes while the executor is down, and leaves the daemon running
+// in the agent's own process group.
 func TestDaemonOfPromotionSurvivesExecutorOutage(t *testing.T) {
 	c := newHookedCluster(t, hookedClone)
 	c.write("hook-promote-node3", 0o644, awaitResume+

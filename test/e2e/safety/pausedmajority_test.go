@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// This test checks that the only node that kept running is not fenced after the other two nodes were paused
-// together, as happens to virtual machines on one host. In the control, the pause is shorter than the token timeout.
+// This test pauses two of three nodes at the same time, as can happen to virtual machines that
+// share a host. After they resume, they must not fence the third node, which has kept running.
+// In the control case, the pause is shorter than the token timeout.
 func TestRunningNodeIsNotFencedAfterPauseOfItsPeers(t *testing.T) {
 	for _, pause := range []time.Duration{600 * time.Millisecond, 2 * time.Second} {
 		for _, running := range []int{1, 3} {

@@ -5,8 +5,10 @@ package safety
 
 import "testing"
 
-// This test checks that a migration which waits for the fencing of its source does not hold up the recovery of another
-// service, and does not make the DC plan again and again. In the control case, no migration is requested.
+// This test checks that a postponed live migration does not disturb the DC. The migration is
+// postponed because its source node is about to be fenced. In the meantime, the DC must still
+// recover another service, and must not run the scheduler in a loop. In the control case, no
+// migration is requested.
 func TestPostponedMigrationLeavesDCIdle(t *testing.T) {
 	const (
 		other = "primitive other ocf:test:traced op monitor interval=1s\nlocation there other 100: node1\n"

@@ -11,9 +11,10 @@ import (
 	"time"
 )
 
-// rackAgent is a fence agent for one of two power strips. It switches an outlet by creating or removing the file
-// off-UNIT-NODE, and answers after [rack.watch] has applied the change. If linger-UNIT-ACTION exists, the agent
-// then waits for the number of seconds in that file.
+// rackAgent is a fence agent for one of two power strips. It switches an outlet by creating or
+// removing the file off-UNIT-NODE, and then waits until [rack.watch] has applied the change.
+// If the file linger-UNIT-ACTION exists, the agent sleeps for the number of seconds in that
+// file before it exits.
 const rackAgent = `#!/bin/sh
 cd @DIR@
 eval "$(grep -E '^(action|plug|unit)=')"
@@ -36,7 +37,8 @@ primitive b stonith:fence_rack params unit=b pcmk_host_list="node1 node2 node3"
 fencing_topology a,b
 `
 
-// A rack is a cluster whose nodes have two power supplies. A node dies when both are off, and boots when one returns.
+// A rack is a cluster whose nodes each have two power supplies. A node loses power when both
+// supplies are off, and boots when either is switched back on.
 type rack struct {
 	*cluster
 	size int
@@ -63,8 +65,10 @@ func newRack(t *testing.T, size, holder int, config string) *rack {
 	return r
 }
 
-// watch applies the state of the outlets to the nodes, and checks that the service never runs twice. It returns
-// when the period has passed, or when the log of the outlets contains the given text, unless that is empty.
+// watch powers nodes off and on according to the state of their outlets, and checks that the
+// service never runs twice. If the argument until is empty, watch returns after the given
+// period. Otherwise, it returns as soon as outlets.log contains that text, and fails the test
+// if the period ends first.
 func (r *rack) watch(period time.Duration, until string) {
 	r.t.Helper()
 	for end := time.Now().Add(period); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
@@ -118,8 +122,9 @@ func powerCycled(node int) string {
 	return switchedOff(node) + ", a on " + name(node) + ", b on " + name(node)
 }
 
-// This test checks that a node with two power supplies is fenced exactly once, and is left in the requested state,
-// if the DC or the requesting node changes during the fencing.
+// This test checks that a node with two power supplies is fenced exactly once, even if the
+// fencing is disturbed. For example, the DC or the requesting node leaves the cluster during
+// the fencing. The target must end up powered off or rebooted, as requested.
 func TestTwoSuppliesAreSwitchedOnce(t *testing.T) {
 	t.Parallel()
 	t.Run("DC asks for its own power-off", func(t *testing.T) {
@@ -178,7 +183,8 @@ func TestTwoSuppliesAreSwitchedOnce(t *testing.T) {
 	})
 }
 
-// This test checks that a shutdown lock neither hides a failure nor outlasts its limit.
+// This test checks that a shutdown lock does not prevent the recovery from a failure, and that
+// the lock ends when shutdown-lock-limit expires.
 func TestShutdownLockDoesNotPreventRecovery(t *testing.T) {
 	const locking = "property shutdown-lock=true"
 	t.Parallel()

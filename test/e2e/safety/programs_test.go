@@ -76,8 +76,9 @@ func (v *programVariant) programs(t *testing.T) string {
 	return v.dir
 }
 
-// latestRelease is an installation of the latest release. The tests expect all programs in one directory, so the
-// directory of the daemons gets a hard link to the quorate program.
+// latestRelease is an installation of the latest release. The tests expect all programs to be
+// in one directory, so the quorate program is hard-linked into the directory that holds the
+// daemons.
 var latestRelease = newProgramVariant(func(image string) error {
 	if err := release.Install(context.Background(), "../../..", release.Latest, image); err != nil {
 		return err

@@ -32,8 +32,9 @@ func quorumDiskCluster(t *testing.T, bin, diskSettings, watchdogTimeout string) 
 	return c
 }
 
-// restartNode1ThenStopNode2 restarts the stack of node1, waits until that node is online and runs the service, and
-// stops the stack of node2. If awaitsVote is set, it also waits for the disk's vote before it stops node2.
+// restartNode1ThenStopNode2 restarts the cluster stack on node1, and waits until node1 is
+// online and runs the service. It then stops the stack on node2. If awaitsVote is true, the
+// function first waits until node1 has the quorum disk's vote again.
 func (c *cluster) restartNode1ThenStopNode2(awaitsVote bool) {
 	c.stop(1)
 	c.start(1)
@@ -46,11 +47,12 @@ func (c *cluster) restartNode1ThenStopNode2(awaitsVote bool) {
 	c.stop(2)
 }
 
-// This test checks that updating two nodes one after the other does not reset the node that was updated first. The
-// cluster uses a quorum disk and watchdog fencing, and is in maintenance mode. The stack of node1 is restarted, and
-// the stack of node2 is stopped as soon as node1 is online again. Nothing fails. In the control case, the
-// administrator also waits until the disk votes again. Both watchdog timeouts are twice the disk's lease, as the
-// documentation recommends.
+// This test checks that a rolling update of two nodes does not reset the node that was updated
+// first. The cluster uses a quorum disk and watchdog fencing, and is in maintenance mode. An
+// administrator restarts the cluster stack on node1, and stops the stack on node2 as soon as
+// node1 is online again. The test injects no fault. In the control case, the administrator
+// also waits until node1 has the disk's vote again. In each configuration, the watchdog
+// timeout is twice the disk's lease time, as the documentation recommends.
 func TestRollingRestartWithQuorumDiskDoesNotResetNode(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, tc := range map[string]struct{ diskSettings, watchdogTimeout string }{
@@ -69,8 +71,10 @@ func TestRollingRestartWithQuorumDiskDoesNotResetNode(t *testing.T) {
 	}
 }
 
-// This test checks that the same procedure does not stop the service on node1 if the cluster is not in maintenance
-// mode. All settings have their default or recommended values.
+// This test checks that a rolling restart of two nodes with a quorum disk does not stop the
+// service on node1. An administrator restarts the cluster stack on node1, and stops the stack
+// on node2 as soon as node1 runs the service again. The cluster is not in maintenance mode,
+// and all settings have their default or recommended values.
 func TestRollingRestartWithQuorumDiskKeepsService(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, hurries bool) {

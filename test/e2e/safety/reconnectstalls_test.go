@@ -29,8 +29,9 @@ func (c *cluster) wantRecoveryOfKilledService(node int) {
 	}
 }
 
-// This test checks that a daemon of the DC does its job after it has crashed and restarted while another daemon was
-// stalled. The stall lasts 2.5 s, which is longer than the timeout for connecting to a local daemon.
+// This test checks that the DC can still recover a service after one of its daemons has
+// crashed and restarted while another daemon was stalled. The stall lasts 2.5 s, which is
+// longer than the timeout for connecting to a local daemon.
 func TestServiceIsRecoveredAfterRestartDuringStall(t *testing.T) {
 	for _, pair := range [][2]string{
 		{"crmd", "messagingd"},
@@ -67,9 +68,10 @@ func TestServiceIsRecoveredAfterRestartDuringStall(t *testing.T) {
 	}
 }
 
-// This test checks that a failed service is recovered in time although the DC cannot read the directory of the archived
-// scheduler inputs. A named pipe takes the place of a file on a hung disk. The scheduler reads that file when it first
-// plans the recovery of a failure.
+// This test checks that a failed service is recovered in time even if the disk that holds the
+// DC's saved scheduler inputs hangs. To simulate the hang, the test replaces the file
+// pe-warn.last with a named pipe. The scheduler reads that file the first time that it plans a
+// recovery from a failure.
 func TestServiceIsRecoveredWhileInputArchiveHangs(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3, "token: 5000")

@@ -5,14 +5,17 @@ package safety
 
 import "testing"
 
-// In the tests in this file, node2 holds the connection of node4, and the resource "a" can migrate live and prefers
-// node4. The connection's stop takes a few seconds, as on a busy node, so the DC plans while that stop is pending.
+// migratableOnNode4 is the setup for the tests in this file. Node2 runs the connection to the
+// remote node node4. The resource "a" supports live migration and prefers node4. Stopping the
+// connection takes a few seconds, as it would on a busy node, so the scheduler runs again
+// while that stop is pending.
 const migratableOnNode4 = "load REMOTE op stop start-delay=6s timeout=20s | location c node4 100: node2" +
 	" | primitive a AGENT meta allow-migrate=true | location l a 100: node4 | location l3 a 50: node3; runs a-node4;"
 
-// This test checks that a resource does not migrate back to a remote node that is shutting down. A holder of
-// release 70c3bf3 erases the shutdown request before the connection has stopped. The first DC, node1, is upgraded in
-// both layouts, and the layout "nnno" is the control.
+// This test checks that a resource does not migrate back to a remote node that is shutting
+// down. The risk arises if the node that runs the connection has release 70c3bf3, which erases
+// the remote node's shutdown request before the connection has stopped. In every layout, the
+// first DC, node1, runs this build. The layout "nnno" is the control case.
 func TestNothingMigratesToRemoteNodeThatOlderHolderReleases(t *testing.T) {
 	t.Parallel()
 	for _, layout := range []string{"nnno", "nono", "nooo"} {
@@ -22,8 +25,10 @@ func TestNothingMigratesToRemoteNodeThatOlderHolderReleases(t *testing.T) {
 	}
 }
 
-// This test checks that a resource does not migrate to a remote node whose connection is enabled again after its
-// daemon has died. In the control, the connection has stopped before it is enabled.
+// This test checks that a resource does not migrate to a remote node whose daemon has died. An
+// administrator disables the node's connection resource. While the connection is still
+// stopping, the remote daemon dies and the administrator enables the connection again. In the
+// control case, the connection has stopped by then.
 func TestNothingMigratesToRemoteNodeWhoseConnectionIsStopping(t *testing.T) {
 	t.Parallel()
 	for state, wait := range map[string]string{"stopping": "pause 3 &", "stopped": "pause 12"} {

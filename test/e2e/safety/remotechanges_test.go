@@ -190,7 +190,8 @@ func TestAddingContainerToRemoteNodeDoesNotDuplicateService(t *testing.T) {
 	}
 }
 
-// clusterWithExplicitGuest runs the service in a guest that has an explicit connection and no fence device.
+// clusterWithExplicitGuest returns a cluster that runs the service in a guest node. The guest
+// has an explicitly configured connection resource, and no fence device can fence the guest.
 func clusterWithExplicitGuest(t *testing.T) *cluster {
 	t.Helper()
 	c := startedCluster(t, strings.Replace(fenceDevice, " node4", "", 1)+service)

@@ -6,7 +6,9 @@ package safety
 import "testing"
 
 const (
-	// The service is loaded in a step, because the wait for an idle cluster would outlast the start delay.
+	// The service is loaded by a script step rather than with the initial configuration. After
+	// loading the initial configuration, the test waits for the cluster to become idle, and
+	// the monitor's start delay would expire during that wait.
 	delayedService  = "|load primitive svc ocf:test:traced op monitor interval=2s start-delay=14s\n"
 	delayedOnRemote = tracedRemote + delayedService + "location far svc 200: node4|event start svc|sleep 1"
 	delayedInGuest  = tracedGuest + delayedService + "location far svc 200: g|event start svc|sleep 1"
@@ -17,8 +19,9 @@ const (
 	stepsCrashHeals = "|never fencing|sh rm up.svc.*|event stop svc"
 )
 
-// This test checks that a waiting monitor on a remote or guest node is paused by maintenance mode, and resumes
-// afterward. The connection is disturbed during the monitor's start delay.
+// This test checks that maintenance mode pauses a monitor on a remote or guest node while that
+// monitor is still waiting for its start delay. The monitor must resume after the maintenance.
+// Each case disturbs the connection to the node in a different way during the start delay.
 func TestWaitingRemoteMonitorIsPausedAndResumed(t *testing.T) {
 	const rest = stepsPause + stepsWorkByHand + stepsUnharmed + stepsCrashHeals
 	runNestedCases(t, map[string]string{
@@ -32,8 +35,9 @@ func TestWaitingRemoteMonitorIsPausedAndResumed(t *testing.T) {
 	})
 }
 
-// This test checks that a monitor with a start delay is started even if its node is disturbed when the DC orders it.
-// The DC does not wait for the result of such a monitor.
+// This test checks that a monitor with a start delay is not lost if its node has a fault just
+// when the DC requests the monitor. The DC does not wait for the result of a monitor that has
+// a start delay.
 func TestDelayedMonitorStartsAfterDisturbedOrder(t *testing.T) {
 	const (
 		local  = delayedService + "location home svc 100: node3|event start svc|sleep 1"
@@ -51,8 +55,11 @@ func TestDelayedMonitorStartsAfterDisturbedOrder(t *testing.T) {
 	})
 }
 
-// This test checks that a service is left alone after a maintenance that began during a network outage of its remote
-// node. The cluster cannot cancel the monitor then, so the monitor sees the service while it is stopped by hand.
+// This test checks that the cluster ignores a monitor failure that happened on an unreachable
+// remote node during maintenance. The maintenance begins during a network outage, so the
+// cluster cannot cancel the service's monitor. An administrator stops the service by hand for
+// a while, and the monitor fails. After the maintenance, the cluster must neither stop the
+// service nor fence the node.
 func TestMonitorResultFromMaintenanceIsIgnoredAfterReconnect(t *testing.T) {
 	const (
 		svc    = "primitive svc ocf:test:traced op monitor interval=30s on-fail=fence\n"
@@ -68,7 +75,8 @@ func TestMonitorResultFromMaintenanceIsIgnoredAfterReconnect(t *testing.T) {
 	})
 }
 
-// This test checks that a lost remote node is recovered while the monitor of its connection waits for its start delay.
+// This test checks that the cluster recovers from the loss of a remote node even if the
+// monitor of the node's connection is still waiting for its start delay.
 func TestRemoteNodeIsRecoveredDuringStartDelayOfConnection(t *testing.T) {
 	const (
 		remote = "|load primitive node4 ocf:pacemaker:remote params server=127.0.0.14 reconnect_interval=10s " +

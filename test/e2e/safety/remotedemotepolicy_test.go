@@ -16,8 +16,10 @@ func TestQuorumLossDemotesInstanceOnRemoteNode(t *testing.T) {
 	runWalkCases(t, map[string]string{"member": script("demote", "node2"), "remote": script("demote", "node4"), "stop policy": script("stop", "node4")})
 }
 
-// This test revokes a ticket on which the promoted role and a prerequisite of the connection depend. The instance on
-// the remote node must be demoted and stopped before the prerequisite stops.
+// This test checks the order of actions after a ticket is revoked. Two things depend on the
+// ticket: the promoted role of a clone on a remote node, and a prerequisite of the connection
+// to that node. The instance on the remote node must be demoted and stopped before the
+// prerequisite stops.
 func TestRevokedTicketDemotesInstanceOnRemoteNode(t *testing.T) {
 	script := func(policy string) string {
 		return tracedRemote + "|crm_ticket -t site --grant --force|load " + tracedDatabase +
@@ -30,7 +32,8 @@ func TestRevokedTicketDemotesInstanceOnRemoteNode(t *testing.T) {
 	runWalkCases(t, map[string]string{"stop": script("stop"), "demote": script("demote")})
 }
 
-// This test checks that the default no-quorum-policy stops an instance on a remote node that also has to be demoted.
+// This test checks that an instance on a remote node is stopped when quorum is lost under the
+// default no-quorum-policy. At that time, the instance is already waiting to be demoted.
 func TestQuorumLossStopsDemotingInstanceOnRemoteNode(t *testing.T) {
 	script := func(node string) string {
 		return "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=2s timeout=6s\n" +

@@ -5,8 +5,10 @@ package safety
 
 import "testing"
 
-// This test checks that the cluster keeps track of a service in a container that has failed to stop, whichever way the
-// guest node is removed and the failure is cleared. It also checks that the administrator can end the block.
+// This test checks that the cluster keeps track of a service inside a guest node whose
+// container has failed to stop. Each case removes the guest node from the configuration and
+// clears the failure in a different way. The service must stay blocked in all cases. The test
+// also checks that an administrator can unblock the service with "stonith_admin --confirm".
 func TestFailedStopOfRemovedGuestIsKeptUntilConfirmed(t *testing.T) {
 	const (
 		blocks  = "op_defaults on-fail=block\n"
@@ -31,9 +33,10 @@ func TestFailedStopOfRemovedGuestIsKeptUntilConfirmed(t *testing.T) {
 	})
 }
 
-// This test checks the cleanup of a container's failed stop if the container is no longer a guest node or runs on a
-// remote node, and after a daemon restart. The service inside must not be started or promoted elsewhere
-// until the container is down.
+// This test checks that cleaning up a container's failed stop does not make the cluster forget
+// the service inside the container. That service must not be started or promoted elsewhere
+// until the container is down. The cases include a container that is no longer configured as a
+// guest node, a container that runs on a remote node, and a daemon restart before the cleanup.
 func TestCleanupAfterFailedStopOfReconfiguredContainer(t *testing.T) {
 	const (
 		blocks = "op_defaults on-fail=block\n"
@@ -60,8 +63,10 @@ func TestCleanupAfterFailedStopOfReconfiguredContainer(t *testing.T) {
 	})
 }
 
-// This test checks that a service does not start in a guest node's new container while it still runs in the former
-// container, which has been deleted and has failed to stop. In the control cases, the new container has another node name.
+// This test checks that a service does not start in a guest node's new container while it
+// still runs in the old container. An administrator deletes the old container, which then
+// fails to stop, and adds a new container with the same guest node name. In the control cases,
+// the new container has a different node name.
 func TestServiceWaitsForFormerContainerOfItsGuestNode(t *testing.T) {
 	const (
 		blocks = "op_defaults on-fail=block\n"

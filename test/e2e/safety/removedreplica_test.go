@@ -5,7 +5,8 @@ package safety
 
 import "testing"
 
-// Parts of the scripts in this file. The replica box-1 is promoted and runs on node1.
+// These constants are building blocks for the test scripts in this file. They describe a
+// bundle whose replica box-1 is promoted and runs on node1.
 const (
 	secondReplicaLeads = "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 add-host=false primitive db\n" +
 		"location first box 200: node3\nlocation second box 100: node1\nlocation top box role=Promoted 100: node1\n"

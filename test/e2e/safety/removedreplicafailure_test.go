@@ -5,9 +5,10 @@ package safety
 
 import "testing"
 
-// This test checks that a cleanup does not make the cluster forget what runs in a removed container that has failed to
-// stop. The container belongs to a removed replica or a deleted guest node, and the resource inside is still
-// configured. That resource must not be started or promoted elsewhere until the container is down.
+// This test checks that a cleanup does not make the cluster forget a resource inside a
+// container that has failed to stop. The container has been removed from the configuration,
+// either as a bundle replica or as a guest node, but the resource is still configured. That
+// resource must not be started or promoted elsewhere until the container is down.
 func TestCleanupOfRemovedContainerDoesNotDuplicateItsService(t *testing.T) {
 	const (
 		lower      = `|edit replicas="2" replicas="1"`
@@ -22,7 +23,7 @@ func TestCleanupOfRemovedContainerDoesNotDuplicateItsService(t *testing.T) {
 		guest = blocks + tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle" +
 			"|sh touch fail.stop.svc fail.stop.vm"
 		deleted = guest + "|crm -F configure delete vm|sleep 4"
-		// The administrator ends the container by hand.
+		// These commands simulate an administrator who kills the container by hand.
 		kill        = "kill -9 $(cat up.vm.node3); rm up.vm.node3 up.svc.vm@node3"
 		killReplica = "kill -9 $(cat up.box-podman-1.node1); rm up.box-podman-1.node1 *p.db.box-podman-1@node1"
 		recovered   = "|sleep 2|crm resource cleanup"

@@ -37,15 +37,17 @@ func TestRemovedReplicaIsDemotedBeforeAnotherIsPromoted(t *testing.T) {
 	runNestedCases(t, removalCases("", "|sh echo 8 >slow.demote.db"))
 }
 
-// This test checks that a removed replica keeps the orders of its bundle. The resource "app" is ordered after the
-// bundle's promotion, so it must stop before the removed replica is demoted.
+// This test checks that a bundle's order constraints still apply to a replica that has been
+// removed from the bundle. The resource "app" is ordered after the bundle's promotion, so it
+// must stop before the removed replica is demoted.
 func TestDependentStopsBeforeRemovedReplicaIsDemoted(t *testing.T) {
 	const app = "primitive app ocf:test:traced\norder o Mandatory: box:promote app:start|sh echo 4 >slow.stop.app"
 	runNestedCases(t, removalCases("leads=up.app", app))
 }
 
-// This test checks the same order for a clone whose promoted instance is removed by lowering clone-max. In the
-// control, the instances are anonymous.
+// This test checks that a resource that is ordered after a clone's promotion stops before a
+// removed instance is demoted. The clone is globally unique, and an administrator removes its
+// promoted instance by lowering clone-max. In the control case, the clone is anonymous.
 func TestDependentStopsBeforeRemovedInstanceIsDemoted(t *testing.T) {
 	const (
 		clone = "primitive db ocf:test:traced params many=1 leads=up.app op monitor interval=3s op monitor interval=2s role=Promoted\n" +

@@ -6,15 +6,19 @@ package safety
 import "testing"
 
 const (
-	// sameService makes the test agent ignore a final 2 in the name of a resource. It then treats base and base2 as one
-	// service, as an agent does that identifies a service by its parameters.
+	// sameService makes the test agent ignore a trailing "2" in a resource's name. The agent
+	// then treats base and base2 as the same service, like a real agent that identifies a
+	// service by its parameters.
 	sameService = `|sh sed -i 's/^r=.*/&; r=${r%2}/' ocf/test/traced`
 	renameBase  = `|edit "base" "base2"`
 	baseIsUp    = `|sh ls up.base* && exit; echo VIOLATION: the service is down >>events.log`
 )
 
-// Like ocf:heartbeat:Route, the agent checks whether the service is active and then removes it, and fails if the removal fails.
-// Repeating its stop is safe, but running two stops at once is not. The control restarts the resource under its name.
+// This test checks that renaming a resource does not cause two concurrent stops of the same
+// service. Like ocf:heartbeat:Route, the agent's stop action first checks whether the service
+// is active, then removes it, and fails if the removal fails. Two consecutive stops are
+// therefore safe, but two concurrent stops are not. The control case restarts the resource
+// without renaming it.
 func TestRenameDoesNotStopOneServiceTwiceAtOnce(t *testing.T) {
 	const (
 		config = "primitive base ocf:test:traced op monitor interval=2s" + sameService +
@@ -36,8 +40,9 @@ func TestRenamedGuestIsNotFenced(t *testing.T) {
 	})
 }
 
-// A renamed virtual machine must keep running until the service in it has stopped. The control restarts the machine
-// under its name.
+// This test checks that a guest node's virtual machine keeps running after a rename until the
+// service inside it has stopped. The control case restarts the virtual machine without
+// renaming it.
 func TestRenamedMachineWaitsForItsFormerGuest(t *testing.T) {
 	const (
 		config = tracedGuest + "primitive svc ocf:test:traced\nlocation far svc 200: g|file up.svc.vm@*|idle" + sameService +
@@ -50,7 +55,9 @@ func TestRenamedMachineWaitsForItsFormerGuest(t *testing.T) {
 	})
 }
 
-// The stop of the address really makes the container unreachable here. The connection must not fail.
+// This test checks that the connection to a bundle's replica does not fail when the bundle is
+// renamed. The test patches the IPaddr2 agent so that stopping the replica's IP address makes
+// the container unreachable, as it would on a real host.
 func TestRenamedBundleKeepsItsConnection(t *testing.T) {
 	const (
 		config = tracedService + serviceBundle + `|file up.svc.*|idle|sh echo 4 >slow.stop.svc` +
@@ -66,8 +73,10 @@ func TestRenamedBundleKeepsItsConnection(t *testing.T) {
 	})
 }
 
-// Two resources have the same agent and parameters, and the agent tells them apart by name. One is deleted, and the
-// other is refreshed. The control refreshes without a deletion.
+// This test checks that deleting a resource does not restart another resource that has the
+// same agent and parameters. The agent tells the two apart by their names. An administrator
+// deletes one resource and refreshes the other, which must keep running. In the control case,
+// the first resource is only stopped.
 func TestDeletionDoesNotRestartRefreshedLookalike(t *testing.T) {
 	const (
 		config = "primitive one ocf:test:traced\nprimitive two ocf:test:traced\nlocation l two 100: node3\ncolocation c inf: one two" +

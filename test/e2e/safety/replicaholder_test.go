@@ -46,7 +46,8 @@ func TestFencingOfClusterNodeDoesNotCountForUnmanagedReplica(t *testing.T) {
 		maintenance = "|crm node maintenance node4|idle"
 		unbiased    = promotedOnRemote + "|crm configure delete lead|idle"
 		loss        = "|off 3|event fenced node3|sleep 8"
-		// The replica may be recorded as down only if its container has stopped.
+		// If any node has logged that the replica's guest node is down, check that the
+		// replica's container has really stopped.
 		honest = "|sh if grep 'a guest node is down' node?.log; then grep 'stop box-podman-. node4' events.log; fi"
 		move   = "|off 3|event fencing node3|load location lead box role=Promoted 100: node2|event fenced node3|sleep 8"
 	)

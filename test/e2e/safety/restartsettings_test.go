@@ -13,8 +13,9 @@ import (
 
 // The tests in this file change settings of corosync.conf that are read only at startup.
 
-// checkNoSecondQuorumFences fails the test if a node is fenced during the period, or if node1 and node2 both have quorum
-// in different rings at its end.
+// checkNoSecondQuorumFences fails the test if a node is fenced during the given period. It
+// also fails the test if, at the end of that period, node1 and node2 are in different rings
+// and both have quorum.
 func (c *cluster) checkNoSecondQuorumFences(period time.Duration) {
 	c.t.Helper()
 	for began := time.Now(); time.Since(began) < period && c.fencings() == 0; {
@@ -32,8 +33,10 @@ func (c *cluster) hasQuorum(node int) bool {
 	return strings.Contains(out, "Quorate:          Yes")
 }
 
-// restartNode1WithNewSetting runs the service on node2 of two nodes that use an arbitration server. It changes a setting
-// in both files, reloads them, and restarts node1. The setting is the cluster name if renames is set, and netmtu otherwise.
+// restartNode1WithNewSetting starts a two-node cluster with an arbitration server, and runs
+// the service on node2. It then changes a setting in corosync.conf on both nodes, reloads the
+// configuration, and restarts node1. The setting is cluster_name if the argument renames is
+// true, and netmtu otherwise.
 func restartNode1WithNewSetting(t *testing.T, bin, fencing string, renames bool) *cluster {
 	c := newClusterWithArbiter(t, 2, os.Getenv("QUORATE_SAFETY"))
 	c.bin = bin
@@ -55,8 +58,9 @@ func restartNode1WithNewSetting(t *testing.T, bin, fencing string, renames bool)
 	return c
 }
 
-// This test checks that a rolling restart with a new cluster name does not give both nodes the vote of the
-// arbitration server. Nothing fails. Node2 is healthy and runs the service, and must not be fenced.
+// This test checks that the arbitration server does not vote for both nodes during a rolling
+// restart with a new cluster name. The test injects no fault. Node2 is healthy and runs the
+// service, so it must not be fenced.
 func TestRollingRenameWithArbiterKeepsOneQuorum(t *testing.T) {
 	withControl(t, func(t *testing.T, renames bool) {
 		c := restartNode1WithNewSetting(t, os.Getenv("QUORATE_SAFETY"), fenceDevice, renames)
@@ -68,7 +72,8 @@ func TestRollingRenameWithArbiterKeepsOneQuorum(t *testing.T) {
 	})
 }
 
-// This test checks that the same procedure does not start the service twice in a cluster with watchdog fencing.
+// This test checks that a rolling restart with a new cluster name does not make the service
+// run twice. The cluster has two nodes, and uses an arbitration server and watchdog fencing.
 func TestRollingRenameWithArbiterAndWatchdogsKeepsOneInstance(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, renames bool) {
@@ -103,8 +108,10 @@ func TestRemovalOfLastManStandingKeepsOneQuorum(t *testing.T) {
 	})
 }
 
-// This test checks that the remaining nodes get quorum at a cold start after a node has been removed as documented.
-// With allow_downscale, that takes the step that the log describes. The control case has only wait_for_all.
+// This test checks that the remaining nodes get quorum at a cold start after a node has been
+// removed with the documented procedure. With allow_downscale, the nodes remember the former
+// size of the cluster, so the administrator must also delete their ev_tracking files, as the
+// log advises. The control case uses only wait_for_all.
 func TestColdStartAfterRemovalWithDownscale(t *testing.T) {
 	withControl(t, func(t *testing.T, downscales bool) {
 		options := "wait_for_all: 1\n" + map[bool]string{true: "allow_downscale: 1\n"}[downscales]

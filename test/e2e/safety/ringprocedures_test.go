@@ -42,8 +42,9 @@ func (c *cluster) checkNoFencingOrStop(period time.Duration) {
 	}
 }
 
-// startWithTwoLinks is like startWithServiceOnNode3, but gives each node a second link. It then drops the packets that match
-// an nft expression, unless that is empty.
+// startWithTwoLinks is like startWithServiceOnNode3, but gives each node a second link. If the
+// argument failure is not empty, it is an nft expression, and the function then drops the
+// packets that match it.
 func (c *cluster) startWithTwoLinks(failure string) {
 	c.editRingFiles(`ring0_addr: 127.0.0.(\d+)`, "$0\nring1_addr: 127.0.1.$1", 1, 2, 3)
 	c.editRingFiles("udpu", "knet", 1, 2, 3)
@@ -65,8 +66,10 @@ func (c *cluster) requireLastLinkKept() {
 
 const failedPortOfNode3 = "ip saddr 127.0.0.13 drop; ip daddr 127.0.0.13"
 
-// This test checks that no node is fenced if an administrator tries to give up a failed network in one reload. Every node
-// needs a ring0_addr, so the administrator moves the failed link 0 to the network of link 1, and removes link 1.
+// This test checks that no node is fenced if an administrator tries to stop using a failed
+// network with a single reload of corosync.conf. Link 0 has failed, but cannot simply be
+// removed, because every node needs a ring0_addr. The administrator therefore gives link 0 the
+// addresses of link 1, and removes link 1.
 func TestGivingUpFailedLinkFencesNoNode(t *testing.T) {
 	for title, failure := range map[string]string{"control": "", "failed port": failedPortOfNode3, "failed switch": "ip daddr 127.0.0.0/24"} {
 		t.Run(title, func(t *testing.T) {
@@ -97,7 +100,8 @@ func TestReplacingLastWorkingLinkFencesNoNode(t *testing.T) {
 	c.checkNoFencingOrStop(12 * time.Second)
 }
 
-// This test checks that a reload which changes the timers by a large factor disturbs nothing.
+// This test checks that no node is fenced and no service is stopped if a reload of
+// corosync.conf raises or lowers the ring's timeouts by a large factor.
 func TestLargeChangeOfTimersFencesNoNode(t *testing.T) {
 	for title, timers := range map[string]string{
 		"token":     "token: 60000",
@@ -118,8 +122,10 @@ func TestLargeChangeOfTimersFencesNoNode(t *testing.T) {
 	}
 }
 
-// This test checks that the survivors are not reset if a node fails while the token timeouts differ. The new file
-// is on all nodes, but only node2 has read it, because that node was restarted before the reload.
+// This test checks that watchdogs do not reset the healthy nodes if a node fails while the
+// nodes use different token timeouts. A corosync.conf with a new timeout has been copied to
+// all nodes, but has not been reloaded. Only node2 uses the new timeout, because node2 has
+// been restarted.
 func TestLossWhileTokenTimeoutsDifferResetsNoSurvivor(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, tc := range map[string]struct{ before, after string }{
@@ -140,8 +146,10 @@ func TestLossWhileTokenTimeoutsDifferResetsNoSurvivor(t *testing.T) {
 	}
 }
 
-// This test checks that a node which misses a reload is not taken for reset too early, and that it rejoins. The
-// reload lowers the token timeout and changes the key while the node with the service is cut off.
+// This test checks that watchdog fencing stays safe if a node misses a reload of
+// corosync.conf. The node that runs the service is isolated, and the other nodes then reload a
+// lower token timeout and a new key. They must not take over the service before the isolated
+// node's watchdog has reset it.
 func TestNodeThatMissesNewKeyAndTimersIsResetInTime(t *testing.T) {
 	c := fakeWatchdogCluster(t, fakeWatchdogPrograms(t), "token: 4000")
 	c.write("slow-stop", 0o644, "15")
@@ -173,7 +181,9 @@ func TestNodeWithNewIDIsResetBeforeTakeover(t *testing.T) {
 	c.awaitService(2, 3)
 }
 
-// This test checks that a restart of messagingd right after a change of the key and all addresses disturbs nothing.
+// This test checks that no node is fenced and no service is stopped if messagingd crashes and
+// restarts just after a reload of corosync.conf. The reload changes the authentication key and
+// the addresses of all nodes.
 func TestMessagingCrashAfterNewKeyAndAddressesFencesNoNode(t *testing.T) {
 	c := newCluster(t, 3, "token: 3000")
 	c.startWithServiceOnNode3()
