@@ -58,9 +58,9 @@ type Event interface{ groupEvent() }
 type Message struct {
 	From MemberID
 	Body []byte
-	// Transitional is true if the message is delivered after members were lost, but before the [ConfigChange] that
-	// reports the loss. In that case, the lost members might have received earlier messages that this node will
-	// never receive.
+	// Transitional is true if the message is delivered during a membership change: some
+	// members have already been lost, but the [ConfigChange] that reports the loss is still to
+	// come. This node might have missed earlier messages that the lost members received.
 	Transitional bool
 }
 

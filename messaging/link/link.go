@@ -87,9 +87,9 @@ type peerState struct {
 	check lossCheck
 	// steady is how long packets from the peer have been arriving without a long gap; see [Core.believesDeafness].
 	steady time.Duration
-	// isUnproven is set when a packet from the peer arrives during a loss check, which is a measurement of the
-	// peer's packet loss. The flag is cleared when the peer passes a loss check. If the peer goes down while the
-	// flag is set, the peer stays down until it passes a loss check.
+	// isUnproven is set if the peer was heard during a measurement of its packet loss (a loss
+	// check) but has not passed a check since. If the peer goes down in this state, a single
+	// packet does not bring it back up. The peer must first pass a loss check.
 	isUnproven bool
 	// isLate is set while the peer is down because of Config.MaxDelay.
 	isLate bool
@@ -112,10 +112,10 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// The field named returned holds the remaining time of a grace period, during which silent peers are not
-	// declared dead. The period starts when a packet arrives from a peer that has been silent for almost
-	// Config.NodeLimit. Such a packet can mark the end of a network outage, and packets from the other peers might
-	// take a little longer to arrive.
+	// returned is the remaining time of a grace period in which silent peers are not declared
+	// dead. The period starts when a peer that was about to time out is heard again. A network
+	// outage may just have ended, so the other peers get a little more time for their packets
+	// to arrive.
 	returned time.Duration
 	// The field named silent is the time that has passed since this node last sent a multicast heartbeat.
 	silent time.Duration
@@ -327,7 +327,9 @@ func (c *Core) Tick(now time.Duration) []Action {
 	for _, id := range c.order {
 		out = c.checkTimeouts(id, out)
 	}
-	// If several peers have fallen silent together, this node may have stopped receiving while they still hear it.
+	// If several peers were up and all have now fallen silent, the likely cause is that this
+	// node has stopped receiving. The peers might still hear this node, so tell them about the
+	// fault.
 	if wereUp > 1 && len(c.Down()) == len(c.order) {
 		c.announceDeafness()
 	}
@@ -355,9 +357,10 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 // network works.
 func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval() + 2*c.cfg.Tick() }
 
-// shouldDelayPeerDown reports whether to wait before declaring a silent peer dead. It returns true if there is a
-// sign that the fault is on this node. The signs are that a second peer is unusually silent, has not yet passed
-// its loss check, or has only just ended a long silence. The delay prevents the following failure:
+// shouldDelayPeerDown reports whether to wait before declaring a silent peer dead. It returns
+// true if a second peer is in trouble too, which suggests that the fault is on this node. A
+// peer is in trouble if it is unusually silent (see unusualSilence), has not yet passed its
+// loss check, or has only just ended a long silence. The delay prevents the following failure:
 //
 //  1. Node 2 stops receiving. The last packet from node 1 arrived slightly before the last one
 //     from node 3, so node 2 times out on node 1 first. The difference may be 40 ms, or half a
@@ -366,13 +369,12 @@ func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval()
 //     node 1, although node 3 can still hear node 1.
 //  3. Node 2 then times out on node 3 and rejects it too. Now all three nodes are alone.
 //
-// With the delay, node 2 reports nodes 1 and 3 as dead at the same time, and those nodes can conclude that node 2
-// is at fault. The delay also helps when node 2 starts to receive packets again. Packets from one peer can then
-// arrive earlier than packets from the second peer, which could cause the same failure.
+// With the delay, node 2 reports nodes 1 and 3 as dead at the same time, and they can conclude
+// that node 2 is at fault. The delay prevents the same failure at the end of an outage, when
+// node 2 might hear one peer again slightly earlier than the other.
 //
-// A peer counts as unusually silent once its silence is twice as long as maxNormalSilence. If an unusually silent
-// peer is really dead, its silence soon reaches Config.NodeLimit. From then on, that peer does not cause any
-// further delay.
+// If the second peer is really dead, it causes a delay only until its own silence reaches
+// Config.NodeLimit.
 func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) bool {
 	odd := c.unusualSilence()
 	isInDoubt := func(other messaging.NodeID) bool {

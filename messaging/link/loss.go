@@ -12,37 +12,44 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file detects heavy packet loss, and declares the affected peer down. The ring handles a dead peer well, but
-// not a peer that loses most of its packets. Such a peer is rarely silent for long enough to be excluded, and it
-// stalls the ring until the watchdogs of the healthy nodes expire. In addition, a node that receives few packets
-// can mistake a healthy peer for a silent one, and report that peer as dead.
+// This file detects heavy packet loss, and declares the affected peer down. The ring copes
+// well with a dead peer, but not with a peer that loses most of its packets. Such a peer is
+// rarely silent for long enough to be excluded, so it stalls the ring until the watchdogs of
+// the healthy nodes expire. A node that receives few packets can also mistake a healthy peer
+// for a silent one, and report that peer as dead.
 //
-// When a peer comes up or seems to lose packets, this node begins a loss check of all peers. The node sends probes
-// to each peer that it hears, and counts the gaps in the sequence numbers of that peer's heartbeats. A peer that
-// is merely slow causes no gaps.
+// Packet loss is measured in a "loss check". A check of all peers begins when any peer comes
+// up or seems to lose packets. This node then sends probes to each peer that it hears, and
+// counts the gaps in the sequence numbers of that peer's heartbeats. A peer that is merely
+// slow causes no gaps.
 //
-// A peer that is down normally counts as up as soon as a packet from it arrives. Any delay would disturb the
-// merging of rings after an outage. In two cases, however, the peer stays down until it passes a loss check. In
-// the first case, the peer has failed a check. In the second case, the peer sent packets during a check, but fell
-// silent before it had passed.
+// A peer that is down normally counts as up again as soon as a packet from it arrives, because
+// any delay would disturb the merging of rings after an outage. In two cases, however, the
+// peer must first pass a loss check:
+//
+//   - The peer has failed an earlier check.
+//   - The peer fell silent in the middle of an earlier check.
 
 const (
 	// probesPerTick is the number of probes that are sent on each link in each tick of a loss check.
 	probesPerTick = 4
-	// These constants determine when a link passes the loss check. There are two ways to pass. The link passes if
-	// at most one of the last cleanRun heartbeats was lost. The link also passes if at least enoughBeats
-	// heartbeats have arrived and the loss rate is below a limit. That limit is stayLossPercent if the peer is up,
-	// and returnLossPercent if the peer is down.
+	// These constants determine when a link passes the loss check. It passes in either of
+	// these cases:
 	//
-	// stayLossPercent is far below heavyLossPercent, the rate at which a link fails the check. Otherwise, one of
-	// two equally bad links could pass by chance while the second link failed.
+	//   - At most one of the last cleanRun heartbeats was lost.
+	//   - At least enoughBeats heartbeats have arrived, and the loss rate is below
+	//     stayLossPercent (if the peer is up) or returnLossPercent (if the peer is down).
+	//
+	// A link fails the check at heavyLossPercent. stayLossPercent is far below that rate, so
+	// that two equally bad links cannot get opposite results by chance.
 	cleanRun          = 16
 	enoughBeats       = 32
 	stayLossPercent   = 40
 	returnLossPercent = 50
-	// A link fails the loss check if its loss rate is at least heavyLossPercent when the check ends. If no peer
-	// has passed the check, the whole network might be congested, and leaving the ring would not help. The higher
-	// limit extremeLossPercent is used in that case.
+	// A link fails the loss check if its loss rate is at least heavyLossPercent when the check
+	// ends. If no peer at all has passed the check, the higher limit extremeLossPercent
+	// applies instead. The whole network might then be congested, in which case leaving the
+	// ring would not help.
 	heavyLossPercent   = 65
 	extremeLossPercent = 85
 	// maxSample limits the number of heartbeats in a lossSample. Beyond the limit, the counts are halved, so that
@@ -232,9 +239,10 @@ func (c *Core) endLossCheck(out []Action) []Action {
 		}
 	case !c.hasLossyPeer(limit):
 	case !c.isRechecking && (hasGoodPeer || len(c.order)-len(c.Down()) == 1):
-		// Repeat the check, because the packet loss might have ended, or might have spread to the peers that
-		// passed. The check is not repeated if several peers are up and none of them has passed. In that case,
-		// this node is stalling the ring for those peers.
+		// Repeat the check before declaring any peer down, because the packet loss might have
+		// ended, or might have spread to the peers that passed. There is no second check if
+		// several peers are up and none of them has passed. The fault is then probably on this
+		// node, and waiting longer would stall the ring for all of those peers.
 		c.beginLossCheck(true)
 		return out
 	default:
@@ -248,12 +256,13 @@ func (c *Core) endLossCheck(out []Action) []Action {
 	return out
 }
 
-// dropLossyPeers declares the peers with heavy packet loss down. It considers only peers that have not passed the
-// loss check. Such a peer is declared down if half of its heartbeats were lost, or if it was silent for half of
-// Config.NodeLimit.
+// dropLossyPeers declares the peers with heavy packet loss down. A peer that has not passed
+// the loss check is declared down if half of its heartbeats were lost, or if it was silent for
+// half of Config.NodeLimit.
 //
-// These limits are deliberately low. If packets from several peers are lost, the fault is probably on this node.
-// This node must then report all of the affected peers, and not just a random subset.
+// These thresholds are deliberately low. If packets from several peers are lost, the fault is
+// probably on this node. The other nodes can recognize that only if this node reports all of
+// the affected peers, rather than a random subset.
 func (c *Core) dropLossyPeers(out []Action) []Action {
 	for _, id := range c.order {
 		s := c.peers[id].bestSample()

@@ -27,12 +27,14 @@ const (
 	// size, which gets through on most paths. Later rounds probe every size above the current path MTU. There are
 	// several such rounds because a probe can also be lost for reasons other than its size.
 	searchRounds = 4
-	// confirmEvery is the number of heartbeat intervals between probes that confirm the current path MTU. An
-	// unanswered probe is repeated after two thirds of an interval, up to maxUnanswered times.
+	// confirmEvery is the number of heartbeat intervals between probes that confirm the
+	// current path MTU. An unanswered probe is repeated after two thirds of an interval, up to
+	// maxUnanswered times.
 	//
-	// After the path MTU has shrunk, these values make a node start to split its packets within four heartbeat
-	// intervals; see [Core.SafeMTU]. That time must be shorter than the token timeout, because a receiver leaves
-	// the ring if it misses packets for a whole token timeout.
+	// With these values, a node notices a smaller path MTU within four heartbeat intervals,
+	// and starts to split its packets; see [Core.SafeMTU]. Four intervals must be shorter than
+	// the token timeout, because a receiver leaves the ring if it misses packets for that
+	// long.
 	confirmEvery  = 2
 	maxUnanswered = 3
 	// DefaultProbeEvery is the default interval between searches for a larger path MTU.
@@ -172,10 +174,11 @@ func (c *Core) MTU(peer messaging.NodeID, link int) (size int, settled bool) {
 	return p.mtu.size, p.mtu.settled
 }
 
-// SafeMTU returns the largest packet size, including all headers, that should be sent to a peer on a link without
-// splitting. The result is normally the path MTU. While the probes that confirm the path MTU go unanswered, the
-// result is [FloorMTU] instead. SafeMTU does not wait for proof that those probes were lost. On a slow path, the
-// proof can take longer than the token timeout.
+// SafeMTU returns the largest packet size, including all headers, that should be sent to a
+// peer on a link without splitting. The result is normally the path MTU, which is confirmed by
+// periodic probes. If those probes go unanswered, the result drops to [FloorMTU], even though
+// the probes might only be delayed. On a slow path, waiting until they are known to be lost
+// could take longer than the token timeout.
 func (c *Core) SafeMTU(peer messaging.NodeID, link int) int {
 	if p := c.path(peer, link); p != nil && p.mtu.isInDoubt {
 		return FloorMTU

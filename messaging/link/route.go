@@ -65,9 +65,9 @@ type quality struct {
 	good  bool
 }
 
-// recordHeartbeat records the sequence number of a received heartbeat, and updates the link's quality. A link
-// cannot become good until a minimum number of heartbeats have been either received or lost. The argument named
-// least is that number.
+// recordHeartbeat records the sequence number of a received heartbeat, and updates the link's
+// quality. The least parameter is the number of heartbeats, received or lost, that must be
+// observed before the link can count as good.
 func (q *quality) recordHeartbeat(seq uint32, least int) {
 	step := int32(seq - q.last)
 	switch {
@@ -188,18 +188,18 @@ func (c *Core) Alive(peer messaging.NodeID) []int {
 	return nil
 }
 
-// Choose returns the links on which to send a packet to a peer. For most packets, it returns the result of
-// [Core.Route]. If the argument vital is true, it returns the result of [Core.Alive], which is every link on which
-// packets from the peer arrive. Choose also uses Core.Alive for a token if any link shows signs of packet loss.
-// Without this rule, the token could time out, as in this example:
+// Choose returns the links on which to send a packet to a peer. The slice is valid until the
+// next method call.
+//
+// Most packets use the links from [Core.Route]. Two kinds of packets use all links that are
+// alive (see [Core.Alive]): packets for which vital is true, and the token while any link
+// shows signs of packet loss. The token could otherwise time out, as in this example:
 //
 //  1. One network starts losing packets for all nodes. After a quarter of the token
 //     timeout, node 1 finds that its token was lost and retransmits it on all links.
 //  2. Node 2 has not lost anything yet and forwards the token on the bad link, which
 //     costs another quarter. By the time nodes 3 and 4 have done the same, the token
 //     has timed out.
-//
-// The slice is valid until the next method call.
 func (c *Core) Choose(peer messaging.NodeID, token, vital bool) []int {
 	if ps := c.peers[peer]; vital || token && ps != nil && !ps.sure {
 		return c.Alive(peer)

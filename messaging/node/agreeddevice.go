@@ -26,14 +26,17 @@ type deviceRecord struct {
 	Votes   uint32 `json:"votes"`
 }
 
-// formerClusterDevice is the ID that stands for the quorum device of a cluster with another name.
+// formerClusterDevice is a placeholder ID that matches no real quorum device. It replaces the
+// recorded ID if the cluster has been renamed since the record was written.
 const formerClusterDevice = math.MaxUint64
 
-// load returns the ID and votes of the quorum device that the file records. It returns the zero value if the file
-// does not exist.
+// load returns the ID and votes of the quorum device that the file records. It returns the
+// zero value if the file does not exist.
 //
-// If the cluster has been renamed, load returns an ID that matches no device, so that the renaming counts as a change
-// of the device. An arbitration server votes separately for each name, and nodes with different names cannot meet.
+// If the cluster has been renamed, load returns an ID that matches no device, so that the
+// renaming counts as a change of the device. Nodes that still have the old name cannot
+// communicate with the renamed nodes. An arbitration server would treat the two groups as
+// separate clusters, and could vote for both.
 func (f deviceFile) load() (quorum.DeviceTerms, error) {
 	var r deviceRecord
 	data, err := os.ReadFile(f.path)

@@ -35,10 +35,11 @@ import (
 // DeviceName is the name of the quorum device, as in corosync.
 const DeviceName = "Qdevice"
 
-// heartbeatDivisor determines the arbitration client's default heartbeat interval, which is quorum.device.timeout
-// divided by this value. The default timeout of 10 s gives an interval of 2 s. The client sends two heartbeats in
-// each interval, and the server detects a dead node after 3 s. For comparison, corosync sends a heartbeat every 8
-// s and detects a dead node after 12 s.
+// heartbeatDivisor determines the default heartbeat interval of the arbitration client:
+// quorum.device.timeout / heartbeatDivisor. The default timeout of 10 s gives an interval of 2
+// s. The client actually sends two heartbeats per interval, so one every second, and the
+// server detects a dead node after 3 s. For comparison, corosync sends a heartbeat every 8 s
+// and detects a dead node after 12 s.
 const heartbeatDivisor = 5
 
 // configureArbitration configures the quorum lease, the tracking of expected votes, and

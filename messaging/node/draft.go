@@ -159,6 +159,6 @@ func sharedSettings(c *conf.Config, key auth.Key) []messaging.CmapEntry {
 	return es
 }
 
-// keyEntry is the name of the setting that holds the cluster key's ID when nodes compare their
-// configurations.
+// keyEntry is the name under which the cluster key's ID appears in the settings that nodes
+// compare with each other.
 const keyEntry = "authkey"

@@ -48,14 +48,15 @@ func linkTuning(f conf.Interface, l *link.Config) link.Tuning {
 	return t
 }
 
-// tokenPatience returns how much longer a node waits for the token after the token timeout has passed. This extra
-// time applies only while all members are still sending heartbeats. By default, the extra time is twice the token
-// timeout. The total wait is then close to corosync's default token timeout.
+// tokenPatience returns how much longer a node waits for the token after the token timeout has
+// passed. This extra time applies only while all members are still sending heartbeats. By
+// default, the extra time is twice the token timeout. The total wait is then close to
+// corosync's default token timeout.
 //
-// The extra time is capped at the consensus timeout or two seconds, whichever is longer. The cap matters when a
-// faulty member sends heartbeats but cannot receive packets. In that case, the ring stalls for the whole extra
-// time before the faulty member is removed. If the stall grew by much more than one consensus timeout, the
-// watchdogs of the healthy members would fire.
+// The extra time is capped at the consensus timeout or two seconds, whichever is longer. The
+// cap is needed because a faulty member can send heartbeats but receive nothing. The ring then
+// stalls for the whole extra time before that member is removed. A much longer stall would
+// make the watchdogs of the healthy members fire.
 func tokenPatience(t totem.Config) time.Duration {
 	t.Derive()
 	return min(2*t.Token, max(t.Consensus, 2*time.Second))

@@ -51,9 +51,10 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 	}
 }
 
-// applyServerVote applies the vote in a message from the arbitration server. A grant (ACK) takes effect only if it
-// refers to the current ring. A withdrawal (NACK) can take effect even if it refers to an earlier ring. The reason
-// is that the node keeps using the earlier ring's quorum until the server has voted on the current ring.
+// applyServerVote applies the vote in a message from the arbitration server. A grant (ACK)
+// takes effect only if it refers to the current ring. A withdrawal (NACK) for an earlier ring
+// also takes effect until the server has voted on the current ring, because the node relies on
+// the earlier ring's quorum until then.
 func (c *Core) applyServerVote(m *qnet.Message) {
 	isCurrent := c.ringReported && m.Ring.Value == c.ring
 	switch {

@@ -133,14 +133,14 @@ func (r *clientReports) matches(other *clientReports) bool {
 	return r.ring == other.ring && sameNodes(r.members, other.members) && sameNodes(r.config, other.config)
 }
 
-// contenders returns the partitions that compete for the vote. They all have the same nodelist.
+// contenders returns the partitions that compete for the vote. The boolean result is false if
+// their nodelists differ. Two kinds of partitions are left out:
 //
-// If any node that received the most recent grant is still connected, that node's nodelist serves as the
-// reference. Partitions with a different nodelist are excluded. As a result, a node that was removed from the
-// cluster and still has the old nodelist can neither get the vote nor block other nodes.
-//
-// The ffsplit algorithm also excludes partitions that have fewer than half of the configured nodes. The boolean
-// result is false if the remaining partitions do not all have the same nodelist.
+//   - Partitions whose nodelist differs from that of the nodes that were last given the
+//     vote, provided that one of those nodes is still connected. A node that was removed
+//     from the cluster still has the old nodelist, so it can neither get the vote nor
+//     block other nodes.
+//   - With ffsplit, partitions that have fewer than half of the configured nodes.
 func contenders(k *cluster) (parts []*partition, ok bool) {
 	parts = partitions(k)
 	active := slices.DeleteFunc(slices.Clone(parts), func(p *partition) bool { return !p.overlaps(k.granted) })

@@ -141,9 +141,9 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 	c.reply(cl, m, answer)
 }
 
-// replaceUnauthenticated lets an authenticated client replace an unauthenticated client that uses the same node
-// ID. If the new client has presented the cluster's certificate, the method disconnects any client that has the
-// same node ID and has not presented that certificate.
+// replaceUnauthenticated lets a new client that has presented the cluster's certificate take
+// over a node ID. It disconnects any client that uses the same node ID without the
+// certificate.
 func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	k := c.clusters[cl.name]
 	if k == nil || !cl.isAuthenticated() || cl.cluster != nil {

@@ -5,8 +5,10 @@ package quorum
 
 import "slices"
 
-// This file handles reloads that no administrator has requested on this node. Unlike an administrator's reload, they do
-// not assert that the absent nodes are down.
+// This file handles "catching up", in which a node reloads its configuration without a request
+// from an administrator, typically because it has missed a reload. A reload by an
+// administrator counts as an assertion that the absent nodes are down. A node that is catching
+// up must assume that they are still running.
 
 // An origin says why the quorum settings change.
 type origin uint8
@@ -16,8 +18,10 @@ const (
 	byCatchingUp
 )
 
-// CatchUp is like [Core.Reconfigure], but applies a reload that this node has missed or has started by itself. The absent
-// nodes may still run the former configuration.
+// CatchUp is like [Core.Reconfigure], but is for a reload that no administrator has requested
+// on this node. The node has either missed the cluster's reload, or has reloaded
+// automatically. CatchUp assumes that the absent nodes may still be running the old
+// configuration.
 func (c *Core) CatchUp(cfg Config) []Action {
 	out := c.reconfigure(cfg, byCatchingUp)
 	c.caughtUp = true
@@ -27,7 +31,9 @@ func (c *Core) CatchUp(cfg Config) []Action {
 	return out
 }
 
-// A reloadProgress holds the fields of a member's [Memory] that can change without a membership change.
+// A reloadProgress holds the two fields of a member's [Memory] that show whether the member
+// has applied a reload. They are stored separately because they can change between membership
+// changes.
 type reloadProgress struct {
 	full     uint32
 	caughtUp bool
@@ -40,9 +46,12 @@ func (in Info) reloadProgress() reloadProgress {
 	return reloadProgress{in.Memory.Full, in.Memory.CaughtUp}
 }
 
-// finishCatchingUp lowers the expected votes to the configured value after a member has caught up with a reload. A ring
-// that forms before all nodes have applied the reload restores the former value. The method therefore waits until all
-// nodes are present and have announced the same total, which all members learn at the same point in the message order.
+// finishCatchingUp lowers the expected votes to the configured value once a member has applied
+// a missed reload. The reload itself is not enough, because any ring that forms while some
+// node still has the old configuration raises the expected votes again.
+//
+// The method therefore waits until all nodes are present and have announced the same total
+// votes. All members see that condition become true at the same point in the message order.
 func (c *Core) finishCatchingUp(out []Action) []Action {
 	isDue := false
 	for _, id := range c.members {
@@ -62,7 +71,8 @@ func (c *Core) finishCatchingUp(out []Action) []Action {
 	return c.setExpected(out, c.cfg.ExpectedVotes, byCatchingUp)
 }
 
-// forgetCatchingUp ends the wait of [Core.finishCatchingUp], because the members have agreed on the expected votes.
+// forgetCatchingUp clears the caughtUp flags, so that [Core.finishCatchingUp] has nothing left
+// to do. It is called once the members have agreed on the expected votes.
 func (c *Core) forgetCatchingUp() {
 	c.caughtUp = false
 	for _, id := range c.members {

@@ -155,13 +155,13 @@ type Info struct {
 	// tie breaker.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// The Base field tells which nodes may vote after the expected votes have been lowered. It holds the sequence
-	// number of the last ring that changed the set of voting nodes, or 0 if the set has never changed. A ring
-	// changes the set when it lowers the expected votes. A ring also changes the set when it admits another voter
-	// while the expected votes are still lowered.
+	// Base determines which nodes may vote after the expected votes have been lowered. It is
+	// the sequence number of the last ring that changed the set of voting nodes, or 0 if the
+	// set has never changed. A ring changes the set by lowering the expected votes, or by
+	// admitting another voter while they are lowered.
 	//
-	// If a node was absent from that ring, its votes are not part of the expected votes. They are therefore
-	// ignored until the node has rejoined a quorate ring.
+	// The expected votes do not include a node that was absent from ring Base. The votes of
+	// such a node are ignored until it has rejoined a quorate ring.
 	Base uint64
 	// The Memory field tells the other members which tie breaker and expected votes the sender has agreed to (see
 	// [Rule]). It is nil if the sender runs a Quorate release that predates the Rule type. Receivers then read the

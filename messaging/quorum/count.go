@@ -31,10 +31,10 @@ func (c *Core) totalVotes() (votes, nodes uint32) {
 	return votes, nodes
 }
 
-// orderedTotal returns this partition's total votes, and gives the same result on all members. It uses only
-// information that the members have announced, and counts the quorum device if any member has announced that it
-// has the device's vote. In contrast, the result of totalVotes can differ between members, because totalVotes
-// counts the device only if the local node has the device's vote.
+// orderedTotal returns this partition's total votes, calculated so that all members get the
+// same result. It uses only what the members have announced, and counts the quorum device if
+// the device has voted for any member. In contrast, totalVotes counts the device only if it
+// has voted for the local node.
 func (c *Core) orderedTotal() uint32 {
 	votes, _ := c.nodeVotes()
 	for _, n := range c.nodes {
@@ -196,8 +196,9 @@ func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 		}
 		n := *c.nodes[id]
 		if n.info.Memory != nil && c.informed && !c.round.uninformed {
-			// Treat this member as informed (see Memory.Informed), whatever it announced when the ring was formed.
-			// Since that announcement, every uninformed member has become informed by confirming a quorum rule.
+			// The member may have restarted and announced Memory.Informed as false when the
+			// ring was formed. That value is outdated, because all members have since
+			// confirmed a quorum rule, which makes them informed.
 			memory := *n.info.Memory
 			memory.Informed = true
 			n.info.Memory = &memory

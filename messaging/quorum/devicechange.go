@@ -23,9 +23,10 @@ type DeviceTerms struct {
 	// ID identifies the quorum device's configuration: the arbitration server or quorum disk, the number of votes
 	// and the algorithm. "No quorum device" has its own ID.
 	ID uint64
-	// Votes is normally the number of votes that the device has. Other nodes use this number to judge whether the
-	// node could be quorate in another partition. With last_man_standing or allow_downscale, a node can be quorate
-	// even when it is alone. In that case Votes is set to MaxVotes, which makes the other nodes assume the worst.
+	// Votes is normally the number of votes that the device has. Other nodes use it to judge
+	// whether the announcing node could be quorate in another partition. A node with
+	// last_man_standing or allow_downscale can be quorate even when it is alone, so it
+	// announces MaxVotes to make the other nodes assume the worst.
 	Votes uint32
 }
 
@@ -66,12 +67,14 @@ func newDeviceChange(cfg Config) deviceChange {
 	return d
 }
 
-// reloadDevice applies the quorum device of a reloaded configuration. If the device has changed, each current
-// member must confirm that it uses the new device. No confirmation is needed from absent nodes, because a reload
-// counts as the administrator's assertion that the absent nodes are down.
+// reloadDevice applies the quorum device of a reloaded configuration. If the device has
+// changed, each current member must confirm that it uses the new device. Whether the absent
+// nodes must confirm too depends on the origin of the reload:
 //
-// A node that is catching up has no such assertion. It waits for the absent nodes too, unless another member has
-// already received all confirmations.
+//   - A reload by an administrator counts as an assertion that the absent nodes are
+//     down, so they need not confirm.
+//   - If this node is catching up with a missed reload, the absent nodes must confirm,
+//     unless another member reports that all nodes already have.
 func (c *Core) reloadDevice(cfg Config, by origin) {
 	d := &c.deviceChange
 	if len(cfg.NodeVotes) > 0 {
@@ -122,15 +125,16 @@ func (c *Core) announcesAgreement(id messaging.NodeID) bool {
 	return id != c.cfg.Self && in.Device.ID == c.cfg.DeviceID && in.IsDeviceAgreed
 }
 
-// compareDevices updates the list of unconfirmed nodes after the given members have announced their quorum
+// compareDevices updates the list of unconfirmed nodes, which might use a different quorum
+// device than the local node. It is called after the given members have announced their
 // devices.
 //
-// A member that uses the local node's device is removed from the list. If that member also reports that the whole
-// cluster has adopted the device, the entire list is cleared.
+// A member with the same device is removed from the list. If that member also reports that the
+// whole cluster has adopted the device, the entire list is cleared.
 //
-// A member that uses a different device is added to the list, with one exception. If the cluster has already
-// adopted the local node's device, such a member is assumed to be merely out of date, and is not added. The
-// exception does not apply if the member claims that the cluster has adopted the different device.
+// A member with a different device is added to the list if the cluster has not adopted the
+// local node's device yet, or if the member claims that the cluster has adopted the member's
+// device. Otherwise the member is assumed to be merely out of date.
 func (c *Core) compareDevices(announcers []messaging.NodeID) {
 	d, isAgreed := &c.deviceChange, c.isDeviceAgreed()
 	if slices.ContainsFunc(announcers, c.announcesAgreement) {
@@ -153,9 +157,10 @@ func (c *Core) confirmAbsentNodes() {
 	d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(id messaging.NodeID) bool { return !slices.Contains(c.members, id) })
 }
 
-// saveAgreedDevice asks the caller to save and announce that the cluster has adopted this node's quorum device. It
-// appends an [Agreed] action and a [Tell] action, but only once no node remains unconfirmed. The first time that a
-// node saves a device, the node must also have quorum or have at least one peer in its ring.
+// saveAgreedDevice records that the cluster has adopted this node's quorum device, once all
+// other nodes are known to use that device. It appends an [Agreed] action to save the device
+// and a [Tell] action to announce it. A node that has never saved a device does neither while
+// it is alone and inquorate.
 func (c *Core) saveAgreedDevice(out []Action) []Action {
 	d, terms := &c.deviceChange, c.cfg.deviceTerms()
 	if c.peersMayShrink {

@@ -5,32 +5,38 @@ package quorum
 
 import "time"
 
-// A Lease limits how long a node may consider itself quorate after it stops receiving the token. The other nodes
-// can wait for the lease to expire, and can then safely act without that node. The zero value is a disabled lease,
-// which is always valid.
+// A Lease limits how long a node may consider itself quorate after it stops receiving the
+// token. The other nodes can wait for the lease to expire, and can then safely act without
+// that node. The zero value is a disabled lease, which is always valid.
 //
-// Each arrival of the token renews the lease, but the renewed lease counts from the previous arrival. For example,
-// if a node receives the token at time t1 and again at time t2, its lease then counts from t1. The reason is that
-// the second arrival shows only that the other members were in the ring at some time after t1.
+// Each arrival of the token renews the lease, but the renewed lease counts from the previous
+// arrival. Suppose that a node receives the token at time t1 and again at time t2. This proves
+// that every other member was in the ring at some time after t1, but not that it still is at
+// t2. The lease therefore counts from t1.
 //
-// A node can therefore compute when the other members' leases expire. If the node last received the token at time
-// t, every other member's lease started at t or earlier. All of those leases expire no later than t plus the lease
-// length. The node waits a little longer ([Lease.Margin]) to allow for clock drift.
+// This rule lets a node compute when the other members' leases expire. If the node last
+// received the token at time t, every other member's lease started at t or earlier. All of
+// those leases expire no later than t plus the lease length. The node waits a little longer
+// ([Lease.Margin]) to allow for clock drift.
 type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// These fields describe the transition from one ring to the next. During the transition, a node keeps using
-	// the old ring's quorum result, because the next ring has not counted its votes yet. The field "parted" is
-	// true during the transition. The field "started" is the time at which the node's lease in the old ring began.
-	// The field "ended" is the time at which the node last received a token before it left the ring.
+	// These fields describe the transition from one ring to the next. Until the next ring has
+	// counted its votes, the node keeps using the old ring's quorum.
+	//
+	//   - parted is true during the transition.
+	//   - started is when the node's lease in the old ring began.
+	//   - ended is when the node last received a token before it left the ring.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // whether this node is alone in its ring, and whether it was alone in the old ring
-	// These fields describe the most recently installed ring after the node has left it. They are needed because
-	// that ring's quorum result might still arrive. The field "gone" is true once the node has left the ring. The
-	// field "lateAlone" is true if the node was the ring's only member. The field "late" is the time at which the
-	// node's lease in that ring began.
+	// A ring can finish counting its votes after the node has already left it. For that case,
+	// these fields describe the most recently installed ring:
+	//
+	//   - gone is true once the node has left the ring.
+	//   - lateAlone is true if the node was the ring's only member.
+	//   - late is when the node's lease in that ring began.
 	gone, lateAlone bool
 	late            time.Duration
 	// The field named act is the earliest time at which this node may use a new ring's quorum. Before that time, a
@@ -135,19 +141,21 @@ func (l *Lease) View() {
 // may call [Lease.Extend]. By then, every other member has installed that ring too.
 const SettledTokens = 2
 
-// Extend renews this node's lease from the old ring by using the tokens of the new ring. This renewal lets the
+// Extend lets the tokens of a new ring renew this node's lease from the old ring, so that the
 // surviving nodes stay quorate after a member has failed.
 //
-// The survivors postpone the new ring's vote count until the failed member's lease has expired. In the meantime,
-// they rely on the old ring's quorum. Without Extend, they would lose that quorum, because their own leases expire
-// at about the same time as the failed member's lease.
+// The survivors postpone the new ring's vote count until the failed member's lease has
+// expired. In the meantime, they rely on the old ring's quorum. Without Extend, they would
+// lose that quorum, because their own leases expire at about the same time as the failed
+// member's lease.
 //
-// Extending the lease is safe only if the survivors have enough votes for quorum, so the caller must check
-// [Core.KeepsQuorum] first. If the survivors do have enough votes, a rival partition can become quorate only if a
-// survivor moves to it. A node that leaves a ring waits for all leases of that ring to expire, including extended
-// leases. The rival partition therefore cannot use its quorum while an extended lease is valid.
+// The caller must first check with [Core.KeepsQuorum] that the survivors have enough votes for
+// quorum. Extending the lease is then safe, because a rival partition can become quorate only
+// if a survivor moves to it. That survivor would wait for all leases of its former ring to
+// expire, including the extended ones, before the rival partition could use its quorum.
 //
-// Extend does nothing once the lease has expired, because another partition may have taken over by then.
+// Extend does nothing once the lease has expired, because another partition may have taken
+// over by then.
 func (l *Lease) Extend(now time.Duration) {
 	if l.parted && !l.gone && l.Valid(now) {
 		l.started = max(l.started, l.before)

@@ -23,9 +23,11 @@ type Memory struct {
 	// The Mixed flag indicates a rolling upgrade. It is true if this node's last quorate ring included a node with
 	// an older Quorate release that does not support quorum rules (see [Rule]).
 	Mixed bool
-	// PeersMayShrink is the result of [Core.PeersMayShrink].
+	// PeersMayShrink is true if the sender suspects that other nodes use last_man_standing or
+	// allow_downscale; see [Core.PeersMayShrink].
 	PeersMayShrink bool
-	// CaughtUp is true from a call of [Core.CatchUp] until all nodes are present and have the same total votes.
+	// CaughtUp is set when the node applies a missed reload (see [Core.CatchUp]). It is
+	// cleared once all nodes are present and agree on the cluster's total votes.
 	CaughtUp bool
 }
 

@@ -42,10 +42,10 @@ type Core struct {
 	mixed      bool
 	caughtUp   bool
 
-	// olderTie is used during a rolling upgrade. It identifies the tie breaker node that the members with an older
-	// Quorate release have chosen. Older releases do not record their choice in a [Rule], so the choice needs its
-	// own field. The value is taken from the most recent quorate ring, and is 0 if all members of that ring were
-	// upgraded. The field is reset to 0 once the current ring has quorum.
+	// olderTie is used during a rolling upgrade. Nodes with an older Quorate release choose a
+	// tie breaker without recording it in a [Rule]. olderTie is the node that they chose in
+	// the most recent quorate ring, or 0 if that ring had no such members. It is reset to 0
+	// once the current ring has quorum.
 	olderTie messaging.NodeID
 
 	accepted bool // this partition satisfies the quorum rules, or an administrator has overridden them
@@ -215,10 +215,10 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
 		// This node has no quorum rule, so adopt the sender's rule, if there is one.
 		//
-		// The sender can be the only member with a rule if it reloaded its configuration later than the other
-		// members. The reload created a rule that contains the sender's old votes, and that outdated rule must be
-		// replaced. Only the member with the lowest ID proposes replacements (see proposeIfNeeded), and it cannot
-		// replace a rule that it does not know about.
+		// A sender that has reloaded its configuration later than the other members can be the
+		// only one with a rule. That rule still contains the sender's votes from before the
+		// reload, and must be replaced. Only the member with the lowest ID proposes new rules
+		// (see proposeIfNeeded), so that member has to learn of the outdated rule.
 		c.rule = in.Memory.Rule
 	}
 	out = c.finishCatchingUp(out)

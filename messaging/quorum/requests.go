@@ -46,10 +46,13 @@ func (c *Core) SetExpected(v uint32) []Action {
 	return c.saveAgreedDevice(c.setExpected(nil, v, byAdministrator))
 }
 
-// setExpected applies the expected votes that an administrator has chosen. In two cases, the method assumes that
-// the administrator knows the absent nodes to be down: the new value is lower than the old value, or it equals the
-// total votes of the current members. In those cases, this partition does not have to satisfy the quorum [Rule],
-// which normally prevents a second quorate partition. The first case does not apply to a node that is catching up.
+// setExpected changes the expected votes to v. A partition must normally also satisfy the
+// quorum [Rule], which prevents a second quorate partition. The method waives that requirement
+// if the request implies that the absent nodes are down, which it does in two cases:
+//
+//   - An administrator lowers the expected votes. A node that lowers them because it is
+//     catching up with a missed reload does not count.
+//   - The new value does not exceed the total votes of the current members.
 func (c *Core) setExpected(out []Action, v uint32, by origin) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected
 	c.cfg.ExpectedVotes, c.barrier, c.target = v, v, 0
@@ -126,10 +129,10 @@ func (c *Core) reconfigure(cfg Config, by origin) []Action {
 		c.cfg.TwoNode = cfg.TwoNode
 	}
 	c.reloadDevice(cfg, by)
-	// If the reload turns last_man_standing off, apply that change at once. This happens, for example, when the
-	// new configuration gives a node two votes. Keeping last_man_standing would be unsafe, because the option is
-	// safe only if the nodes also use wait_for_all. The new configuration does not imply wait_for_all, so a node
-	// that restarts would run without it.
+	// If the reload turns last_man_standing off, for example by giving a node two votes, apply
+	// that change at once. The option is safe only while all nodes also use wait_for_all. The
+	// new configuration no longer implies wait_for_all, so a node that restarts would run
+	// without it.
 	c.cfg.LastManStanding = c.cfg.LastManStanding && cfg.LastManStanding
 	// If the reload turns auto_tie_breaker on, apply that change. For example, [Config.Normalize] disables the
 	// option while the total number of votes is odd, and a reload that adds a node can make the total even.
@@ -151,17 +154,18 @@ func (c *Core) reconfigure(cfg Config, by origin) []Action {
 	return c.recalculate(out)
 }
 
-// applyNodeVotes sets the votes of all nodes from a new nodelist, in one step. Updating one node at a time could
-// raise the expected votes by accident. For example, a vote that moves from node 1 to node 2 could briefly be counted
-// on both nodes.
+// applyNodeVotes sets the votes of all nodes from a new nodelist, in one step. Updating one
+// node at a time could raise the expected votes by accident. For example, a vote that moves
+// from node 1 to node 2 could briefly be counted on both nodes.
 //
-// A node that misses the reload keeps counting with the old votes, which could lead to two quorate partitions. To
-// prevent that, the method saves the old votes in a [Rule]. Until all members have confirmed the change, a new
-// ring is quorate only if it has enough votes under both the old and the new nodelist. The current ring must meet
-// this requirement only if it was inquorate before the reload.
+// A node that misses the reload keeps counting with the old votes, which could lead to two
+// quorate partitions. To prevent that, the method saves the old votes in a [Rule]. Until all
+// members have confirmed the change, a ring needs enough votes under both the old and the new
+// nodelist. The current ring is exempt if it was already quorate before the reload.
 //
-// The method also saves the old votes if the reload adds nodes. Otherwise, if only a minority of the members
-// applied the reload, that minority could reach quorum together with the added nodes.
+// The method also saves the old votes if the reload adds nodes. Otherwise, if only a minority
+// of the members applied the reload, that minority could reach quorum together with the added
+// nodes.
 func (c *Core) applyNodeVotes(cfg Config) {
 	if c.usesRules() && len(c.rule.Voters) == 0 && (cfg.ChangesVotesOf(c.cfg) || c.quorate && cfg.addsNodesTo(c.cfg)) {
 		c.rule.Voters = c.withMemberVotes(c.cfg.NodeVotes)

@@ -63,12 +63,14 @@ func (c *Core) usesRules() bool { return !c.cfg.Off && !c.cfg.TwoNode && c.cfg.D
 // automatically.
 func (c *Core) canShrink() bool { return c.cfg.LastManStanding || c.cfg.AllowDownscale }
 
-// needsRule reports whether the cluster needs a quorum [Rule] from the start. This is the case if
-// auto_tie_breaker, last_man_standing or allow_downscale is enabled, or if a peer may use one of the last two.
+// needsRule reports whether the cluster needs a quorum [Rule] from the start. This is the case
+// if this node uses auto_tie_breaker, or if this node or a peer may use last_man_standing or
+// allow_downscale.
 //
-// Without those options, a cluster creates its first rule on demand. That happens when an administrator lowers the
-// expected votes, or when a reload adds a node or changes a node's votes. It also happens when a node starts with
-// a longer nodelist than the other members have.
+// Without those options, a cluster creates its first rule on demand. That happens when an
+// administrator lowers the expected votes, or when a reload adds a node or changes a node's
+// votes. It also happens when a node starts with a longer nodelist than the other members
+// have.
 func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() || c.peersMayShrink }
 
 // isAccepted reports whether this partition has enough votes under the current quorum [Rule]. If a new rule has been
@@ -144,14 +146,15 @@ func (c *Core) fullVotes() uint32 {
 	return c.full
 }
 
-// hasTieBreaker reports whether this partition contains the tie breaker node of the given quorum rule. It returns
-// false if that node has just restarted. Before its restart, the node may already have broken the tie in favor of the
-// other half of the cluster.
+// hasTieBreaker reports whether this partition contains the tie breaker node of the given
+// quorum rule. It returns false if that node has just restarted. Before its restart, the node
+// may already have broken the tie in favor of the other half of the cluster.
 //
-// During a rolling upgrade there can be two tie breakers, because nodes with an older Quorate release choose their
-// own (see Core.olderTie). The partition must then contain both.
+// During a rolling upgrade there can be two tie breakers, because nodes with an older Quorate
+// release choose their own (see Core.olderTie). The partition must then contain both.
 //
-// The rule decides whether there is a tie breaker, so that the members agree while auto_tie_breaker is being added or removed.
+// The method consults only the rule, not the local auto_tie_breaker setting. All members
+// therefore get the same result, even while only some of them have that option.
 func (c *Core) hasTieBreaker(r Rule) bool {
 	if c.olderTie != 0 && !slices.Contains(c.members, c.olderTie) {
 		return false

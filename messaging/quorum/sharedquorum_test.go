@@ -19,8 +19,11 @@ func (b *testCluster) requireAllQuorate(t *testing.T, ring nodeIDs) {
 	}
 }
 
-// This test checks that node 1 shares the quorum of the three nodes that it joins after they have canceled their wait, and
-// that node 2 can then restart. Node 5 stays down. In the control case, the cluster never had last_man_standing.
+// This test checks that a late node becomes quorate when it joins a ring that got its quorum
+// through quorum.cancel_wait_for_all. All five nodes restart without last_man_standing. Nodes
+// 2, 3 and 4 form a ring and cancel the wait for the other nodes. Node 1 then joins, and node
+// 2 restarts. After each step, all members must be quorate. Node 5 stays down. In the control
+// case, the cluster never had last_man_standing.
 func TestLateNodeSharesQuorumAfterCanceledWait(t *testing.T) {
 	for _, hadOption := range []bool{false, true} {
 		t.Run(fmt.Sprint("had the option: ", hadOption), func(t *testing.T) {
@@ -38,8 +41,11 @@ func TestLateNodeSharesQuorumAfterCanceledWait(t *testing.T) {
 	}
 }
 
-// This test checks that node 3 shares the quorum of node 1 after it has restarted without last_man_standing and
-// auto_tie_breaker. Node 2 is down, and the restart ends within the window. In the control case, node 3 keeps the options.
+// This test checks that a node gets quorum by joining the quorate tie breaker node, even if
+// the joining node uses neither last_man_standing nor auto_tie_breaker. Nodes 2 and 3 go down,
+// and node 1 stays quorate alone. Node 3 restarts without the two options, and rejoins before
+// node 1 has lowered the expected votes again. Both nodes must be quorate. In the control
+// case, node 3 keeps the options.
 func TestRestartedNodeSharesQuorumOfTieBreaker(t *testing.T) {
 	for _, removes := range []bool{false, true} {
 		t.Run(fmt.Sprint("removes the options: ", removes), func(t *testing.T) {

@@ -9,16 +9,23 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file keeps quorum safe while only some nodes have last_man_standing or allow_downscale. Those options are read only
-// at startup, so the nodes differ while one is being added or removed. A node without them then has peers that can
-// lower the expected votes, and needs the same safeguards as those peers. It keeps the safeguards, across restarts too, until
-// it has been in a ring of all nodes in which no member has such an option.
+// This file keeps quorum safe while only some nodes have last_man_standing or allow_downscale,
+// the two options that lower ("shrink") the expected votes. Both options are read only at
+// startup, so the nodes differ during the rolling restart that adds or removes an option.
 //
-// Lowering the expected votes needs the confirmation of a majority, whose members have all seen the option. Any other majority
-// contains one of them, which passes the knowledge on.
+// A node without the options then needs the same safeguards as its shrinking peers: it uses
+// wait_for_all and quorum rules, and ignores the votes of freshly restarted nodes. The node
+// keeps the safeguards, even across restarts, until it has seen all nodes in one ring and none
+// of them has either option.
+//
+// Every majority learns that it needs the safeguards. Lowering the expected votes must be
+// confirmed by a majority of the nodes, all of which have then seen a peer with the option.
+// Any other majority includes at least one of those nodes, and that node tells the others.
 
-// stoppedShrinking reports whether the node starts without last_man_standing and allow_downscale, although the cluster
-// was last known to use one of them. If the quorum device has changed too, the rules in devicechange.go apply instead.
+// stoppedShrinking reports whether last_man_standing or allow_downscale has just been removed.
+// That is, the saved state shows that the cluster used one of the options, but this node's
+// configuration has neither. The result is false if the quorum device has changed too, because
+// devicechange.go handles that case.
 func (c *Config) stoppedShrinking() bool {
 	return c.AgreedDevice == DeviceTerms{ID: c.DeviceID, Votes: MaxVotes} && c.deviceTerms().Votes != MaxVotes
 }
@@ -40,9 +47,15 @@ func (c *Core) ignoresRestartedNodes() bool {
 	return (c.canShrink() && c.cfg.WaitForAll || c.peersMayShrink) && !c.majorityKnowsNoRule()
 }
 
-// majorityKnowsNoRule reports whether no member knows a rule, and the members that have had quorum since they started are
-// a majority. No other partition can then have lowered the expected votes, because one of those members would have had to
-// confirm that. All members reach the same result, so a node that joins them shares their quorum.
+// majorityKnowsNoRule reports whether the members can prove that no other partition has
+// lowered the expected votes. The proof has two conditions:
+//
+//   - No member knows of a quorum [Rule].
+//   - The members that have had quorum since they last started hold a majority of the votes.
+//
+// Lowering the expected votes creates a rule that a majority must confirm, so one of those
+// members would know of it. All members compute the same result. A freshly started node that
+// joins such a majority therefore becomes quorate too.
 func (c *Core) majorityKnowsNoRule() bool {
 	witnesses := slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { return c.nodes[id].info.Epoch == 0 })
 	return !c.rule.exists() && 2*c.votesOf(witnesses) > c.nodes[c.cfg.Self].info.Expected
@@ -62,8 +75,10 @@ func (c *Core) noteShrinkingPeers() {
 	}
 }
 
-// confirmEndOfShrinking drops the safeguards unless a member may still lower the expected votes. The caller must know
-// that no node runs outside the ring. An older release does not announce whether it has the options.
+// confirmEndOfShrinking clears peersMayShrink unless some other member may still use
+// last_man_standing or allow_downscale. A member with an older Quorate release does not
+// announce its options, so it is assumed to use them. The caller must make sure that no node
+// is running outside the ring.
 func (c *Core) confirmEndOfShrinking() {
 	c.peersMayShrink = c.peersMayShrink && slices.ContainsFunc(c.members, func(id messaging.NodeID) bool {
 		theirs := c.nodes[id].info.Device

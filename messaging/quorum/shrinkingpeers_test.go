@@ -12,7 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// startWithRecords starts nodes of a cluster of the given size. Each keeps the device terms that it has saved.
+// startWithRecords starts or restarts the given nodes of a cluster of the given size. If
+// shrinks is true, they use last_man_standing, auto_tie_breaker and wait_for_all. A restarted
+// node gets back the [DeviceTerms] that it saved in its previous run.
 func (b *testCluster) startWithRecords(t *testing.T, size messaging.NodeID, shrinks bool, ids ...messaging.NodeID) {
 	t.Helper()
 	for _, id := range ids {
@@ -25,9 +27,10 @@ func (b *testCluster) startWithRecords(t *testing.T, size messaging.NodeID, shri
 	}
 }
 
-// This test checks that at most one partition has quorum while last_man_standing is being removed. Some nodes restart
-// without the option and rejoin. The nodes then stop one at a time, so that the others can lower the expected votes.
-// Finally, the stopped nodes start without the option, in a partition of their own.
+// This test checks that at most one partition has quorum while last_man_standing is being
+// removed. Some nodes restart without the option and rejoin. Several nodes then stop one at a
+// time, and the remaining nodes lower the expected votes after each stop. Finally, the stopped
+// nodes start without the option and form a separate partition.
 func TestNoSplitBrainWhileLastManStandingIsRemoved(t *testing.T) {
 	for size := messaging.NodeID(3); size <= 5; size++ {
 		for restarted := range 1 << size {
@@ -54,8 +57,10 @@ func TestNoSplitBrainWhileLastManStandingIsRemoved(t *testing.T) {
 	}
 }
 
-// This test checks that rolling restarts which add and then remove last_man_standing never interrupt quorum. In
-// some cases, a node is down during the removal. After all nodes have met again, a majority must be able to start alone.
+// This test checks that quorum is never lost while one rolling restart adds last_man_standing
+// and a second one removes it. In some cases, a node is down during the second restart. Once
+// all nodes have been in one ring again, the implied wait_for_all must be gone: after a full
+// restart, a majority must get quorum without the other nodes.
 func TestRollingChangeOfLastManStandingKeepsQuorum(t *testing.T) {
 	for _, tc := range []struct {
 		size  messaging.NodeID
@@ -110,14 +115,16 @@ func TestCancelingWaitForAllCompletesRemovalOfLastManStanding(t *testing.T) {
 	}
 }
 
-// This test checks that at most one partition has quorum while each node has last_man_standing or not, depending on when
-// it last started. The members of a ring must also agree. At random, nodes restart or pause, the network splits, and rings
-// end before they have confirmed a rule.
+// This test checks that at most one partition has quorum if only some nodes use
+// last_man_standing. The members of a ring must also agree on whether they are quorate. The
+// test randomly restarts nodes with or without the option, pauses nodes, splits the network,
+// and breaks rings before they have confirmed a quorum rule.
 func TestNoSplitBrainWithMixedLastManStanding(t *testing.T) {
 	for seed := range uint64(3000) {
 		runMixedLastManStanding(t, seed)
 	}
-	// In this seed, a node pauses while the others get the option, and then meets two of them after their restart.
+	// With this seed, one node is paused while the other nodes gain last_man_standing. The
+	// paused node later forms a ring with two nodes that have just restarted.
 	runMixedLastManStanding(t, 34699)
 }
 
@@ -162,9 +169,11 @@ func runMixedLastManStanding(t *testing.T, seed uint64) {
 	}
 }
 
-// This test checks that the wait after a removal of last_man_standing ends when all nodes have met, even if a reload
-// has added a quorum device meanwhile. Node 4 is down during the change, except in the control case. After it has
-// returned, three of the four nodes must get quorum at a cold start.
+// After last_man_standing has been removed, the nodes keep using wait_for_all until all of
+// them have been in one ring. This test checks that they stop using it even if a reload has
+// added a quorum device in the meantime. Node 4 is down during both changes, and then returns.
+// After a full restart, three of the four nodes must get quorum. In the control case, node 4
+// is never down.
 func TestWaitAfterLastManStandingEndsWithQuorumDevice(t *testing.T) {
 	for _, isNodeDown := range []bool{false, true} {
 		t.Run(fmt.Sprint("node down: ", isNodeDown), func(t *testing.T) {

@@ -68,12 +68,13 @@ func New(size int) *Recorder {
 	return &Recorder{size: max(size, MinSegment)}
 }
 
-// These constants let a segment hold more events than configured when its state snapshot is large, for example
-// because queues are full. Otherwise the recorder would start new segments often, and would copy the large state
-// each time.
+// These constants raise a segment's size limit if its state snapshot is large, for example
+// because queues are full. Otherwise the recorder would start new segments often, and would
+// copy the large state each time.
 //
-// The segment's size limit is raised to snapshotFactor times the size of the snapshot, but at most to maxGrowth
-// times the configured size. The upper bound keeps a burst of large messages from staying in memory for hours.
+// The limit is raised to snapshotFactor times the size of the snapshot, but at most to
+// maxGrowth times the configured size. The upper bound keeps a burst of large messages from
+// staying in memory for hours.
 const (
 	snapshotFactor = 4
 	maxGrowth      = 2

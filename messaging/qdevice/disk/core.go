@@ -149,8 +149,9 @@ func (c *Core) emit(a Action) { c.out = append(c.out, a) }
 // Deadline returns the time at which the caller must send the next [Ticked] event. The boolean result is false if
 // no Ticked event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
-	// After a ring change, a node keeps the previous ring's quorum while it waits for the disk's vote. That wait
-	// must be limited, so a waiting node gets a deadline even though it does not have the vote.
+	// A node that is still waiting for the disk's vote needs a deadline too. After a ring
+	// change, the node keeps the previous ring's quorum during that wait, so the wait must not
+	// last forever.
 	waits := c.known && !c.decided && c.reads > 0
 	switch {
 	case !c.cast && !waits:
@@ -163,10 +164,10 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 	return min(c.trustedUntil(), c.earliestTakeover()), true
 }
 
-// earliestTakeover returns the earliest time at which a node of another partition can become the quorum disk's
-// leader. To take over, a node must write a claim to the disk's leader block and then wait for 2 × maxIOTime. Such
-// a claim can only have been written after the local node last saw the block without one. The result is therefore
-// the time of that read plus 2 × maxIOTime.
+// earliestTakeover returns the earliest time at which a node of another partition can become
+// the quorum disk's leader. To take over, that node must write a claim to the leader block and
+// then wait for 2 × maxIOTime. The claim cannot be older than the local node's last read that
+// showed no claim. The result is therefore the time of that read plus 2 × maxIOTime.
 func (c *Core) earliestTakeover() time.Duration {
 	unclaimedAt, r := c.lastRead, &c.leader.rec
 	isClaim := c.leader.ok && !r.Lead && r.Node != 0
@@ -273,9 +274,9 @@ func (c *Core) updateBlock(s *blockState, ev *Read, block int, kind uint8) {
 	}
 	rec, ok, _ := decode(data, kind, c.cfg.Cluster)
 	*s = blockState{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
-	// A changed block normally shows that its writer is alive. That conclusion is unsafe if too much time has
-	// passed since the previous read. This node might then have missed a newer write, and the content that it sees
-	// could come from an old write that reached the disk late.
+	// A changed block normally shows that its writer is alive, but only if the previous read
+	// was recent. After a long gap, the change could be an old write that reached the disk
+	// late and overwrote a newer write, which this node never saw.
 	maxGap := 2 * c.cfg.maxIOTime()
 	if kind == kindSlot {
 		// For a node's slot on the disk, allow more time between two reads than for the leader block. Otherwise a
@@ -380,12 +381,14 @@ func (c *Core) isOutnumbered() bool {
 	return false
 }
 
-// mayBeOutnumberedSoon reports whether a larger partition than this node's partition might still form after a
-// network split. The method considers nodes on the other side that have not noticed the split yet.
+// mayBeOutnumberedSoon reports whether the nodes on the other side of a network split might
+// still form a larger partition than this node's. Those nodes count even if they have not
+// noticed the split yet.
 //
-// While the result is true, the quorum disk's leader does not use the disk's vote for its new ring. Without this
-// wait, the leader could become quorate and fence the other side, only to resign a moment later because the other
-// side is larger. The wait always ends within [Config.Failover].
+// While the result is true, the quorum disk's leader does not use the disk's vote for its new
+// ring. Without this wait, the leader could become quorate and fence the other side, only to
+// resign a moment later because the other side is larger. The wait always ends within
+// [Config.Failover].
 func (c *Core) mayBeOutnumberedSoon() bool {
 	if c.now-c.ringAt >= c.cfg.Failover()-2*c.cfg.Interval {
 		return false
@@ -435,21 +438,22 @@ func (c *Core) abandonClaim() {
 	}
 }
 
-// The yield method lets the other ring members become the quorum disk's leader in preference to this node. The
-// effect lasts for Config.Failover. During that time, this node clears the Pass flag in its disk slot, as if its
-// heuristics had failed.
+// yield makes this node stand back for Config.Failover, so that another ring member can become
+// the quorum disk's leader. To signal this, the node clears the Pass flag in its disk slot, as
+// if its heuristics had failed.
 //
-// The members normally leave the leadership to the node with the lowest ID. If that node's disk access were always
-// too slow and the node did not yield, no leader would ever be elected.
+// Yielding is needed because the members normally leave the leadership to the node with the
+// lowest ID. If that node's disk access is always too slow, no leader would ever be elected
+// otherwise.
 func (c *Core) yield() { c.yieldsUntil = c.now + c.cfg.Failover() }
 
 func (c *Core) yields() bool { return c.now < c.yieldsUntil }
 
 // onWriteDone handles the completion of a write.
 func (c *Core) onWriteDone(ev *Wrote) {
-	// If this node is leaving the leadership to other nodes, extend that period whenever a write takes more than a
-	// third of maxIOTime. At that speed the node could not become the leader anyway, because a claim requires one
-	// read and two writes within maxIOTime.
+	// A node that has yielded the leadership keeps yielding as long as its writes take more
+	// than a third of maxIOTime. At that speed it could not become the leader anyway, because
+	// a claim requires one read and two writes within maxIOTime.
 	if c.yields() && c.now-ev.Start > c.cfg.maxIOTime()/3 {
 		c.yield()
 	}
@@ -501,9 +505,9 @@ func (c *Core) decideVote() {
 			Args: []any{"node", l.rec.Node},
 		})
 	}
-	// Detect the case in which this node has just joined the partition of the quorum disk's leader. The member
-	// list in the leader block then still describes the leader's previous ring, so this node is missing from the
-	// list. Do not treat that as a refusal of the vote.
+	// If this node has just joined the leader's partition, the leader block still lists the
+	// members of the leader's previous ring. This node is then missing from the list, but that
+	// does not mean that it was refused the vote.
 	merging := l.rec.RingSeq < c.ring.Seq && slices.Contains(c.ring.Members, l.rec.Node)
 	switch {
 	case c.evicted || !l.rec.Members.has(c.index) && !merging:
