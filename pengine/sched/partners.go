@@ -9,12 +9,14 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles instances of an interleaved clone or bundle that have no partner, that is, no
-// matching instance of their prerequisite on the same node. Such an instance cannot start or be
-// promoted. The scheduler finds that out only when it applies the orderings, after nodes and roles have
-// been chosen. By then, it may have chosen the instance for promotion or colocated other resources with
-// it. Pacemaker keeps those choices. In a Quorate cluster, the scheduler runs again and avoids the
-// instance.
+// This file handles instances of an interleaved clone or bundle that have no partner. A
+// partner is the instance of the prerequisite on the same node. An instance without a partner
+// cannot start or be promoted.
+//
+// The scheduler notices a missing partner only when it applies the orderings, which is after
+// it has chosen nodes and roles. By then, it may have chosen the instance for promotion or
+// colocated other resources with it. Pacemaker keeps those choices. In a Quorate cluster, the
+// scheduler runs another round and chooses a different instance.
 
 // A strandedTask is a start or promotion of a clone instance that cannot run on a particular node. The reason is an
 // interleaved ordering whose prerequisite has no matching instance on that node.

@@ -153,8 +153,10 @@ func (s *scheduler) connectBeforeProbing() {
 		s.skipProbes(start, n, func(r *rsc) bool { return avoids(r, n) && (isIdle(n) || !r.mayHaveBeenAllowedOn(n, true)) })
 	})
 	forEachStuck(func(start *action, _ *node) { s.skipOptionalOrders(start) })
-	// On an idle node, any probe can be skipped. On any other node, a resource might be running even if its score
-	// there is negative. The probe is then skipped only if banPrerequisites has banned the resource from the node.
+	// As a last resort, stop waiting for more probes. On a node that is known to run nothing,
+	// any probe can be skipped. On other nodes, a negative score does not prove that a
+	// resource is not running. There, skip only the probes of the connection's own
+	// prerequisites, which banPrerequisites has banned from the node.
 	forEachStuck(func(start *action, n *node) {
 		banned := s.startRequirements().of(start.rsc)
 		s.skipProbes(start, n, func(r *rsc) bool { return isIdle(n) || avoids(r, n) && slices.Contains(banned, r) })
@@ -200,12 +202,12 @@ func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool)
 	}
 }
 
-// skipOptionalOrders breaks ordering cycles that pass through the start of a connection. It removes optional and
-// serializing orderings from each cycle. An ordering is removed only if it delays the connection, the connection's
-// container or a prerequisite of either.
+// skipOptionalOrders breaks ordering cycles that pass through the start of a connection. It
+// removes the cycle's optional and serializing orderings that delay the connection, the
+// connection's container or one of their prerequisites.
 //
-// Removing a serializing ordering does not let the two actions overlap, because the rest of the cycle still puts
-// them in the opposite order.
+// Two serialized actions still cannot overlap after their ordering is removed, because the
+// rest of the cycle makes them run in the opposite order.
 func (s *scheduler) skipOptionalOrders(start *action) {
 	needs := s.startRequirements()
 	needed := slices.Concat([]*rsc{start.rsc, start.rsc.launcher}, needs.of(start.rsc), needs.of(start.rsc.launcher))

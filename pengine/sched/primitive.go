@@ -92,9 +92,9 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	}
 }
 
-// applyThisWith applies a colocation to its dependent resource r. The new scores might ban r from every node. If
-// that happens, the previous scores are restored, but only for an optional anti-colocation or for a colocation of
-// r's promoted role.
+// applyThisWith applies a colocation to the node scores of its dependent resource r. It undoes
+// the change if r would have no usable node left and the colocation is not meant to stop r.
+// That applies to an optional anti-colocation and to a colocation of r's promoted role.
 func (r *rsc) applyThisWith(c *colocation) {
 	var backup scoreTable
 	if c.dependentRole >= status.RolePromoted || c.score < 0 && c.score > -infinity {

@@ -27,8 +27,9 @@ func (s *scheduler) scheduleActions() {
 	}
 }
 
-// clearRemovedFailCounts clears the fail counts of a removed resource, or of the removed instances of a globally unique
-// clone. The instances of an anonymous clone share their fail counts.
+// clearRemovedFailCounts clears the fail counts of a removed resource, or of the removed
+// instances of a globally unique clone. It skips the removed instances of an anonymous clone,
+// because they share their fail counts with the remaining instances.
 func (s *scheduler) clearRemovedFailCounts(r *rsc) {
 	if r.bundle != nil && r.bundle.child != nil {
 		s.clearRemovedFailCounts(r.bundle.child)
@@ -110,13 +111,14 @@ func (r *rsc) mayNestIn(n *node) bool {
 	return !n.Connection.Is(status.Removed) || r.isReportedBy(n)
 }
 
-// isDiscoverable reports whether a primitive may be probed on a node. The configuration decides that,
-// unless the node has reported that the resource may be active there.
+// isDiscoverable reports whether a primitive may be probed on a node. The probe settings in
+// the configuration normally decide. They are ignored if the node has reported the resource as
+// possibly active.
 //
-// A resource that was removed from the configuration has the Removed flag and is not probed. A surplus instance of
-// an anonymous clone also has that flag, but must still be probed. The surplus instance stands for the whole clone
-// on its node, because no other instance is probed there. If the clone contains a group, some group members might
-// be running on that node without an operation history.
+// A resource that was removed from the configuration is not probed. A surplus instance of an
+// anonymous clone has the same Removed flag, but must be probed, because no other instance of
+// the clone is probed on its node. For a cloned group, that probe might find members that are
+// running without an operation history.
 func (r *rsc) isDiscoverable(n *node) bool {
 	isDeleted := r.Is(status.Removed) && (!r.top().IsAnonymousClone() || r.top().Is(status.Removed) || !r.s.c.IsRunByQuorate())
 	switch {
@@ -128,8 +130,9 @@ func (r *rsc) isDiscoverable(n *node) bool {
 	return r.s.c.Options.StartupProbes && r.constraintsAllowProbe(n)
 }
 
-// isExemptFromProbeOn reports whether the node attribute resource-discovery-enabled rules out a probe of r. Like the other
-// settings that turn probes off, it does not apply to a resource that the node has reported as possibly active.
+// isExemptFromProbeOn reports whether the node attribute resource-discovery-enabled=false
+// prevents a probe of r on node n. Like the other settings that disable probes, the attribute
+// is ignored if the node has reported r as possibly active.
 func (r *rsc) isExemptFromProbeOn(n *node) bool { return n.NoProbes && !r.isReportedBy(n) }
 
 // constraintsAllowProbe reports whether the resource-discovery settings of r's constraints allow a probe on a node.

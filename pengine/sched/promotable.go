@@ -192,14 +192,15 @@ func (r *rsc) setInstancePriority(k *rsc) {
 	}
 }
 
-// hostOfReplica takes the guest node n of a bundle replica, and returns the host that will run the replica's
-// container. It returns nil if r does not run inside a bundle, if n is not a replica's node, or if the CIB comes from
-// Pacemaker.
+// hostOfReplica takes the guest node n of a bundle replica, and returns the host that will run
+// the replica's container. It returns nil if r does not run inside a bundle, if n is not a
+// replica's node, or if the CIB comes from Pacemaker.
 //
-// The host matters for location constraints on the promoted role. A constraint that selects the host by name also
-// applies to the replica. All other rules are evaluated only against the replica's guest node, because the host
-// could give a wrong result. For example, the rule "not_defined ready" would match the host even if the guest node
-// had the attribute "ready".
+// The host is needed for location constraints on the promoted role: a constraint that names
+// the host also applies to the replica on that host. Rules that test other node attributes are
+// evaluated only against the replica's guest node. Evaluating them against the host could give
+// a wrong result. For example, the rule "not_defined ready" would match the host even if the
+// guest node had the attribute "ready".
 func (r *rsc) hostOfReplica(n *node) *node {
 	if !r.isInBundleOn(n) || !r.s.c.IsRunByQuorate() {
 		return nil
@@ -426,9 +427,10 @@ func (c *colocation) applyToPromotionPriority(dependent, primary *rsc) score {
 	return c.adjustPromotionPriority(dependent, findPairedInstance(placed, primary, c.primaryRole, false, c.attr) != nil)
 }
 
-// adjustPromotionPriority adds the colocation's score to the instance's promotion priority if the instance has a partner.
-// If it has none and the colocation is mandatory, the priority becomes -INFINITY. The result is the score that was
-// applied.
+// adjustPromotionPriority applies a colocation to the promotion priority of the dependent
+// instance, and returns the score that it applied. The argument hasPartner says whether a
+// matching instance of the primary resource exists. If so, the colocation's score is added to
+// the priority. If not, a mandatory colocation sets the priority to -INFINITY.
 func (c *colocation) adjustPromotionPriority(dependent *rsc, hasPartner bool) score {
 	if hasPartner {
 		dependent.Priority = dependent.Priority.Add(c.score)

@@ -10,17 +10,22 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file computes the orders that each operation records in the history; see [status.PrerequisitesParam]. The file
-// removedorders.go applies them once a resource has been removed from the configuration.
+// This file computes which resources must stop or be demoted after a given resource. Each
+// operation stores that list in its history entry; see [status.PrerequisitesParam]. If a
+// resource and its constraints are later removed from the configuration, removedorders.go uses
+// the stored list to stop the resources in the right order.
 
-// maxRecordedOrders limits the size of a history entry. A longer chain of resources still keeps its order, because each
-// resource records its nearest prerequisites first.
+// maxRecordedOrders limits the number of orders that one history entry records. A longer chain
+// of resources still stops in the right order, because each resource in the chain records its
+// nearest prerequisites.
 const maxRecordedOrders = 64
 
-// A namedTask identifies a task of a primitive on all nodes. The name has no instance number.
+// A namedTask identifies a task of a primitive, such as the stop of "db", regardless of the
+// node. For a clone instance, the name is the ID without the instance number.
 type namedTask struct{ name, task string }
 
-// A recordedOrder says that a task of the recording resource precedes a task of another primitive.
+// A recordedOrder is an ordering that is stored in a resource's operation history. It says
+// that a task of that resource (first) must run before a task of another primitive (then).
 type recordedOrder struct {
 	first string
 	then  namedTask
@@ -28,7 +33,8 @@ type recordedOrder struct {
 
 func (o recordedOrder) String() string { return o.first + "/" + o.then.name + "/" + o.then.task }
 
-// recordedOrders returns the orders that a primitive's last operation on a node has recorded.
+// recordedOrders returns the orderings that are stored in the history entry of the primitive's
+// last operation on node n.
 func (r *rsc) recordedOrders(n *node) []recordedOrder {
 	var orders []recordedOrder
 	for _, entry := range status.Prerequisites(r.s.c.LastOperation(r.Resource, n)) {
@@ -42,17 +48,19 @@ func (r *rsc) recordedOrders(n *node) []recordedOrder {
 // plainName returns a primitive's ID without an instance number.
 func (r *rsc) plainName() string { return status.StripInstance(r.ID) }
 
-// An ending is the stop or demotion of a resource of any kind.
+// An ending is the stop or demotion of a primitive, group, clone or bundle.
 type ending struct {
 	rsc  *rsc
 	task string
 }
 
-// endingOrders maps each ending to those that the configuration orders directly after it.
+// endingOrders maps each stop or demotion to the stops and demotions that the configuration
+// orders directly after it.
 type endingOrders map[ending][]ending
 
-// findEndingOrders collects the orderings between the endings of different resources. It includes optional orderings,
-// which are the kind that the members of a group have.
+// findEndingOrders collects the orderings between the stops and demotions of different
+// resources. It includes optional orderings, because the implicit orderings between group
+// members are optional.
 func (s *scheduler) findEndingOrders() endingOrders {
 	endingOf := func(r *rsc, a *action, key string) (ending, bool) {
 		switch taskOf(a, key) {
@@ -81,8 +89,9 @@ func (s *scheduler) findEndingOrders() endingOrders {
 	return orders
 }
 
-// after returns the endings of primitives that directly or indirectly follow an ending of a primitive, nearest first.
-// It returns at most maxRecordedOrders of them.
+// The after method returns the stops and demotions of primitives that are ordered after
+// "first", directly or indirectly. The nearest ones come first in the result, which has at
+// most maxRecordedOrders entries.
 func (orders endingOrders) after(first ending) []namedTask {
 	var list []namedTask
 	seen := map[ending]bool{first: true}
@@ -115,8 +124,10 @@ func (orders endingOrders) after(first ending) []namedTask {
 	return list
 }
 
-// prerequisitesParam returns the value of [status.PrerequisitesParam] for the operations of a primitive. The value
-// includes the former orders, because the entry of a pending stop replaces the entry that has recorded them.
+// prerequisitesParam returns the value of [status.PrerequisitesParam] for the operations of a
+// primitive. Besides the configured orderings, the value repeats the recorded orderings that
+// involve removed resources. Those would otherwise be lost when the history entry of a pending
+// stop replaces the entry that holds them.
 func (s *scheduler) prerequisitesParam(r *rsc) string {
 	if value, ok := s.former.params[r]; ok {
 		return value

@@ -96,9 +96,10 @@ func (r *rsc) isRecurringOpActive(n *node, key string, start *action) bool {
 	return len(list) > 0
 }
 
-// isLeftBehind reports whether the action is an existing monitor on a node where the resource will not keep
-// running. The resource is either moving away or stopping, so the monitor would fail if an ordering restarted the
-// monitor. The result is always false for a CIB that comes from Pacemaker.
+// isLeftBehind reports whether the action is an existing monitor on a node that the resource
+// is leaving, because the resource moves or stops. An ordering must not restart such a
+// monitor, because the monitor would then fail. The result is always false for a CIB that
+// comes from Pacemaker.
 func (a *action) isLeftBehind() bool {
 	if !a.is(optional) || a.task == taskCancel || a.intervalMS() == 0 || !a.rsc.s.c.IsRunByQuorate() {
 		return false
@@ -236,8 +237,9 @@ func (r *rsc) recurInactive(n *node, op recurringOp) {
 	}
 }
 
-// isLeftMigratingTo reports whether an unmanaged resource has an unfinished migration to a node. A monitor for the Stopped
-// role would find the resource there and fail. The result is always false for a CIB that comes from Pacemaker.
+// isLeftMigratingTo reports whether an unmanaged resource has an unfinished migration to node
+// n. If so, a monitor for the Stopped role must not run on n, because it would find the
+// resource running and fail. The result is always false for a CIB that comes from Pacemaker.
 func (r *rsc) isLeftMigratingTo(n *node) bool {
 	return !r.Is(status.Managed) && r.s.c.IsRunByQuorate() && r.s.c.MayHaveMigratedTo(r.Resource, n)
 }

@@ -46,9 +46,10 @@ const relMandatory = relFirstImpliesThen | relThenImpliesFirst | relUnrunnableFi
 
 func (r relation) is(o relation) bool { return r&o == o }
 
-// The strengthens method reports whether r is a mandatory ordering that is stricter than the existing relation. It
-// returns false for the implicit orderings of group members, which lack the relOrdered flag. Otherwise, restarting
-// one member of an unordered group would restart all other members.
+// The strengthens method reports whether r is a mandatory ordering that is stricter than the
+// existing relation. It returns false for the implicit orderings of group members, which lack
+// the relOrdered flag. If those counted as stricter, restarting one member of an unordered
+// group would restart all other members.
 func (r relation) strengthens(existing relation) bool {
 	return r.is(relOrdered) && !existing.is(r&relMandatory)
 }
@@ -173,10 +174,11 @@ func (s *scheduler) orderFirst(o *ordering) {
 	}
 }
 
-// hasNothingToEnd reports whether the task is a stop of a stopped resource, or a demotion of a resource that is
-// not promoted. An ordering must not create a placeholder action for such a task, because placeholders are
-// unrunnable. For example, suppose that one group member had an unrunnable placeholder for its demotion. Other
-// actions would then no longer wait for the demotions of the remaining members.
+// hasNothingToEnd reports whether the task is a stop of a stopped resource, or a demotion of a
+// resource that is not promoted. An ordering must not create a placeholder action for such a
+// task, because a placeholder is unrunnable. For example, a placeholder demotion of one group
+// member would make the whole group's demotion unrunnable. Other actions would then stop
+// waiting for the real demotions of the remaining members.
 func (r *rsc) hasNothingToEnd(task string) bool {
 	role := r.State(true)
 	if task == taskDemote && r.parent.isVariant(status.Group) && r.s.c.IsRunByQuorate() {

@@ -115,10 +115,10 @@ func (s *scheduler) orderRemoteConnections() {
 			continue
 		}
 		conn := s.of[a.node.Connection]
-		// If a resource is moving to the remote node, keep the resource running on its old node until the
-		// connection has started. Omit this ordering if the resource is already active on the remote node. In that
-		// case, a move of the connection would wait for the resource to stop, and the ordering would create a
-		// cycle.
+		// If a resource is moving to the remote node, delay its stop on the old node until the
+		// connection has started. Skip this ordering if the resource is already active on the
+		// remote node, because it could form a cycle: a move of the connection would have to
+		// wait for the resource to stop.
 		if a.task == taskStart && !a.rsc.activeOn(a.node) {
 			for _, v := range slices.Backward(a.rsc.actions) {
 				if b := v; b.node != a.node && b.task == taskStop {
@@ -264,8 +264,10 @@ func (s *scheduler) orderOnRemote(a *action, conn *rsc) {
 			orderAfterStart(conn, a, 0)
 		}
 	default:
-		// A demotion waits for a cancellation, so the cancellation must not depend on a new start of a working
-		// connection. That start might be blocked. [scheduler.routeActions] orders the cancellation instead.
+		// If the connection is working, do not make the cancellation of a monitor wait for the
+		// connection's next start. That start might be blocked, which would block the
+		// cancellation and any demotion that waits for it. [scheduler.routeActions] orders the
+		// cancellation instead.
 		isConnected := state == remoteAlive || state == remoteStopped && conn.CurrentNode() != nil
 		if a.task == taskCancel && isConnected && s.c.IsRunByQuorate() {
 			return

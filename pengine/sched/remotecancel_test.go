@@ -5,8 +5,10 @@ package sched_test
 
 import "testing"
 
-// A demotion waits for the cancellation of the promoted role's monitor. On a remote node whose connection has to stop
-// and cannot start again, both must run while the connection still works.
+// This test checks that an instance on a remote node is demoted before the node's connection
+// stops for good. The demotion has to wait until the monitor for the promoted role has been
+// canceled. Both the cancellation and the demotion must therefore run while the connection
+// still works.
 func TestInstanceIsDemotedBeforeConnectionStopsForGood(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `xml nodes <node id="far" uname="far" type="remote"/>
 xml status <node_state id="far" uname="far" remote_node="true" in_ccm="true" absent="false"/>

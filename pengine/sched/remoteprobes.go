@@ -10,11 +10,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file makes other actions wait for the probes on remote and guest nodes. Pacemaker instead
-// delays such a probe until the node's connection has moved or restarted. In the meantime,
-// Pacemaker treats the unprobed resource as stopped.
+// This file makes the probes on remote and guest nodes run early, and makes other actions wait
+// for them. Pacemaker delays such a probe until the node's connection has moved or restarted,
+// and treats the unprobed resource as stopped in the meantime.
 //
-// For compatibility, the orderings in this file are omitted for a CIB that comes from Pacemaker.
+// For compatibility, the orderings in this file are omitted for a CIB that comes from
+// Pacemaker.
 
 // canProbeAtOnce reports whether n is a remote or guest node with a working connection. Such a node
 // is probed before its connection moves or restarts. Other actions can then wait for those probes

@@ -10,8 +10,11 @@ import (
 	"testing"
 )
 
-// Each case deletes or renames some resources of a random configuration, and gives the others new orders and places.
-// The recorded orders must not add a cycle to the graph, or make an action wait for one that is not in the graph.
+// This test checks that the orderings recorded in the operation history never stall a
+// transition. Each case generates a random configuration, deletes or renames some resources,
+// and gives the remaining resources new order and location constraints. The recorded orderings
+// must not add a cycle to the graph, or make an action wait for an action that is missing from
+// the graph.
 func TestRecordedOrdersStallNoAction(t *testing.T) {
 	stalled := func(w waitingGraph) (count int) {
 		for name := range w {

@@ -171,8 +171,10 @@ func (s *scheduler) banFutureContainers() {
 	}
 }
 
-// replanPostponedChanges requests another scheduler run after each stop or fencing action if a
-// configuration change has been postponed. Any of these actions may allow the change to take effect.
+// replanPostponedChanges marks all stop and fencing actions so that the scheduler runs again
+// after each of them. It does so only if a configuration change is waiting for a remote or
+// guest node to go down (see [status.Cluster.Postponed]). Any of these actions may allow that
+// change to take effect.
 func (s *scheduler) replanPostponedChanges() {
 	if len(s.c.Postponed) == 0 {
 		return

@@ -9,10 +9,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file keeps the order of resources that were removed from the configuration while they were running. It relies
-// on the orders that the history records; see recordedorders.go. Pacemaker stops such resources in any order.
+// This file makes resources stop in the right order if they were removed from the
+// configuration while running. Their constraints are gone, so the orderings come from the
+// operation history instead; see recordedorders.go. Pacemaker stops such resources in any
+// order.
 
-// formerOrderState holds what the scheduler needs to record orders and to apply the recorded ones.
+// formerOrderState holds the data for writing orderings into the operation history, and for
+// applying those orderings after a resource has been removed from the configuration.
 type formerOrderState struct {
 	configured endingOrders
 	removed    map[string]bool          // the names of the removed primitives that are still active
@@ -24,7 +27,8 @@ type formerOrderState struct {
 func (s *scheduler) activeRemovedNames() map[string]bool {
 	names := map[string]bool{}
 	for _, r := range s.rscs {
-		// A surplus instance of a configured clone is marked as removed too, but keeps the clone's constraints.
+		// Check only top-level resources. A surplus instance of a configured clone is also
+		// marked as removed, but the clone's constraints still apply to it.
 		if !r.Is(status.Removed) {
 			continue
 		}
@@ -37,8 +41,9 @@ func (s *scheduler) activeRemovedNames() map[string]bool {
 	return names
 }
 
-// formerOrders returns the recorded orders of a primitive's stop and demotion that the configuration can no longer
-// express, because one of the two resources has been removed.
+// formerOrders returns those orderings from a primitive's operation history that involve a
+// removed resource. The removed resource can be the primitive itself or its prerequisite. The
+// configuration no longer contains these orderings.
 func (s *scheduler) formerOrders(r *rsc) []recordedOrder {
 	f := &s.former
 	orders, ok := f.orders[r]
@@ -56,9 +61,11 @@ func (s *scheduler) formerOrders(r *rsc) []recordedOrder {
 	return orders
 }
 
-// keepFormerOrders makes a prerequisite wait for its former dependents before it stops, is demoted or migrates, if
-// either resource has been removed. It only orders actions that are planned anyway, and creates no cycle. It must
-// therefore follow all other stages that add orderings.
+// keepFormerOrders applies the recorded orderings between a prerequisite and a dependent when
+// either of them has been removed from the configuration. The prerequisite's stop, demotion or
+// migration then waits for the dependent. keepFormerOrders adds no actions, and skips any
+// ordering that would create a cycle. To detect all cycles, it must run after every other
+// stage that adds orderings.
 func (s *scheduler) keepFormerOrders() {
 	if !s.c.IsRunByQuorate() {
 		return
@@ -83,7 +90,8 @@ func (s *scheduler) keepFormerOrders() {
 		}
 	}
 	for _, t := range tasks {
-		// Skip the orders that others imply. A cloned group would otherwise need a very large graph.
+		// Skip redundant orderings: if A precedes B and B precedes C, do not also order A
+		// before C. Otherwise, the graph for a cloned group would be very large.
 		implied := map[namedTask]bool{}
 		var later []*action
 		for _, then := range successors[t] {
@@ -100,9 +108,10 @@ func (s *scheduler) keepFormerOrders() {
 	s.awaitStopsInsteadOfDemotions(tasks, planned)
 }
 
-// awaitStopsInsteadOfDemotions applies the former orders of a demotion to the stop, if no demotion is planned. The
-// resource may be in the middle of a promotion, which the scheduler does not see. These orders can contradict the
-// others, so they come last.
+// awaitStopsInsteadOfDemotions handles a resource that is stopped without being demoted first.
+// Actions that were recorded as waiting for its demotion wait for its stop instead. The wait
+// is needed because the resource may be in the middle of a promotion that the scheduler cannot
+// see. These orderings can contradict the other recorded orderings, so they are added last.
 func (s *scheduler) awaitStopsInsteadOfDemotions(tasks []namedTask, planned map[namedTask][]*action) {
 	for _, t := range tasks {
 		if t.task != taskStop || len(planned[namedTask{t.name, taskDemote}]) > 0 {
@@ -122,8 +131,9 @@ func (s *scheduler) awaitStopsInsteadOfDemotions(tasks []namedTask, planned map[
 	}
 }
 
-// plannedEndings returns the stops and demotions in the graph, grouped by primitive and task, and the keys of that map.
-// A migration counts as a stop.
+// plannedEndings collects the stops and demotions in the graph. A migration counts as a stop.
+// The result "planned" groups the actions by primitive and task, and "tasks" lists the keys of
+// that map in a fixed order.
 func (s *scheduler) plannedEndings() (tasks []namedTask, planned map[namedTask][]*action) {
 	planned = map[namedTask][]*action{}
 	for _, a := range s.actions {
@@ -140,12 +150,14 @@ func (s *scheduler) plannedEndings() (tasks []namedTask, planned map[namedTask][
 	return tasks, planned
 }
 
-// holdUntilAll makes each later action wait for all of the first actions, unless one of those waits for it.
+// holdUntilAll makes each action in "later" wait for all actions in "first". To avoid a cycle,
+// it skips a later action if one of the first actions already waits for it.
 func (s *scheduler) holdUntilAll(first, later []*action) {
 	if len(later) == 0 {
 		return
 	}
-	// A search for an action that does not exist marks everything that it has visited.
+	// Collect all predecessors of the first actions. A search for nil never finds a match, so
+	// dependsOn visits every predecessor and adds it to the map.
 	earlier := map[*action]bool{}
 	for _, a := range first {
 		s.dependsOn(a, nil, earlier)

@@ -17,8 +17,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// planWithPrerequisites schedules a cluster of two nodes. It first calls edit, if not nil, for each history entry,
-// after it has stored the given prerequisites of the entry's resource there.
+// planWithPrerequisites schedules a cluster of two nodes and returns the graph. The map
+// "recorded" gives, for each resource ID, the prerequisites to store in that resource's
+// history entries. If edit is not nil, it can then modify each history entry before the
+// scheduler runs.
 func planWithPrerequisites(t *testing.T, text string, recorded map[string]string, edit func(op *etree.Element)) *graph.Graph {
 	t.Helper()
 	root, err := terse.CIB("option dc-version=2.1.5-quorate stonith-enabled=false\nnode n1\nnode n2\n" + text)
@@ -49,7 +51,9 @@ func prerequisitesIn(g *graph.Graph) map[string]string {
 	return lists
 }
 
-// Each case starts resources with one configuration, and then schedules another one with the history of those starts.
+// This test checks that removed resources stop in the order that their former constraints
+// required. Each case starts the resources with one configuration. It then removes some of
+// them from the configuration, keeps their operation history, and runs the scheduler.
 func TestRemovedResourcesKeepTheirOrder(t *testing.T) {
 	const (
 		pair    = "primitive a\nprimitive b\n"
@@ -102,7 +106,9 @@ func TestRemovedResourcesKeepTheirOrder(t *testing.T) {
 	}
 }
 
-// The entry of a pending stop replaces that of the start. A later plan must still find the order there.
+// This test checks that a stop records the orderings that involve removed resources, just as
+// the start did. The history entry of the pending stop replaces the entry of the start, and a
+// later plan must still be able to find those orderings.
 func TestStopRecordsFormerPrerequisitesAgain(t *testing.T) {
 	const history = "ran n1 a start\nran n1 b monitor rc=7\nran n2 b start\nran n2 a monitor rc=7\n"
 	for _, kept := range []string{"", "primitive a\n", "primitive b meta.target-role=Stopped\n"} {
@@ -113,7 +119,9 @@ func TestStopRecordsFormerPrerequisitesAgain(t *testing.T) {
 	}
 }
 
-// An entry keeps the attributes of the entry that it overwrites, unless it sets them itself.
+// This test checks that the scheduler ignores prerequisites that were recorded by an earlier
+// operation. When a history entry is overwritten, attributes that the new operation does not
+// set are left in place. The entry can therefore still hold the old operation's prerequisites.
 func TestLeftoverPrerequisitesAreIgnored(t *testing.T) {
 	overwrite := func(op *etree.Element) {
 		document.Set(op, "transition-key", "9"+document.Get(op, "transition-key"))

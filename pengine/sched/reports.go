@@ -13,9 +13,12 @@ import (
 // the status section was lost, that report is how the cluster learns what runs on the node. This file decides
 // which resources have to wait for the report.
 
-// mayHaveBeenAllowedOn reports whether r might have been allowed on a node before the status section was lost. The
-// current score of r cannot answer that question, because the score also depends on transient attributes and on
-// the placement of other resources. Unless trustsBans is set, a fixed ban is an answer only if it has resource-discovery=never.
+// mayHaveBeenAllowedOn reports whether r might have been allowed on a node before the status
+// section was lost. The current score of r cannot answer that question, because the score also
+// depends on transient attributes and on the placement of other resources.
+//
+// A ban that does not depend on node attributes makes the result false. If trustsBans is
+// false, such a ban counts only if it also has resource-discovery=never.
 func (r *rsc) mayHaveBeenAllowedOn(n *node, trustsBans bool) bool {
 	place, isExclusive := r.allowed.get(n), r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
 	isAdmitted := place != nil && (!isExclusive || place.probe == status.ProbeExclusive)
@@ -30,7 +33,8 @@ func (r *rsc) mayHaveBeenAllowedOn(n *node, trustsBans bool) bool {
 	return isAdmitted
 }
 
-// alwaysBans reports whether a constraint keeps its resource off a node, whatever the node's attributes are.
+// alwaysBans reports whether a location constraint bans its resource from node n
+// unconditionally, that is, in every role and regardless of node attributes.
 func (l *location) alwaysBans(n *node) bool {
 	return !l.usesAttributes && l.role == status.RoleUnknown && slices.Contains(l.nodes, place{n, -infinity})
 }
@@ -99,8 +103,8 @@ func (r *rsc) isPromotionNeededBy(set map[*rsc]bool, needs requirements) bool {
 	followsPromoted := func(c *colocation) bool {
 		return c.score >= infinity && c.primaryRole == status.RolePromoted && c.primary.top() == r.top()
 	}
-	// Collect the resources in the set and their ancestors in the map named "awaited". Also collect the pseudo
-	// actions that are ordered before any of them.
+	// Build the map "awaited" from the resources in the set, their ancestors, and the pseudo
+	// actions that are ordered before any of these resources.
 	awaited := map[orderSide]bool{}
 	for other := range set { // any order: one match is enough
 		for x := other; x != nil; x = x.parent {

@@ -165,8 +165,8 @@ func (f causeFinder) causeOfOmission(a *action) string {
 	return ""
 }
 
-// primitiveActions returns the actions of primitives that an action of a group, clone or bundle stands for. The action of a
-// primitive stands for itself.
+// primitiveActions expands an action of a group, clone or bundle into the corresponding
+// actions of its primitives. For an action of a primitive, it returns just that action.
 func (a *action) primitiveActions() []*action {
 	if a.rsc.isVariant(status.Primitive) {
 		return []*action{a}
@@ -178,9 +178,10 @@ func (a *action) primitiveActions() []*action {
 	return list
 }
 
-// ownObstacle checks whether an action cannot run because of the state of its own resource or node. If so, found is
-// true, and cause describes that state for a warning. The cause is empty if no warning is needed. That applies to
-// intended or temporary states, and to a loss of quorum, which the cluster status already shows.
+// ownObstacle checks whether an action cannot run because of the state of its own resource or
+// node. If so, found is true, and cause describes that state for use in a warning. The cause
+// is empty if the state needs no warning. Intended and temporary states need none, and neither
+// does a loss of quorum, which the cluster status already shows.
 func (a *action) ownObstacle() (cause string, found bool) {
 	r, n := a.rsc, a.node
 	if !r.isVariant(status.Primitive) {
@@ -206,9 +207,9 @@ func (s *scheduler) isFencedInGraph(n *node) bool {
 	return f != nil && f.is(inGraph)
 }
 
-// hasFailedEverywhere reports whether a resource has a recorded failure. For a cloned resource, the result is true
-// only if, in addition, no instance of the clone is assigned to a node. The result is always false for a disabled
-// resource.
+// hasFailedEverywhere reports whether a recorded failure can explain why the resource is not
+// running. It returns false for a disabled resource, and for an instance of a clone that still
+// has some instance assigned to a node.
 func (r *rsc) hasFailedEverywhere() bool {
 	if r.Disabled() || r.top().isVariant(status.Clone) && len(r.top().assignedNodes()) > 0 {
 		return false

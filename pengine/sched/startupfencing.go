@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// probeBeforeStartupFencing handles a remote node that is to be fenced because its history was lost. It delays the
-// fencing until the node's connection resource has been probed, because a connection in maintenance survives a
-// restart of the cluster software. If a probe finds the connection active, the transition is aborted, and the node is
-// probed instead of fenced. Otherwise the fencing goes ahead.
+// probeBeforeStartupFencing handles a remote node that is to be fenced because its history was
+// lost. It delays the fencing until the node's connection resource has been probed. The
+// connection might still be active, because a connection in maintenance survives a restart of
+// the cluster software. If a probe finds the connection active, the transition is aborted, and
+// the remote node is probed instead of fenced.
 func (s *scheduler) probeBeforeStartupFencing() {
 	for _, n := range s.nodes {
 		f := s.fencingOf(n)

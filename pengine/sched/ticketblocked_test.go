@@ -10,8 +10,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The loss of a ticket skips only the instances on unreachable nodes. An instance whose stop has failed on a reachable
-// node still has to stop first.
+// This test checks that a resource that has lost its ticket still waits for a blocked
+// dependent on a reachable node. After a ticket loss, the resource does not wait for
+// dependents on unreachable nodes. That exception must not extend to a clone instance whose
+// stop has failed on a reachable node.
 func TestTicketLossWaitsForBlockedInstanceWithStopOnlyOrder(t *testing.T) {
 	for _, name := range []string{"control", "lost node", "pending node"} {
 		t.Run(name, func(t *testing.T) {

@@ -10,24 +10,29 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file lets a resource follow the loss of its ticket although a dependent resource may be running on an
-// unreachable node. That dependent cannot be stopped, and waiting for it would keep the resource active while another
-// site starts it. The stops and demotions on the reachable nodes keep their order.
+// This file lets a resource stop or be demoted after losing its ticket, even if a dependent
+// resource may be running on an unreachable node. Normally the dependent would have to stop
+// first, but it cannot be stopped. Waiting for it would keep the resource active while another
+// site starts the same resource. The stops and demotions on reachable nodes still run in their
+// usual order.
 
-// followsTicketLoss reports whether the action is a required stop or demotion that ends a role for which a ticket is
-// not held. If only the promoted role needs the ticket, the result is false for the stop of an unpromoted instance.
+// followsTicketLoss reports whether the action is a stop or demotion that is required because
+// the resource lacks a ticket. If only the promoted role needs the ticket, the stop of an
+// unpromoted instance does not count.
 func (a *action) followsTicketLoss() bool {
 	r := a.rsc
 	return endsRole(a.task) && !a.is(optional) && r.isVariant(status.Primitive) &&
 		(r.has(lacksTicket) || r.missesTicket() && (a.task == taskDemote || r.Is(status.DemoteFailed)))
 }
 
-// ordersTwoEndings reports whether the ordering is a mandatory one between the stops or demotions of two top-level resources.
+// ordersTwoEndings reports whether both sides of the ordering are stops or demotions. Only a
+// mandatory ordering between two different top-level resources counts.
 func (o *ordering) ordersTwoEndings() bool {
 	return o.followsEnding() && endsRole(taskOf(o.thenAction, o.thenKey))
 }
 
-// topsYieldingTickets returns the top-level resources that have an action that follows the loss of a ticket.
+// topsYieldingTickets returns the top-level resources that must be stopped or demoted, in
+// whole or in part, because they lack a ticket.
 func (s *scheduler) topsYieldingTickets() map[*status.Resource]bool {
 	tops := map[*status.Resource]bool{}
 	for _, a := range s.actions {
@@ -38,8 +43,8 @@ func (s *scheduler) topsYieldingTickets() map[*status.Resource]bool {
 	return tops
 }
 
-// endingsBeforeTicketLoss returns the top-level resources whose stops or demotions are ordered, directly or indirectly,
-// before a resource that has to follow the loss of its ticket.
+// endingsBeforeTicketLoss returns the top-level resources that have to stop or be demoted
+// before a resource that has lost its ticket can do so. It follows chains of orderings.
 func (s *scheduler) endingsBeforeTicketLoss() map[*status.Resource]bool {
 	yields, precedes := s.topsYieldingTickets(), map[*status.Resource]bool{}
 	for grown := len(yields) > 0; grown; {
@@ -56,8 +61,10 @@ func (s *scheduler) endingsBeforeTicketLoss() map[*status.Resource]bool {
 	return precedes
 }
 
-// relaxOrdersBeforeTicketLoss keeps an asymmetrical order from making a stop or demotion unrunnable because its
-// predecessor is on an unreachable node. The wait remains, and [scheduler.skipUnreachableDependents] deals with it.
+// relaxOrdersBeforeTicketLoss weakens the asymmetrical orderings that could block a stop or
+// demotion after a ticket loss. If the first resource of such an ordering is on an unreachable
+// node, the ordering would make the second resource's action unrunnable. The weakened ordering
+// only makes that action wait. [scheduler.skipUnreachableDependents] later removes the wait.
 func (s *scheduler) relaxOrdersBeforeTicketLoss() {
 	yields := s.topsYieldingTickets()
 	if len(yields) == 0 || !s.c.IsRunByQuorate() {
@@ -73,15 +80,17 @@ func (s *scheduler) relaxOrdersBeforeTicketLoss() {
 	}
 }
 
-// A bypass removes the waits for stops and demotions on unreachable nodes.
+// A bypass edits orderings so that actions no longer wait for stops and demotions on
+// unreachable nodes.
 type bypass struct {
 	s           *scheduler
 	unreachable map[*status.Resource]bool // the top-level resources that cannot end a role on some unreachable node
 	stuck       map[*action]bool          // the results of isStuck
 }
 
-// skipUnreachableDependents visits each action that follows the loss of a ticket, and all actions that it waits for.
-// It removes their waits for resources on unreachable nodes.
+// skipUnreachableDependents lets the stops and demotions that a ticket loss requires run
+// without waiting for resources on unreachable nodes. It does the same for the actions that
+// precede those stops and demotions.
 func (s *scheduler) skipUnreachableDependents() {
 	var todo []*action
 	for _, a := range s.actions {
@@ -106,9 +115,13 @@ func (s *scheduler) skipUnreachableDependents() {
 	}
 }
 
-// isBeyondReach reports whether a node has not joined, or is lost and cannot be fenced yet. A remote or guest node is
-// also beyond reach if the node that runs its connection or container is. So is a remote node that can be neither
-// connected nor fenced.
+// isBeyondReach reports whether a node is unreachable for one of these reasons:
+//
+//   - It is a cluster node that has not joined yet.
+//   - It is lost and cannot be fenced yet.
+//   - It is a remote or guest node whose connection or container runs on an
+//     unreachable node.
+//   - It is a remote node that the cluster can neither connect to nor fence.
 func (s *scheduler) isBeyondReach(n *node) bool {
 	for seen := map[*node]bool{}; n != nil && !seen[n]; {
 		if n.Pending && !n.Remote || n.Unclean && s.c.Options.FencingEnabled && !s.c.CanFence(n) {
@@ -127,7 +140,8 @@ func (s *scheduler) isBeyondReach(n *node) bool {
 	return false
 }
 
-// isStuck reports whether an action cannot run, or waits for one that cannot run.
+// isStuck reports whether an action is left out of the graph, or waits directly or indirectly
+// for an action that is left out.
 func (b bypass) isStuck(a *action) bool {
 	stuck, known := b.stuck[a]
 	if !known {
@@ -139,8 +153,9 @@ func (b bypass) isStuck(a *action) bool {
 	return stuck
 }
 
-// rewire makes an action wait for the predecessors of its unreachable inputs instead of those inputs. It returns the
-// stops, demotions and related actions that the action still waits for.
+// rewire removes the inputs of an action that cannot run because of an unreachable node. The
+// action waits for the predecessors of those inputs instead. rewire returns the remaining
+// inputs that are part of a stop or demotion, so that the caller can rewire them too.
 func (b bypass) rewire(a *action) (inputs []*action) {
 	skipped := map[*action]bool{}
 	for i := 0; i < len(a.before); i++ { // the loop body appends to the list
@@ -160,8 +175,9 @@ func (b bypass) rewire(a *action) (inputs []*action) {
 	return inputs
 }
 
-// inheritInputs makes an action wait for the stops, demotions and related actions that precede a skipped input. It
-// does not inherit the wait for a fencing or for a new connection.
+// inheritInputs makes an action wait for the predecessors of a skipped input. A predecessor
+// that is stuck is inherited only if it is part of a stop or demotion. The action therefore
+// never waits for a fencing or a connection start that cannot run.
 func (b bypass) inheritInputs(a, skipped *action) {
 	for _, in := range skipped.before {
 		if b.s.wouldWait(skipped, in) && (in.action.isPartOfEnding() || !b.isStuck(in.action)) {
@@ -170,9 +186,11 @@ func (b bypass) inheritInputs(a, skipped *action) {
 	}
 }
 
-// isUnreachable reports whether an action will not run because it ends a role on an unreachable node, or because it marks
-// the end of that role in a group, clone or bundle. Such an action must never be made to run, since the resource could
-// then start elsewhere.
+// isUnreachable reports whether an action is stuck because a resource cannot be stopped or
+// demoted on an unreachable node. The action is either that stop or demotion, or a pseudo
+// action that marks its completion for a group, clone or bundle. Such an action must be
+// skipped, never forced to run. If it ran, the resource would count as stopped and could start
+// on another node.
 func (b bypass) isUnreachable(a *action) bool {
 	if !a.isPartOfEnding() || !b.unreachable[a.rsc.Top(true)] || !b.isStuck(a) {
 		return false
@@ -189,7 +207,8 @@ func (s *scheduler) wouldWait(a *action, in *orderingEdge) bool {
 	return s.isRequiredInput(a, &edge)
 }
 
-// isPartOfEnding reports whether the action is a stop or demotion, marks the end of one, or is a notification about one.
+// isPartOfEnding reports whether the action is a stop, a demotion, a "stopped" or "demoted"
+// pseudo action, or a notification about a stop or demotion.
 func (a *action) isPartOfEnding() bool {
 	return a.rsc != nil && slices.Contains([]string{taskStop, taskStopped, taskDemote, taskDemoted}, instanceTask(a))
 }

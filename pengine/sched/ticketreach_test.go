@@ -26,7 +26,9 @@ func cutOffNode(root *etree.Element, node, how string) {
 	}
 }
 
-// This test checks that a revoked ticket stops its resource wherever the unreachable dependent runs.
+// This test checks that a resource stops when its ticket is revoked, even though its dependent
+// is unreachable. The dependent runs either on an unreachable cluster node, or on a remote
+// node, guest node or bundle replica that can be reached only through that cluster node.
 func TestRevocationIgnoresDependentBehindLostNode(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control": "primitive b\nlocation lb b n3 INFINITY\n",
@@ -51,8 +53,10 @@ func TestRevocationIgnoresDependentBehindLostNode(t *testing.T) {
 	}
 }
 
-// This test checks that a revocation does not let another resource start or be promoted while it is active on an
-// unreachable node.
+// This test checks that revoking a ticket does not cause a second copy of an unrelated
+// resource. Resource "c" loses its ticket, and stops without waiting for resource "b", which
+// is active on an unreachable node. Skipping that wait must not allow "b" to be started or
+// promoted on another node.
 func TestRevocationDoesNotReleaseReplacementOfUnreachableResource(t *testing.T) {
 	const promotable = "clone b meta.promotable=true OPT\n  primitive drbd op.monitor=10s op.monitor=11s,role=Promoted\n"
 	for name, b := range map[string]string{

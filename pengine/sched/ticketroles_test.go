@@ -17,7 +17,8 @@ func fencesNode(g *graph.Graph, node string) bool {
 	})
 }
 
-// This test checks that loss-policy=fence applies to an instance that may still be promoted.
+// This test checks that loss-policy=fence also fences the node of an instance that might still
+// be in the promoted role, for example because its demotion has failed.
 func TestRevocationFencesInstanceThatMayBePromoted(t *testing.T) {
 	const (
 		direct = "ticket t c T rsc-role=Promoted loss-policy=fence"
@@ -45,8 +46,9 @@ func TestRevocationFencesInstanceThatMayBePromoted(t *testing.T) {
 	}
 }
 
-// This test checks that a revoked ticket stops its resource in a partition without quorum, whatever kind of
-// dependent the lost node may be running.
+// This test checks that a partition without quorum stops a resource whose ticket has been
+// revoked. The stop must not wait for a dependent that may be running on a lost node, whether
+// that dependent is a primitive, a group or a clone.
 func TestRevocationWithoutQuorumIgnoresLostDependent(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control":   "clone b\n  primitive bp\n",

@@ -129,8 +129,9 @@ func (r *rsc) applyTicket(t *ticketRef) {
 	}
 }
 
-// isBetweenRoles reports whether an instance may be promoted although its role says otherwise. That is the case during
-// a promotion, and between a failed demotion and a successful stop.
+// isBetweenRoles reports whether an instance might be in the promoted role even though its
+// recorded role is not Promoted. That is the case while a promotion is running, and after a
+// failed demotion until the instance has stopped.
 func (r *rsc) isBetweenRoles() bool {
 	return r.Is(status.PromotionHidden) || r.Is(status.DemoteFailed) && r.s.c.IsRunByQuorate()
 }

@@ -235,7 +235,9 @@ func sweepTicketsAndQuorum(t *testing.T, seed uint64) (text string, w *sweepWorl
 				}
 			}
 		}
-		// Without quorum, a prerequisite waits for a dependent on the lost node. That is a known limit.
+		// Skip this check if the scheduler has reported blocked actions in a partition without
+		// quorum. A prerequisite then keeps running because it waits for a dependent on the
+		// lost node, which is a known limitation.
 		if !quorate && strings.Contains(strings.Join(w.warnings, " "), "blocked") {
 			continue
 		}
@@ -254,9 +256,11 @@ func sweepTicketsAndQuorum(t *testing.T, seed uint64) (text string, w *sweepWorl
 	return text, w
 }
 
-// This test combines the loss of a ticket and of quorum with groups, clones and orders. It runs each transition in
-// a random permitted order, and checks the orders and the final roles. It does not check that the graphs can complete,
-// because a few contain monitors and pseudo actions that wait for a blocked action.
+// This test checks that orderings hold and resources reach the right roles after the loss of a
+// ticket and of quorum. It generates configurations with groups, clones and order constraints,
+// and runs the actions of each transition in a random order that the graph allows. It does not
+// require every graph to complete, because a few graphs contain monitors and pseudo actions
+// that wait for a blocked action.
 func TestTicketAndQuorumLossKeepOrdersAndEndRoles(t *testing.T) {
 	for seed := uint64(550); seed < 850; seed++ {
 		if text, w := sweepTicketsAndQuorum(t, seed); len(w.problems) > 0 {

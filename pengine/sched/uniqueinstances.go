@@ -9,12 +9,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// keepUnevenInstances keeps instances of a globally unique clone on their current nodes when the instances cannot
-// be spread evenly. An instance stays if its node is going to run more than an equal share of the instances in any
-// case. Without this step, the instances could swap nodes in every transition.
+// keepUnevenInstances keeps instances of a globally unique clone on their current nodes when
+// the instances cannot be spread evenly. Some nodes then have to run extra instances. If a
+// node is going to get an extra instance anyway, it keeps one that it already runs. Without
+// this step, the instances could swap nodes in every transition.
 //
-// The argument "left" is the maximum number of instances to assign. The result is the number of instances that
-// were assigned.
+// The argument "left" is the maximum number of instances to assign. The result is the number
+// of instances that were assigned.
 func (r *rsc) keepUnevenInstances(perNode, left int) (kept int) {
 	mayStay := func(k *rsc) bool { return k.nodeToKeep(perNode) != nil }
 	if r.Variant != status.Clone || !r.Is(status.Unique) || !r.s.c.IsRunByQuorate() || !slices.ContainsFunc(r.children, mayStay) {

@@ -5,19 +5,20 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// awaitRelatedProbes makes the stops, demotions, promotions and migrations of a resource
-// wait for the probes of all resources that are connected to it by constraints.
+// awaitRelatedProbes makes the stops, demotions, promotions and migrations of a resource wait
+// for the probes of all resources that are connected to it by constraints.
 //
-// The scheduler assumes that an unprobed resource is stopped. If the resource is in fact running, the transition
-// might wrongly stop a prerequisite or a dependent of that resource. Waiting for the probes prevents both
-// mistakes, because an unexpected probe result aborts the transition.
+// The scheduler assumes that an unprobed resource is stopped. If the resource is in fact
+// running, the transition might wrongly stop one of its prerequisites or dependents. Waiting
+// for the probes prevents that, because an unexpected probe result aborts the transition.
 //
-// Starts also wait for probes, but only for the probes of resources that a node has reported as possibly active.
-// Waiting for all probes would delay a cold start of the cluster. If starts did not wait at all, a prerequisite
-// could start again while an unprobed dependent was still running. The dependent would then never be restarted.
+// Starts have to wait too. Otherwise, a prerequisite could start again while an unprobed
+// dependent was still running, and the dependent would never be restarted. To keep a cold
+// start of the cluster fast, starts wait only for the probes of resources that a node has
+// reported as possibly active.
 //
-// Pacemaker does not wait for these probes. For compatibility, this step is skipped for a CIB that
-// comes from Pacemaker.
+// Pacemaker does not wait for these probes. For compatibility, this step is skipped for a CIB
+// that comes from Pacemaker.
 func (s *scheduler) awaitRelatedProbes() {
 	var probes, probesOfActive, waiting, starts []*action
 	for _, a := range s.actions {

@@ -41,8 +41,9 @@ func (s *scheduler) awaitFencingOfPromotedReplicas() {
 		}
 		for _, o := range s.orderings {
 			for _, then := range o.actionsAfterDemotionOf(demotion.rsc) {
-				// Skip the ordering if it would form a cycle. The fencing waits for the container to stop, and
-				// other constraints might already order that stop after the action in the variable "then".
+				// Skip the ordering if it would form a cycle. The fencing waits for the
+				// container's stop, and other constraints might make that stop wait for the
+				// very action that is to be delayed here.
 				s.walk++
 				if !s.comesAfter(f, then) {
 					order(f, then, relOrdered|relUnrunnableFirstBlocks)

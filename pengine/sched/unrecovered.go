@@ -35,8 +35,8 @@ func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 
 func (r *rsc) isUnrecovered() bool { return r.Is(status.Failed) && !r.Is(status.Managed) }
 
-// roleInDoubt reports whether, after the given failure, r might lack the role that its dependents need. If the
-// second result is true, the first result is that role.
+// roleInDoubt returns the role that the dependents of r need, and reports whether the given
+// failure leaves it uncertain that r has that role.
 func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
 	isProbe := status.IsProbe(failure.Task, failure.IntervalMS)
 	changesRole := failure.Task == taskPromote || failure.Task == taskDemote
@@ -77,11 +77,12 @@ func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasSt
 	}
 }
 
-// replanAfterStopOfFailed finds the failed resources that the transition stops and does not start again. It
-// requests another scheduler run after each of those stops.
+// replanAfterStopOfFailed requests another scheduler run after the stop of each failed
+// resource that the transition does not start again.
 //
-// The extra run is needed because the failure might be cleared while the transition is running. The result of the
-// stop then overwrites the last record of the failure, which allows the scheduler to start the resource.
+// The failure might be cleared while the transition is running. The stop's result then
+// overwrites the last record of the failure, so the resource may start again. The extra
+// scheduler run ensures that this start is planned.
 func (s *scheduler) replanAfterStopOfFailed() {
 	for _, failure := range s.c.Failed {
 		r := s.of[failure.Rsc]

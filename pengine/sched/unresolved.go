@@ -81,9 +81,10 @@ func (s *scheduler) updateWithheldActions() bool {
 	return len(s.withheld) > before
 }
 
-// The withhold method blocks the given actions, so that the next scheduling round leaves them out of the graph.
-// One of the actions might be the demotion of a clone instance, or a stop that follows a failed demotion. In that
-// case, the method also blocks the promotions of the clone's other instances.
+// The withhold method blocks the given actions, so that the next scheduling round leaves them
+// out of the graph. If it blocks the demotion of a clone instance, it also blocks the
+// promotions of the clone's other instances. A stop that follows a failed demotion counts as a
+// demotion here.
 func (s *scheduler) withhold(actions []*action, warning string) {
 	for _, a := range actions {
 		if a.is(inGraph) && !a.is(pseudo) && !a.is(optional) {
@@ -140,13 +141,13 @@ func (s *scheduler) mayRunUnseen(n *node) bool {
 	return s.c.Options.StartupFencing && n.HistoryLost(s.c)
 }
 
-// hiddenOn returns two lists of primitives that might be running on the unprobed node n.
+// hiddenOn returns the primitives that might be running on the unprobed node n, in two lists.
+// The caller must neither start nor promote the primitives in "hidden". It must let the
+// primitives in "startOnly" start, but may block their promotion.
 //
-// The primitives in the first list must not become active on any other node. That list excludes the prerequisites
-// of n's connection, because the cluster could never connect to n if their starts were blocked.
-//
-// The second list holds the excluded prerequisites that do not have to be promoted for the connection to start.
-// The caller must let these primitives start, but may block their promotion.
+// The prerequisites of n's connection are never in "hidden", because the cluster could not
+// connect to n without starting them. They are in "startOnly", unless the connection also
+// needs them to be promoted.
 func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*rsc) {
 	if n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0 {
 		return nil, nil // see awaitUnknownGuests
@@ -169,7 +170,9 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 			place := r.allowed.get(n)
 			allowed := place != nil && place.score >= 0
 			awaitsProbe := r.mayBeActiveOn(n) && (unfenced || (allowed || inUse) && !r.isExemptFromProbeOn(n))
-			// If r is not probed, only the report can show that a ban had not taken effect yet.
+			// A ban does not prove that r has stopped on n. If r is never probed on n, only
+			// the node's report of active resources can confirm the stop, so do not rely on
+			// the ban.
 			trustsBans := r.isDiscoverable(n) && !n.NoProbes || r.launcher != nil || neededByAny[r]
 			mayRun := awaitsProbe || (unfenced || awaitsReport) && (allowed || r.mayHaveBeenAllowedOn(n, trustsBans))
 			mustStart := slices.Contains(prerequisites, r) || (needed[r] || beside[r]) && !allowed && !awaitsProbe
@@ -185,8 +188,9 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 	return hidden, startOnly
 }
 
-// conflictsOfHidden assumes that r is running on an unprobed node, and returns the actions that could
-// then start or promote one instance too many.
+// conflictsOfHidden returns the starts and promotions that would be unsafe if r were already
+// running on an unprobed node, because they could result in too many running or promoted
+// instances.
 func (r *rsc) conflictsOfHidden() []*action {
 	if top := r.top(); top.isAnonymousClone() && (r.InBundle() || top.CloneMax >= len(r.s.nodes)) {
 		return r.promotionsOfClone() // one instance on each node is allowed

@@ -47,8 +47,8 @@ xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a">`
 }
 
 func TestRemoteNodeIsFencedOnlyAfterConnectionIsProbed(t *testing.T) {
-	// The resource p is banned from "far", but might still be running there. The ban might have been added while
-	// the connection was in maintenance.
+	// The resource p is banned from "far", but might still be running there. If the ban was
+	// added while the connection was in maintenance, the cluster had no chance to stop p.
 	const service = "\nprimitive p\nlocation home p n1 100\nlocation ban p far -INFINITY\n" + entryOfFar
 	const notOnFirst = "ran n1 far monitor rc=7 target=7\n"
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.target-role=Stopped"+service)

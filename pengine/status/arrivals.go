@@ -12,10 +12,11 @@ type arrival struct {
 	source, target *Node
 }
 
-// assignSourceStops assigns the cleanup stop that follows a live migration to the clone instance that has
-// migrated. For an anonymous clone, the history of each node is matched to an instance independently of the other
-// nodes. The stop on the source node might therefore have been assigned to a different instance. Without this
-// correction, the migrated instance could move back to the source while the stop was still in progress there.
+// assignSourceStops makes sure that the cleanup stop after a live migration belongs to the
+// clone instance that has migrated. For an anonymous clone, each node's history is matched to
+// an instance separately, so the source and the target might have been matched to different
+// instances. Without this correction, the migrated instance could move back to the source
+// while the cleanup stop was still running there.
 func (c *Cluster) assignSourceStops() {
 	for _, a := range c.arrivals {
 		clone := a.r.Top(false)

@@ -11,9 +11,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A failed monitor has two history entries: a regular entry and a failure entry. Canceling the monitor deletes or
-// overwrites the regular entry. The failure entry must then record that the monitor was canceled, and whether it had
-// succeeded again after the failure.
+// This file records the cancellation of a monitor that has failed. Such a monitor has two
+// history entries: a regular entry with its latest result, and a failure entry. Canceling the
+// monitor deletes or overwrites the regular entry. The failure entry therefore has to store
+// two facts: that the monitor was canceled, and whether the monitor had succeeded again after
+// the failure.
 
 // MarkCanceled marks the failure entry of a monitor to show that the monitor has been canceled. The recovered
 // argument is true if the monitor succeeded again after the failure.
@@ -27,8 +29,9 @@ func MarkCanceled(failure *etree.Element, recovered bool) {
 // IsCanceled reports whether a history entry is the failure of a monitor that no longer runs.
 func IsCanceled(op *etree.Element) bool { return namesItself(op, canceledAttr) }
 
-// namesItself reports whether the given attribute of a failure entry holds the ID of that same failure. An
-// attribute that holds a different ID is left over from an earlier failure.
+// namesItself reports whether an attribute of a failure entry applies to the failure that the
+// entry currently describes. The attribute must hold that failure's ID. An attribute with a
+// different ID is left over from an earlier failure.
 func namesItself(failure *etree.Element, attr string) bool {
 	id := document.Get(failure, attr)
 	return id != "" && id == failureID(failure)

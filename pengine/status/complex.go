@@ -85,7 +85,8 @@ func (c *Cluster) unpackResources(locationOnly bool) {
 	}
 }
 
-// MeansUnmanaged reports whether a value of the is-managed meta-attribute makes a resource unmanaged. An invalid value does.
+// MeansUnmanaged reports whether a value of the is-managed meta-attribute makes a resource
+// unmanaged. An invalid value counts as "false", and so makes the resource unmanaged.
 func MeansUnmanaged(isManaged string) bool {
 	return !value.True(isManaged) && !strings.EqualFold(isManaged, "default") && !strings.EqualFold(isManaged, "#default")
 }
@@ -129,8 +130,9 @@ func (c *Cluster) linkConnection(r *Resource) {
 	}
 }
 
-// warnOfNestedConnections warns about each connection inside a group or clone. As in Pacemaker, only a top-level
-// connection defines a remote node. The connections that a bundle creates for its replicas are not affected.
+// warnOfNestedConnections warns about each remote connection resource inside a group or clone.
+// As in Pacemaker, such a resource does not define a remote node; only a top-level connection
+// does. The connections that a bundle creates for its replicas cause no warning.
 func (c *Cluster) warnOfNestedConnections(r *Resource) {
 	if r.Variant == BundleVariant {
 		return

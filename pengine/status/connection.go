@@ -70,13 +70,13 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 	})
 }
 
-// extendHolderMaintenance keeps a connection resource unmanaged if the remote daemon shut down during maintenance
-// and left resources running. The connection stays unmanaged for as long as the node that [ReleasedByAttr] names
-// is in maintenance. This prevents the remote node from being fenced because of the resources that still run
-// there.
+// extendHolderMaintenance keeps a connection resource unmanaged after its remote daemon has
+// shut down during maintenance and left resources running. Otherwise, the remote node would be
+// fenced because of those resources. The connection stays unmanaged until the node that
+// [ReleasedByAttr] names leaves maintenance.
 //
-// For a remote node, the connection stays unmanaged only if the node has active or unprobed resources. For a guest
-// node, the connection stays unmanaged in any case, because a failed attempt to connect would restart the guest.
+// For a remote node, this applies only if the node has active or unprobed resources. For a
+// guest node, it always applies, because a failed attempt to connect would restart the guest.
 func (c *Cluster) extendHolderMaintenance() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(document.Child(state, "lrm"), ReleasedByAttr)
@@ -117,7 +117,9 @@ func (c *Cluster) ConnectedNode(conn *Resource) *Node {
 	return nil
 }
 
-// leavesDisconnected reports whether a node is disconnected after an operation of a connection resource.
+// leavesDisconnected reports whether an operation of a connection resource leaves its cluster
+// node without a connection to the remote node. That is true of a stop, a migrate_to, and a
+// failed start or migrate_from.
 func leavesDisconnected(op *etree.Element) bool {
 	switch document.Get(op, "operation") {
 	case "stop", "migrate_to":
@@ -128,9 +130,9 @@ func leavesDisconnected(op *etree.Element) bool {
 	return false
 }
 
-// lostMigrationTarget reports whether the connection to the remote node n was interrupted only by the loss of a
-// migration target. That is, the connection was migrating to another cluster node, and that cluster node was lost.
-// The connection then needs recovery, but nothing suggests that n itself is unreachable.
+// lostMigrationTarget reports whether the connection to remote node n failed only because it
+// was migrating to a cluster node that was then lost. The connection needs recovery in that
+// case, but nothing suggests that n itself is unreachable.
 func (c *Cluster) lostMigrationTarget(n *Node) bool {
 	conn := n.Connection
 	if !n.RemoteInUse || !conn.Is(Failed|Managed) {

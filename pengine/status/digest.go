@@ -180,16 +180,16 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 
 // CompareDigest compares the parameters of a history entry with the configured ones.
 //
-// Like Pacemaker, CompareDigest caches digests. It computes them for the first history entry of an operation, and
-// reuses them for later entries of the same operation. This has two consequences for a later entry. Its own lists
-// of excluded parameters are ignored, and its restart digest is ignored if the first entry had no restart digest.
-// In a Quorate cluster, the cached digests are reused only if both entries list the same non-reloadable
-// parameters.
+// Like Pacemaker, CompareDigest computes the digests for the first history entry of an
+// operation and reuses them for later entries of the same operation. A later entry's own lists
+// of excluded parameters are therefore ignored. Its restart digest is ignored too, if the
+// first entry had none. In a Quorate cluster, the digests are reused only if both entries list
+// the same non-reloadable parameters.
 //
-// When Quorate's executor reports the result of a probe, it can report the parameters with which the service is
-// running. If the service was started or reloaded with operation parameters such as trace_ra, the report includes
-// those parameters too. The parameters of a probe therefore also count as unchanged if the recorded digest matches
-// the digest of a start, migrate_from or reload.
+// A probe's entry also counts as unchanged if its digest matches that of a start, migrate_from
+// or reload. The reason is that Quorate's executor can record a probe with the parameters that
+// the running service was started or reloaded with. Those may include parameters of the start
+// or reload operation itself, such as trace_ra.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
 	d := c.compareDigestAs(r, op, n, task, intervalMS)
