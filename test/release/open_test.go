@@ -78,8 +78,9 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 			if root == nil {
 				t.Fatalf("no CIB was loaded: %v", notes)
 			}
-			// A backup of the CIB might be outdated, and only replaying the change log brings the backup up to
-			// date. Therefore, skip the comparison if the backup was loaded and the release has no change log.
+			// Skip the comparison if the store fell back to a backup of the CIB and the
+			// release has no change log. A backup can be outdated, and only replaying the
+			// change log would bring it up to date.
 			complete := len(notes) == 0 || hasLogs(t)
 			if got := document.Child(root, "configuration"); complete && !document.Equal(got, want) {
 				t.Errorf("loaded configuration:\n%s\nwant the one that the release reported:\n%s", document.Format(got), document.Format(want))

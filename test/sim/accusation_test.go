@@ -66,10 +66,11 @@ func TestRingExcludesNodeWithTwoBrokenLinks(t *testing.T) {
 	}
 }
 
-// This test checks that crashed nodes are removed from the ring without waiting for the consensus timeout. If a
-// member reports one peer as dead, the other members must accept the report immediately. If a member reports two
-// peers as dead, the other members must accept the report when the member sends it a second time. In both cases,
-// the member that sent the report must stay in the ring.
+// This test checks that crashed nodes are removed from the ring without waiting for the
+// consensus timeout. If a member reports one peer as dead, the other members must accept the
+// report immediately. If a member reports two peers as dead, the other members must accept the
+// report as soon as the member repeats it. In both cases, the reporting member must stay in
+// the ring.
 func TestDeadNodesAreRemovedWithoutWaitingForConsensus(t *testing.T) {
 	const formation = 10 * time.Millisecond
 	for seed := range uint64(40) {

@@ -18,9 +18,9 @@ import (
 // oneWayCuts is a set of (sender, receiver) pairs of node indexes whose packets are dropped.
 type oneWayCuts [][2]int
 
-// runUntilStable forms a ring that uses the real encryption and link layer. It then blocks each one-way path in
-// the receiver o, and runs the simulation for 120 s. It returns the resulting rings, and the number of ring
-// changes in the last 60 s.
+// runUntilStable forms a ring that uses the real encryption and link layer. It then blocks
+// each one-way path that is listed in o, and runs the simulation for 120 s. It returns the
+// resulting rings, and the number of ring changes in the last 60 s.
 func (o oneWayCuts) runUntilStable(t *testing.T, seed uint64, nodes int) (rings string, changes int) {
 	t.Helper()
 	cfg := totem.DefaultConfig(1, nodes)

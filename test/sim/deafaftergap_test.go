@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// This test checks that a node that stops receiving is removed in good time, even if its own packets were missing
-// for a moment too. The others must stay together, and form their ring before their watchdog leases expire.
+// This test checks that a node that stops receiving packets is removed from the ring promptly,
+// even if its outgoing packets are also lost for a moment. The other nodes must stay together,
+// and must form their new ring before their watchdog leases expire.
 func TestDeafNodeIsRemovedAfterGapInItsHeartbeats(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		for _, tc := range []struct {

@@ -20,9 +20,9 @@ func separatesWithin(c *cluster, period time.Duration, nodes []*node) bool {
 	})
 }
 
-// checkSeeds runs a three-node scenario for many seeds, both with and without the named condition. The callback
-// "fails" runs the scenario for one seed, and reports whether the scenario failed. The callback's argument
-// "applies" tells the callback whether to run with the condition.
+// checkSeeds runs a three-node scenario for many seeds, both with and without the named
+// condition. The callback runs the scenario for one seed and returns true if the scenario
+// failed. The callback's last argument is true if the condition must be applied.
 func checkSeeds(t *testing.T, condition string, seeds uint64, fails func(c *cluster, nodes []*node, applies bool) bool) {
 	if testing.Short() {
 		seeds /= 10

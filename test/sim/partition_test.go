@@ -22,9 +22,10 @@ func (s *scenario) runPartitions(c *cluster) {
 		rounds = partitionRounds
 	}
 	if s.options.lease > 0 && s.evidence > 0 {
-		// Isolate every node briefly, so that the next rings form by merging. This tests a special case of the
-		// quorum lease, in which a node's latest ring change has only added members. Even then, the node must wait
-		// until the leases of the absent nodes have expired.
+		// Isolate every node briefly, so that the next rings form by merging. This tests a
+		// special case of the quorum lease. A node must wait for the leases of the absent
+		// nodes to expire even if its latest ring change removed no members and only added
+		// some.
 		alone := make([]int, len(c.nodes))
 		for i := range alone {
 			alone[i] = i

@@ -129,9 +129,9 @@ func (k *quorumChecker) checkTie(b *voteState, words map[messaging.NodeID]syncPa
 	k.c.check.expect("auto_tie_breaker", quorate == wins || waits && !quorate, "node %d: quorate=%v on ring %v of %v with %+v", b.n.id, quorate, b.ring, b.members, m)
 }
 
-// checkDownscale checks the allow_downscale option when members leave a ring cleanly. The node must plan to lower
-// the expected votes if and only if two conditions held before the members left. First, the ring was quorate.
-// Second, the ring's expected votes exceeded the configured value.
+// checkDownscale checks the allow_downscale option when members leave a ring cleanly. The node
+// must plan to lower the expected votes if and only if, before the members left, the ring was
+// quorate and its expected votes exceeded the configured value.
 func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, before quorum.Result) {
 	isMember := func(id messaging.NodeID) bool { return slices.Contains(b.members, id) }
 	if !k.o.cfg.AllowDownscale || !slices.ContainsFunc(clean, isMember) || k.votesChanged {

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// This test checks that two nodes that were paused together do not form a ring without the node that kept running.
-// Such a ring keeps its quorum, and therefore fences that node at once. The short pause is the control.
+// This test checks that two nodes that were paused at the same time do not exclude the third
+// node when they resume. A ring of those two nodes would have quorum, and would immediately
+// fence the healthy third node. The shortest pause is the control case.
 func TestPausedMajorityKeepsRunningNode(t *testing.T) {
 	for _, pause := range []time.Duration{600 * time.Millisecond, 2 * time.Second, 10 * time.Second} {
 		t.Run(fmt.Sprint("pause=", pause), func(t *testing.T) {
@@ -36,8 +37,10 @@ func TestPausedMajorityKeepsRunningNode(t *testing.T) {
 	}
 }
 
-// This test checks that all nodes follow the first majority within token + 2 × consensus if an outage of the whole
-// network ends for all of them at the same moment. The DC fences a node that takes longer.
+// This test checks that all nodes rejoin quickly after an outage of the whole network. The
+// outage ends for all nodes at the same moment. Once a majority has formed a ring, the
+// remaining nodes must join within one token timeout plus two consensus timeouts. The DC would
+// fence a node that takes longer.
 func TestAllNodesFollowFirstMajorityAfterOutage(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint("nodes=", size), func(t *testing.T) {

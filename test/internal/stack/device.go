@@ -270,7 +270,7 @@ type agentStart struct {
 //   - The target's controller has restarted, so the target might have booted after the
 //     fence agent acted. The cluster must then fence the target again.
 //
-// The second reason does not count if the cluster has since probed every resource on the
+// The second reason does not apply if the cluster has since probed every resource on the
 // target successfully and is still in contact with it. However, such probes are not enough if
 // quorum depends on the vote of a node whose controller is down.
 func (w *world) isFencingInconclusive(run agentStart) bool {

@@ -5,9 +5,10 @@ package stack
 
 import "testing"
 
-// This test checks that a partition without quorum does not switch an outlet on while the majority is fencing the
-// outlet's node. Node3 has two power supplies and is isolated. The administrator runs stonith_admin --unfence on
-// node3 to switch its outlets on. The control omits that command.
+// This test checks that a partition without quorum does not switch a node's power back on
+// while the majority is fencing that node. Node3 has two power supplies and is cut off from
+// the network. During the fencing, an administrator runs stonith_admin --unfence on node3 to
+// switch node3's outlets on. The control case omits that command.
 func TestPowerOnInMinorityDoesNotUndoFencingLevel(t *testing.T) {
 	const command = "\nunfence node=node3 via=node3 on=fence after=2s"
 	v := variant{text: `cluster nodes=3 no-quorum-policy=freeze
@@ -17,8 +18,10 @@ partition node=node3 for=120s` + command}
 	keepsGuarantees(t, v.without(command), v, nil)
 }
 
-// This test is like the previous one, but the administrator runs the command in a healthy cluster with the default
-// quorum policy. The network splits while the command is running.
+// This test checks that a power-on command from before a network split does not undo the
+// fencing that follows the split. An administrator runs stonith_admin --unfence on node3 while
+// the cluster is healthy, and node3 is cut off while the command is still running. The cluster
+// uses the default no-quorum-policy.
 func TestPowerOnBeforeSplitDoesNotUndoFencingLevel(t *testing.T) {
 	const command = "\nunfence node=node3 via=node3"
 	v := variant{text: `cluster nodes=3
@@ -29,8 +32,10 @@ partition node=node3 for=120s after=4500ms`}
 	keepsGuarantees(t, v.without(command), v, nil)
 }
 
-// This test checks the same in a cluster of two nodes, in which both partitions have quorum. The strips have no action
-// limit, because node2 would otherwise queue the command behind its own delayed fencing of node1.
+// This test checks that one half of a split two-node cluster does not switch its own power
+// back on while the other half is fencing it. Both halves have quorum. The power strips accept
+// any number of concurrent actions. Otherwise node2's power-on command would be queued behind
+// node2's delayed attempt to fence node1.
 func TestPowerOnInOtherHalfDoesNotUndoFencingLevel(t *testing.T) {
 	const command = "\nunfence node=node2 via=node2 on=fence after=500ms"
 	v := variant{text: `cluster nodes=2

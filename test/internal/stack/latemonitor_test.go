@@ -20,9 +20,11 @@ func delayMonitor(root *etree.Element) {
 	}
 }
 
-// This test checks that maintenance mode cancels a monitor that is waiting for its start delay, even if the monitor is recorded
-// only after the maintenance has begun. The monitor is ordered between two periods of maintenance, while a daemon of its node
-// hangs. In the control case, no daemon hangs.
+// This test checks that maintenance mode cancels a monitor that is still waiting for its start
+// delay, even if the monitor is recorded in the CIB only after maintenance mode has begun.
+// Maintenance mode is turned off briefly, so the DC requests the monitor. A daemon on the
+// monitor's node hangs until maintenance mode is on again, which delays the record. In the
+// control case, no daemon hangs.
 func TestMaintenanceCancelsMonitorThatIsRecordedLate(t *testing.T) {
 	for _, daemon := range []string{"crmd", "cibd"} {
 		t.Run(daemon, func(t *testing.T) {
@@ -41,8 +43,9 @@ func TestMaintenanceCancelsMonitorThatIsRecordedLate(t *testing.T) {
 	}
 }
 
-// This test checks that the DC does not plan endlessly if a delayed monitor seems overdue as soon as it is recorded, because
-// the clock of its node is an hour behind. In the control case, the clock is right.
+// This test checks that the DC does not request a monitor with a start delay over and over
+// again. The clock of the monitor's node is an hour behind, so the pending monitor looks
+// overdue as soon as it is recorded. In the control case, the clock is correct.
 func TestDelayedMonitorOnNodeWithSlowClockCausesNoLoop(t *testing.T) {
 	const clock = "step-clock node=node3 by=-1h\n"
 	v := variant{text: "cluster nodes=3\nresource name=web prefer=node3\n" + clock + "crash-service resource=web after=20s", edit: delayMonitor}
@@ -54,15 +57,18 @@ func TestDelayedMonitorOnNodeWithSlowClockCausesNoLoop(t *testing.T) {
 	})
 }
 
-// This test checks that a delayed monitor resumes after a maintenance that ends before the monitor's cancellation has finished.
-// The cancellation is slow because the remote node is briefly cut off, except in the control case.
+// This test checks that a monitor with a start delay resumes after maintenance mode, even if
+// maintenance mode ends while the monitor is still being canceled. The cancellation is slow
+// because the monitor's remote node is briefly disconnected. In the control case, the node
+// stays connected.
 func TestDelayedMonitorResumesAfterSlowCancellation(t *testing.T) {
 	const outage = "partition node=far,far for=8s after=20s\n"
 	v := variant{text: "cluster nodes=3\nremote\nresource name=web prefer=far\n" + outage + "maintenance for=3s", edit: delayMonitor}
 	keepsGuarantees(t, v.without(outage), v, nil)
 }
 
-// This test checks that the DC does not plan endlessly for the delayed monitors of a promotable clone on nodes with slow clocks.
+// This test checks that the DC does not request the monitors of a promotable clone over and
+// over again. The monitors have a start delay, and the clocks of two nodes are an hour behind.
 func TestDelayedMonitorsOfCloneOnSlowClocksCauseNoLoop(t *testing.T) {
 	const clocks = "step-clock node=node3 by=-1h\nstep-clock node=node2 by=-1h\n"
 	v := variant{

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// This file recognizes failures that are caused by the known limitations in docs/operations/limits.md. The
-// checkers report these failures like any other failure. The limitations depend on races, so the scenario
-// generators could avoid them only by never partitioning the network.
+// This file recognizes failures that are caused by the known limitations in
+// docs/operations/limits.md. The checkers report these failures like any other failure. It is
+// not practical to keep the scenario generators from triggering them: the limitations depend
+// on races, and avoiding those would mean never partitioning the network.
 
 // These constants are the values of [Failure.Limit]. Each stands for one known limitation in
 // docs/operations/limits.md.
@@ -34,15 +35,16 @@ type limitStatus struct {
 	// restartedInSplitAt is the most recent time at which the node's controller started or exited during a network
 	// split. The split counts as ongoing until the node has rejoined the cluster.
 	restartedInSplitAt time.Duration
-	// isAnswerLate is set if the last fence agent that acted on the node met both of the following conditions.
-	// First, the node rebooted between the start of the agent and the agent's action. Second, the agent takes
-	// longer than maxAnswerDelay to report the result of its action.
+	// isAnswerLate describes the last fence agent that acted on the node. It is set if the
+	// node rebooted after the agent started but before the agent switched the node off, and
+	// the agent then takes longer than maxAnswerDelay to report its result.
 	isAnswerLate bool
 }
 
-// maxAnswerDelay is the longest time that a fence agent may take to report its result after it has switched a node
-// off. The limit matters if the node rebooted and rejoined while the agent was running. If the result arrives
-// later than this, the cluster does not conclude that the agent caused the loss of the node.
+// maxAnswerDelay is the longest time that a fence agent may take to report its result after it
+// has switched a node off. The limit matters only if the node rebooted and rejoined while the
+// agent was running. If the result arrives later, the cluster cannot be sure that it was the
+// agent that took the rejoined node down.
 const maxAnswerDelay = 5 * time.Second
 
 // limitOfStopUnder is called when a resource stops although a dependent resource is still running. It returns the

@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that a remote node is attached again when it returns before it could be fenced. Its daemon dies just
-// after the connection has moved, while the first monitor is still running. In the control, the daemon dies later.
+// This test checks that the cluster reconnects to a remote node that comes back before it
+// could be fenced. The fence device is broken. The remote daemon dies just after the
+// connection has moved to another cluster node, while the connection's first monitor is still
+// running. In the control case, the daemon dies later.
 func TestRemoteNodeLostBeforeFirstMonitorIsAttachedAgain(t *testing.T) {
 	const text = `cluster
 remote
@@ -20,9 +22,11 @@ kill node=far daemon=lrmd on=stop`
 	keepsGuarantees(t, variant{text: strings.Replace(text, "on=stop", "on=start after=1s", 1)}, variant{text: text}, nil)
 }
 
-// This test checks that a resource that has migrated into a disconnected guest is found after the status section is lost.
-// The guest's executor still holds the result of an earlier stop. The guest's host leaves in maintenance during the
-// migration, and all other stacks stop too. In the control, the host stays managed.
+// This test checks that the cluster finds a VM that has migrated into a disconnected guest
+// node, even after the CIB's status section has been lost. The guest's executor still reports
+// the VM as stopped, because of an earlier stop. During the migration, the guest's host is put
+// into maintenance, and then the cluster stack stops on all nodes. In the control case, the
+// host is not put into maintenance.
 func TestArrivalInGuestIsFoundAfterLossOfStatus(t *testing.T) {
 	const maintenance = "\nunmanage node=spare:vm after=1s for=400s"
 	v := variant{text: `cluster

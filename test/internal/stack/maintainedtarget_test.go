@@ -74,11 +74,12 @@ shutdown node=node4 for=3m after=30s
 ` + last}
 }
 
-// This test checks that the cluster remembers which clone instance has migrated, even after the source node has
-// lost its record of the migration. An instance migrates from node3 to node4, and node4 shuts down while it is in
-// maintenance. A refresh or a power loss then removes node3's record. The cluster must not start the migrated
-// instance on another node. It would be a mistake to block the clone's first instance instead. In the control
-// cases, the maintenance begins after the migration has finished.
+// This test checks that the cluster remembers which clone instance has migrated, even after
+// the source node has lost its record of the migration. An instance migrates from node3 to
+// node4, and node4 shuts down while it is in maintenance. A refresh or a power loss then
+// removes node3's record. The cluster must keep that specific instance from starting on
+// another node, and not simply the clone's first instance. In the control cases, the
+// maintenance begins after the migration has finished.
 func TestSourceNodeLosesRecordOfCloneMigration(t *testing.T) {
 	for kind, args := range map[string]string{"unique": "kind=unique", "anonymous": "kind=clone max=2"} {
 		for name, last := range map[string]string{

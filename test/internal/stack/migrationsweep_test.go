@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// interruptedMigration returns a scenario in which commands and at most two faults interrupt a live migration.
+// interruptedMigration returns a scenario in which administrator commands and at most two
+// faults interrupt a live migration.
 func interruptedMigration(seed uint64) (v variant, faults int) {
 	r := rand.New(rand.NewPCG(seed, 77))
 	one := func(list ...string) string { return list[r.IntN(len(list))] }

@@ -10,8 +10,10 @@ import (
 	"github.com/beevik/etree"
 )
 
-// This test checks that priority-fencing-delay protects a node while a resource on it or in its guest is being probed again.
-// Two nodes split during a refresh of the resource, which keeps running. In the control case, there is no refresh.
+// This test checks that priority-fencing-delay still protects a node while its high-priority
+// resource is being probed again. The resource runs either on the node or in a guest on the
+// node. The two-node cluster splits during a refresh of the resource, which keeps running. In
+// the control case, there is no refresh.
 func TestPriorityDelayAppliesDuringRefresh(t *testing.T) {
 	removeDeviceDelay := func(root *etree.Element) {
 		for _, e := range root.FindElements("//nvpair[@name='pcmk_delay_base']") {

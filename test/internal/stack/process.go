@@ -74,9 +74,9 @@ func (p *process) post(s stream, f func()) {
 	p.w.schedule(p.last[s], p, f)
 }
 
-// call simulates a request from p to a server process. The callback "handle" runs in the server, and receives a
-// function named "answer". To reply, the callback calls "answer" with a function that is to run in the client. If
-// the server is down or dies before it replies, the callback "lost" runs in the client instead.
+// call simulates a request from p to a server process. The callback "handle" runs in the
+// server. It replies by calling answer(f), which makes f run in the client. If the server is
+// down or dies before it replies, the callback "lost" runs in the client instead.
 func (p *process) call(server *process, handle func(answer func(func())), lost func()) {
 	if !server.alive() {
 		p.post(answerStream, lost)

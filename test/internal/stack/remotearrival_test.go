@@ -16,8 +16,9 @@ import (
 // A remoteCase is a named scenario for [playRemoteCases].
 type remoteCase struct{ name, text string }
 
-// playRemoteCases runs each scenario with three timings. A run fails if it breaks a guarantee, or if its trace contains
-// the text "unwanted" after the last cold start.
+// playRemoteCases runs each scenario with three seeds for its random delays. A run fails if it
+// violates a guarantee. It also fails if the string in the argument "unwanted" appears in the
+// trace after the last cold start.
 func playRemoteCases(t *testing.T, edit func(*etree.Element), unwanted string, cases ...remoteCase) {
 	t.Helper()
 	for _, c := range cases {
@@ -35,16 +36,18 @@ func playRemoteCases(t *testing.T, edit func(*etree.Element), unwanted string, c
 	}
 }
 
-// In the scenario returnToRemote, vm migrates from the remote node to node3 and back. Maintenance begins during the
-// second migration, so vm arrives on the remote node but migrate_from never runs.
+// returnToRemote is a scenario in which the resource vm migrates from the remote node to node3
+// and back. Maintenance mode begins during the second migration, so vm arrives on the remote
+// node but migrate_from never runs.
 const returnToRemote = `resource name=vm kind=vm prefer=far migrate_to=5s
 ban resource=vm node=far for=50s
 write after=40s
 maintenance on=migrate_to after=1s for=60s
 `
 
-// This test checks that an arrival is still probed if the remote node is attached a second time before the probe. The
-// probes of four other resources delay the probe of vm for eight seconds.
+// This test checks that a VM that arrived on a remote node through an interrupted migration is
+// still probed there, even if the connection to that node is lost and restored before the
+// probe. The probes of four other resources delay the VM's probe by eight seconds.
 func TestArrivalIsProbedAfterSecondAttachment(t *testing.T) {
 	const text = "cluster node-action-limit=2\nremote\nresource name=aa copies=4 monitor=4s prefer=node1\n" + returnToRemote +
 		"move resource=vm to=node3 after=0s\ncold-start orderly=yes after=10s\n"
@@ -56,8 +59,10 @@ func TestArrivalIsProbedAfterSecondAttachment(t *testing.T) {
 		remoteCase{"remote daemon crashes", text + "kill node=far daemon=lrmd after=5s"})
 }
 
-// This test checks that a monitor of the stopped role is canceled when its resource starts on a remote node after a
-// cold start. The resource is sticky, so it stays on node1 until the cold start. In the control, it is moved back.
+// This test checks that a monitor with role=Stopped is canceled when its resource starts on a
+// remote node after a cold start of the cluster. Stickiness keeps the resource on node1 until
+// the cold start. In the control case, a command moves the resource to the remote node
+// instead.
 func TestStoppedMonitorOnRemoteNodeIsCanceledAfterColdStart(t *testing.T) {
 	const text = "cluster\nremote\nresource name=web prefer=far %s\nmove resource=web to=node1 for=20s\n%s after=25s\nwrite after=30s"
 	withMonitor := func(onFail string) func(*etree.Element) {
@@ -75,8 +80,10 @@ func TestStoppedMonitorOnRemoteNodeIsCanceledAfterColdStart(t *testing.T) {
 		remoteCase{"migration threshold", fmt.Sprintf(text, "migration-threshold=1", "cold-start")})
 }
 
-// This test checks that an old migration away from a remote node does not look unfinished after a probe has found the
-// resource on that node again.
+// This test checks that the cluster does not mistake an old, finished migration for an
+// unfinished one. A VM migrates away from a remote node and later returns, and a probe then
+// finds the VM on the remote node. That probe result must not make the first migration look
+// unfinished.
 func TestOldMigrationFromRemoteNodeStaysFinished(t *testing.T) {
 	const (
 		text  = "cluster\nremote\n" + returnToRemote + "cold-start orderly=yes after=10s\n"
@@ -92,8 +99,10 @@ func TestOldMigrationFromRemoteNodeStaysFinished(t *testing.T) {
 		"shutdown node=node1 for=5s after=100s\nshutdown node=node2 for=5s healed=1\nshutdown node=node3 for=5s healed=1"})
 }
 
-// This test checks that a recorded arrival is probed although probes are turned off, after another node has taken over
-// the connection. The selector "it" is the source of the migration.
+// This test checks that a VM that is recorded as possibly active on a remote node is probed
+// there, even with enable-startup-probes=false. The VM arrives through an interrupted
+// migration, and another cluster node then takes over the remote connection. In the scenario
+// steps, "node=it" refers to the source node of the migration.
 func TestRecordedArrivalIsProbedAfterTakeoverWithoutProbes(t *testing.T) {
 	const (
 		text    = "cluster nodes=5\nremote\n" + returnToRemote + "move resource=vm to=node2 after=0s\n"

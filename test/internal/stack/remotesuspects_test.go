@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// noDiscoveryOnFar returns an edit that turns off the probes of a resource on the remote node.
+// noDiscoveryOnFar returns a CIB edit that sets resource-discovery=never for a resource on the
+// remote node, which is named "far".
 func noDiscoveryOnFar(resource, score string) func(*etree.Element) {
 	return func(root *etree.Element) {
 		document.Add(document.Section(root, "constraints"), "rsc_location",
@@ -24,7 +25,8 @@ func noDiscoveryOnFar(resource, score string) func(*etree.Element) {
 	}
 }
 
-// In the scenario webLeftRemote, web has run on the remote node, which is now idle. Nothing ever migrates.
+// webLeftRemote is a scenario in which the resource web runs on the remote node and then moves
+// away, leaving that node idle. No live migration takes place.
 const webLeftRemote = `cluster
 remote
 resource name=vm kind=vm prefer=node1
@@ -35,8 +37,9 @@ maintenance for=30s
 
 const restartAllStacks = "cold-start orderly=yes after=5s\n"
 
-// This test checks that an idle remote node with resource-discovery-enabled=false is not fenced when it leaves, long after
-// all stacks were restarted in maintenance mode.
+// This test checks that an idle remote node with resource-discovery-enabled=false is not
+// fenced when it leaves the cluster. Long before the node leaves, the cluster stack is
+// restarted on all nodes in maintenance mode.
 func TestIdleRemoteNodeWithoutDiscoveryIsNotFenced(t *testing.T) {
 	const (
 		shutdown = "shutdown node=far for=200s after=100s\nwrite after=150s"
@@ -49,16 +52,19 @@ func TestIdleRemoteNodeWithoutDiscoveryIsNotFenced(t *testing.T) {
 		remoteCase{"connection is disabled", webLeftRemote + restartAllStacks + disable})
 }
 
-// This test checks that resource-discovery=never still applies to a resource that cannot migrate, after all stacks were
-// restarted in maintenance mode.
+// This test checks that a resource with resource-discovery=never is not probed on a remote
+// node after the cluster stack has been restarted on all nodes in maintenance mode. The
+// resource cannot migrate, so it cannot have arrived on the remote node unnoticed.
 func TestStoppedResourceIsNotProbedAgainstDiscoveryNever(t *testing.T) {
 	playRemoteCases(t, noDiscoveryOnFar("web", "0"), "far   agent: monitor of web begins",
 		remoteCase{"control without live migration", strings.Replace(webLeftRemote, "kind=vm ", "", 1) + restartAllStacks},
 		remoteCase{"another resource can migrate", webLeftRemote + restartAllStacks})
 }
 
-// This test checks that a remote node that has never run anything is not fenced if its daemon stops soon after all
-// stacks were restarted in maintenance mode. The slow probes of aa delay the other probes for eight seconds.
+// This test checks that a remote node that has never run a resource is not fenced if its
+// daemon stops before the node has been probed. The cluster stack has just been restarted on
+// all nodes in maintenance mode. The slow probes of the resource "aa" delay all other probes
+// by eight seconds.
 func TestUnusedRemoteNodeThatStopsBeforeProbesIsNotFenced(t *testing.T) {
 	const text = "cluster batch-limit=3\nremote\nresource name=aa monitor=8s prefer=node1\nresource name=vm kind=vm prefer=node1\n" +
 		"maintenance for=60s\n" + restartAllStacks + "shutdown node=far for=200s after=%s\nwrite after=100s"
@@ -67,12 +73,15 @@ func TestUnusedRemoteNodeThatStopsBeforeProbesIsNotFenced(t *testing.T) {
 		remoteCase{"daemon stops before the probes", fmt.Sprintf(text, "4s")})
 }
 
-// In the scenario unprobedArrival, vm arrives on the remote node unnoticed, and all stacks restart. The slow probes of aa
-// then delay the probe of vm for eight seconds.
+// unprobedArrival is a scenario in which an interrupted migration leaves the resource vm on
+// the remote node without the cluster's knowledge. The cluster stack then restarts on all
+// nodes. After the restart, the slow probes of the resource "aa" delay the probe of vm by
+// eight seconds.
 const unprobedArrival = "cluster batch-limit=3\nremote\nresource name=aa monitor=8s prefer=node1\n" + returnToRemote +
 	"move resource=vm to=node3 after=0s\ncold-start orderly=yes after=10s\n"
 
-// This test checks that a remote node is not considered idle if its daemon stops before an arrival has been probed there.
+// This test checks that a remote node is not considered idle if a VM might have migrated
+// there. The remote daemon stops before the VM has been probed on that node.
 func TestRemoteNodeWithUnprobedArrivalIsNotIdle(t *testing.T) {
 	playRemoteCases(t, noDiscoveryOnFar("aa", "-INFINITY"), "",
 		remoteCase{"control with a stop after the probe", unprobedArrival + "shutdown node=far for=100s after=30s"},
@@ -80,8 +89,9 @@ func TestRemoteNodeWithUnprobedArrivalIsNotIdle(t *testing.T) {
 		remoteCase{"second attachment", unprobedArrival + "kill node=host:far daemon=crmd after=3s\nshutdown node=far for=100s after=3s"})
 }
 
-// This test checks that an unprobed arrival is not forgotten if the administrator turns live migration off after the
-// interrupted migration, and before all stacks restart.
+// This test checks that the cluster remembers that a VM might have migrated to a remote node,
+// even after allow-migrate has been turned off. The migration is interrupted, an administrator
+// turns the option off, and the cluster stack then restarts on all nodes.
 func TestArrivalIsSuspectedAfterMigrationIsTurnedOff(t *testing.T) {
 	for _, tc := range []struct{ name, allowMigrate, stopAfter string }{
 		{"control that keeps the option", "true", "4s"},
@@ -114,9 +124,13 @@ func TestArrivalIsSuspectedAfterMigrationIsTurnedOff(t *testing.T) {
 	}
 }
 
-// This test checks that an unprobed arrival is not forgotten if the holder's controller crashes after it has erased the
-// remote executor's results, and before it has written the node's state. That window lasts a few milliseconds, so the
-// test reads the time of the attachment from the trace of a run with a late crash.
+// This test checks that the cluster remembers that a VM might have migrated to a remote node,
+// even if a controller crashes while it connects to that node. The crash happens after the
+// controller has erased the remote executor's results, but before it has written the node's
+// state to the CIB.
+//
+// That window lasts only a few milliseconds. To hit it, the test first runs the scenario with
+// a later crash, and reads the time of the connection from the trace.
 func TestArrivalIsSuspectedAfterCrashDuringErasure(t *testing.T) {
 	play := func(timing int, crashAfter time.Duration, stopAfter string) (string, *Failure) {
 		text := fmt.Sprintf("%skill node=node1 daemon=crmd after=%v\nshutdown node=far for=100s after=%s", unprobedArrival, crashAfter, stopAfter)

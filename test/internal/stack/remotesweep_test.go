@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// generateRemoteEvents returns a scenario in which commands and at most two faults affect a remote or guest node.
+// generateRemoteEvents returns a scenario in which administrator commands and at most two
+// faults affect a remote or guest node.
 func generateRemoteEvents(seed uint64) Scenario {
 	rng := rand.New(rand.NewPCG(seed, 10))
 	pick := func(list ...string) string { return list[rng.IntN(len(list))] }

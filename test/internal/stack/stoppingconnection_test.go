@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a resource does not run twice if the connection of its preferred remote node is enabled again
-// while it is still stopping. In the control case, the stop has finished by then.
+// This test checks that a resource does not run twice if it prefers a remote node whose
+// connection is being stopped. An administrator disables the connection resource, and enables
+// it again before its stop has finished. In the control case, the stop finishes first.
 func TestResourceDoesNotMigrateThroughStoppingConnection(t *testing.T) {
 	delayStop := func(root *etree.Element) {
 		document.Add(document.Child(document.ByID(root, "primitive", "far"), "operations"), "op",

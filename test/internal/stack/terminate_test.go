@@ -94,8 +94,9 @@ func TestTerminateFencesClusterNodeOnce(t *testing.T) {
 	}
 }
 
-// Older releases take a lost node with terminate=true for one that has been fenced. This test checks that the DC
-// replaces that value, in case such a release becomes the DC later.
+// This test checks that the DC changes the attribute terminate=true of a lost node to
+// "pending". An older release would interpret "true" on a lost node as meaning that the node
+// has already been fenced, and a node with such a release might become the DC later.
 func TestTerminateOfLostNodeBecomesPending(t *testing.T) {
 	const text = "cluster nodes=3\nwrite\nbreak-device for=40s\nterminate node=node2 after=1s\npartition node=node2 for=20s after=1s"
 	isPending := false

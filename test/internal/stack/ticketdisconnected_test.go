@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// checkStopFollowsRevocation checks that db stops between the revocation and the scenario's last step, which is a write.
+// checkStopFollowsRevocation runs a scenario, revokes the ticket, and checks that the resource
+// db stops within 200 s.
 func checkStopFollowsRevocation(t *testing.T, v variant) {
 	t.Helper()
 	v.text += "ticket revoke=1 via=node1 after=60s\nwrite via=node1 after=200s\n"
@@ -24,8 +25,10 @@ func checkStopFollowsRevocation(t *testing.T, v variant) {
 	}
 }
 
-// This test revokes a ticket in a partition without quorum. The dependent resource runs on a remote node whose
-// connection was on node3. The ticket's resource must stop whether or not node3 was fenced before quorum was lost.
+// This test checks that revoking a ticket stops the resource db, which needs the ticket, in a
+// partition without quorum. A resource that is ordered after db runs on a remote node, and
+// that node is unreachable because node3, which held its connection, has lost power. db must
+// stop whether or not node3 was fenced before quorum was lost.
 func TestRevocationStopsResourceWhoseDependentIsDisconnected(t *testing.T) {
 	for name, steps := range map[string]string{
 		"control without fencing":    "power-off node=node2 for=600s\npower-off node=node3 for=600s after=30s\n",
@@ -50,8 +53,10 @@ func TestRevocationStopsResourceWhoseDependentIsDisconnected(t *testing.T) {
 	}
 }
 
-// This test revokes a ticket while the node of a dependent resource is lost and cannot be fenced. The ticket's resource
-// must also stop if the order constraint names only the two stops.
+// This test checks that revoking a ticket stops the resource db, which needs the ticket,
+// although db's dependent cannot be stopped first. The dependent's node is lost and cannot be
+// fenced. db must stop even if the ordering constraint is an explicit "stop app, then stop
+// db".
 func TestRevocationStopsResourceWithStopOnlyOrder(t *testing.T) {
 	for _, name := range []string{"control", "stop only"} {
 		for place, dependent := range map[string]string{

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test revokes a ticket, or takes quorum away, while the DC fails or an agent is still running.
+// This test checks the guarantees when a ticket is revoked or quorum is lost at a bad moment,
+// such as during a failure of the DC or while an agent is running.
 func TestTicketLossWithQuorumLoss(t *testing.T) {
 	const resources = `resource name=db kind=promotable notify=true promote=3s demote=3s ticket=%s
 resource name=app after=db beside=yes start=3s stop=3s
@@ -41,7 +42,8 @@ resource name=b group=g stop=2s ticket=%[1]s
 	}
 }
 
-// This test revokes a ticket, disturbs the resource's node, and then grants the ticket again.
+// This test checks the guarantees when a ticket is revoked and then granted again. In between,
+// a fault or a command affects the resource that needs the ticket, or that resource's node.
 func TestTicketReturnsAfterDisturbance(t *testing.T) {
 	for name, steps := range map[string]string{
 		"shutdown":        "ticket revoke=1\nshutdown node=node1 for=100s after=2s\nticket after=30s\n",
@@ -65,8 +67,10 @@ func TestTicketReturnsAfterDisturbance(t *testing.T) {
 	}
 }
 
-// This test revokes a ticket with loss-policy=fence for the promoted role while the instance is changing its role. The
-// node must be fenced without waiting for the slow action, because another site may now promote the resource.
+// This test checks that revoking a ticket fences a node whose instance is in the middle of a
+// slow role change. The ticket constraint applies to the promoted role and has
+// loss-policy=fence. The fencing must not wait for the role change, because another site may
+// now promote the resource.
 func TestRevocationFencesNodeOfInstanceBetweenRoles(t *testing.T) {
 	const (
 		failedDemotion = "fail-action resource=db action=demote how=error times=1\n"
@@ -86,7 +90,9 @@ func TestRevocationFencesNodeOfInstanceBetweenRoles(t *testing.T) {
 				text: "cluster nodes=3\nresource name=db kind=promotable max=1 ticket=fence " + c.options + "\nticket\n" + c.steps,
 				edit: func(root *etree.Element) {
 					document.Set(document.ByID(root, "rsc_ticket", "ticket-db"), "rsc-role", "Promoted")
-					// The demotion would inherit on-fail=block from the monitor, and no stop would follow it.
+					// Remove on-fail from the monitors. Otherwise the demotion would inherit
+					// on-fail=block, and the cluster would not try to stop the instance after
+					// the failed demotion.
 					document.Unset(document.ByID(root, "op", "db-promoted"), "on-fail")
 					document.Unset(document.ByID(root, "op", "db-monitor"), "on-fail")
 				},

@@ -19,8 +19,9 @@ func bindTicketToPromotedRole(root *etree.Element) {
 	document.Unset(document.ByID(root, "op", "db-monitor"), "on-fail")
 }
 
-// This test revokes a ticket while the node of a dependent resource is lost. The ticket's resource must stop long
-// before that node returns.
+// This test checks that revoking a ticket stops the resource db, which needs the ticket,
+// although the node of db's dependent is lost. db must stop without waiting for that node to
+// return.
 func TestRevocationStopsResourceWhoseDependentIsBehindLostNode(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control": "resource name=app after=db prefer=node3\n",
@@ -43,7 +44,9 @@ func TestRevocationStopsResourceWhoseDependentIsBehindLostNode(t *testing.T) {
 	}
 }
 
-// This test disturbs a slow role change, and then revokes the ticket. The node must be fenced at once.
+// This test checks that revoking a ticket immediately fences a node whose instance is in the
+// middle of a slow role change. This must hold even after a refresh, a cleanup or a daemon
+// restart during the role change.
 func TestRevocationFencesBetweenRolesAfterDisturbance(t *testing.T) {
 	const failed = "fail-action resource=db action=demote how=error times=1\n"
 	for name, c := range map[string]struct{ options, steps, on string }{
@@ -71,8 +74,9 @@ func TestRevocationFencesBetweenRolesAfterDisturbance(t *testing.T) {
 	}
 }
 
-// This test revokes a ticket long after a failed demotion on node2 was recovered. The promoted role has moved to
-// node3, so node2 must not be fenced.
+// This test checks that an old failed demotion does not get a node fenced when a ticket is
+// revoked. The demotion fails on node2, the cluster recovers, and the promoted role moves to
+// node3. When the ticket is revoked later, node2 must not be fenced.
 func TestRevocationSparesInstanceWithOldFailedDemotion(t *testing.T) {
 	const (
 		failed = "fail-action resource=db action=demote how=error times=1\n"
@@ -101,8 +105,10 @@ func TestRevocationSparesInstanceWithOldFailedDemotion(t *testing.T) {
 	}
 }
 
-// This test disables a clone at a site that has never held the ticket for the promoted role. Meanwhile, the node
-// of a dependent resource is unreachable. The dependent must stop before the clone does.
+// This test checks that a missing ticket does not let the cluster ignore an ordering
+// constraint. The promoted role of a clone needs a ticket that this site has never held. An
+// administrator disables the clone while the node of a dependent resource is unreachable. The
+// dependent must still stop before the clone.
 func TestDisablingKeepsOrderAtSiteWithoutTicket(t *testing.T) {
 	for name, ticket := range map[string]string{"control": "ticket\n", "never granted": ""} {
 		for moment, steps := range map[string]string{
@@ -112,7 +118,9 @@ func TestDisablingKeepsOrderAtSiteWithoutTicket(t *testing.T) {
 				"disable resource=db via=node1 for=300s after=20s\n",
 		} {
 			t.Run(name+"/"+moment, func(t *testing.T) {
-				// The checker expects a dependent to follow a promotion, so it cannot judge an order that follows the start.
+				// Ignore the checker's verdict. The checker assumes that a dependent is
+				// ordered after the clone's promotion, but this test orders the dependent
+				// after the clone's start.
 				trace, _ := variant{
 					text: "cluster nodes=3 no-quorum-policy=freeze\nresource name=db kind=promotable max=2 ticket=demote\n" +
 						"resource name=app after=db prefer=node3 stop=60s\n" + ticket + steps,

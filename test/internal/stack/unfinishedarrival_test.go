@@ -5,10 +5,10 @@ package stack
 
 import "testing"
 
-// This test checks that a resource is recovered if its migrate_from action is still pending or has failed. The
-// target node's record of migrate_from refers to a migrate_to action on the source node. However, the source node
-// has already stopped the resource. The cluster must be able to recover the resource by using only the operation
-// history of the target node.
+// This test checks that a resource is recovered if its migrate_from action is still pending or
+// has failed. By then, the source node has already stopped the resource, although the target
+// node's migrate_from record still refers to a migrate_to action there. The target node's
+// operation history must be enough for the cluster to recover the resource.
 func TestResourceIsRecoveredAfterUnfinishedMigrateFrom(t *testing.T) {
 	const cluster = "cluster nodes=4\nresource name=vm kind=vm migrate_from=10s stop=5s\nmove resource=vm to=node1\n"
 	for visit, earlier := range map[string]string{

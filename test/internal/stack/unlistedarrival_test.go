@@ -24,9 +24,9 @@ func TestConnectionHostFailsBeforeRecordingMigration(t *testing.T) {
 		disable   = "connection do=disable via=node2 after=100ms\n"
 	)
 	for _, c := range []struct{ name, control, faulty string }{
-		// In the first two test cases, the control scenario moves the VM sooner after the network outage has
-		// begun. The node that holds the connection has then not yet noticed the outage when the DC sends the
-		// migrate_to action.
+		// In the first two test cases, the control scenario moves the VM earlier in the
+		// network outage. The DC therefore sends migrate_to before the node that holds the
+		// connection has noticed the outage.
 		{"session is interrupted", slow + strings.Replace(outage, "after=6s", "after=1s", 1) + loss, slow + outage + loss},
 		{
 			"session is interrupted and connection is disabled",

@@ -69,9 +69,9 @@ func TestUnrecordedStopDoesNotBlockNewDC(t *testing.T) {
 	}.run(t)
 }
 
-// This test checks that a node withdraws from the cluster if the DC is waiting for a result that the node cannot
-// record. Node2 stops the resource web, but its CIB daemon is down. Node2 must withdraw so that web can start
-// elsewhere, even if node2 also runs an unmanaged resource.
+// This test checks that a node leaves the cluster if the DC is waiting for a result that the
+// node cannot record. Node2 stops the resource web, but its CIB daemon is down. Node2 must
+// leave so that web can start elsewhere, even if node2 also runs an unmanaged resource.
 func TestNodeLeavesClusterAfterUnrecordedStop(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// In the scenario migrationToRemote, vm migrates from node3 to the remote node.
+// migrationToRemote is a scenario in which the resource vm migrates from node3 to the remote
+// node. The other two constants are its parts.
 const (
 	vmBesideRemote    = "cluster\nremote\nresource name=vm kind=vm prefer=node3 migrate_to=5s\n"
 	moveToRemote      = "move resource=vm to=far after=30s\n"
@@ -25,8 +26,9 @@ func disableDiscoveryOfFar(root *etree.Element) {
 		"id", "far-discovery", "name", "resource-discovery-enabled", "value", "false")
 }
 
-// This test checks that a resource does not start twice if a remote node with resource-discovery-enabled=false has listed
-// it as possibly active. The controls leave the attribute unset.
+// This test checks that a resource does not start twice if it is recorded as possibly active
+// on a remote node that cannot be probed. Probes are disabled by the node attribute
+// resource-discovery-enabled=false. The control cases leave that attribute unset.
 func TestListedResourceOnRemoteNodeWithoutDiscoveryDoesNotStartTwice(t *testing.T) {
 	const (
 		moveBack    = "move resource=vm to=node3 after=1s\n"
@@ -47,8 +49,9 @@ func TestListedResourceOnRemoteNodeWithoutDiscoveryDoesNotStartTwice(t *testing.
 	}
 }
 
-// This test checks that a resource that is banned from a remote node does not start elsewhere while it still runs there.
-// All cluster nodes lose power before the ban has taken effect. The remote node stays up and reachable.
+// This test checks that a resource that is banned from a remote node does not start elsewhere
+// while it is still running on that node. All cluster nodes lose power before they have
+// stopped the resource. The remote node stays up and reachable.
 func TestBannedResourceWaitsForReportOfRemoteNode(t *testing.T) {
 	const (
 		text   = "cluster\nremote\nresource name=vm prefer=far stop=5s\n"
@@ -65,8 +68,9 @@ func TestBannedResourceWaitsForReportOfRemoteNode(t *testing.T) {
 		remoteCase{"power fails during the stop", text + "ban resource=vm node=far\ncold-start on=stop\nwrite after=90s"})
 }
 
-// This test checks that a monitor of the stopped role does not start on the target of a half-finished migration. That
-// monitor would find the resource running, and on-fail=fence would then get the healthy target fenced.
+// This test checks that the cluster does not start a monitor with role=Stopped on the target
+// node of a half-finished migration. The monitor would find the resource running and fail.
+// Because the monitor has on-fail=fence, the healthy target node would then be fenced.
 func TestStoppedMonitorSkipsTargetOfUnmanagedMigration(t *testing.T) {
 	withMonitor := func(root *etree.Element) {
 		document.Add(root.FindElement("//primitive[@id='vm']/operations"), "op",
@@ -88,8 +92,9 @@ func TestMigrationSurvivesCrashOfRemoteDaemon(t *testing.T) {
 		remoteCase{"daemon crashes", migrationToRemote + "kill node=far daemon=lrmd on=migrate_to after=1s\nwrite after=60s"})
 }
 
-// This test checks that an idle remote node can return after fabric fencing. A migration to that node was ordered, but
-// its source lost power before the resource had moved.
+// This test checks that an idle remote node can rejoin after storage fencing, even though a VM
+// once began to migrate there. The migration's source node lost power before the VM had moved,
+// so the VM never arrived.
 func TestRemoteNodeReturnsAfterMigrationThatNeverArrived(t *testing.T) {
 	text := strings.Replace(migrationToRemote, "remote\n", "device kind=fabric\nremote reconnect=20s\n", 1) +
 		"maintenance on=migrate_to after=1s for=40s\npower-off node=node3 after=1s\n"

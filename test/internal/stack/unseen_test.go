@@ -78,14 +78,16 @@ func (u *unseenStart) endMaintenanceOnNode1() {
 	u.configure(Line{}.withArg("via", "node1"), x.String(), "")
 }
 
-// This test checks that the cluster does not rely on the watchdog of node4, which no other node has seen since a
-// cold start. Node1 starts its whole cluster stack, and node2 starts only its messaging daemon, which gives the
-// two nodes quorum. After maintenance mode has ended, the watchdog fencing of node4 is blocked only because the
-// CIB might be outdated.
+// This test checks that the cluster does not rely on the watchdog of node4, which no other
+// node has seen since a cold start.
 //
-// Once the CIB is known to be current, the cluster has to retract node4's watchdog record (the CIB entry that
-// allows other nodes to rely on node4's watchdog). The fencing must not succeed in the short time before that
-// retraction.
+// Node1 starts its whole cluster stack. Node2 starts only its messaging daemon, which is
+// enough for quorum. When maintenance mode ends, the only thing that blocks the watchdog
+// fencing of node4 is that node1's CIB might be outdated.
+//
+// That obstacle disappears when node2's CIB daemon starts. The cluster then has to retract
+// node4's watchdog record (the CIB entry that allows other nodes to rely on node4's watchdog).
+// The fencing must not succeed in the short time before that retraction.
 func TestUnseenNodeDoesNotCountAsFencedAfterCIBSync(t *testing.T) {
 	for name, cibDelay := range map[string]time.Duration{"control": 40 * time.Second, "after the maintenance": 2 * time.Minute} {
 		for timing := range 2 {

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A variant is a scenario, with meta-attributes that the scenario language cannot express.
+// A variant is a scenario together with extra CIB settings, such as meta-attributes, that the
+// scenario language cannot express.
 type variant struct {
 	text string
 	meta [][3]string               // the ID of the attribute set, the name and the value

@@ -83,11 +83,13 @@ kill node=node3 daemon=cibd for=5m`}
 	keepsGuarantees(t, v.without(" kind=vm"), v, reportReset)
 }
 
-// This test checks that a node that has to leave the cluster first waits for its executor, which the node needs in
-// order to stop its resources. A node leaves the cluster once one of its daemons has been down for 18 s. On node2,
-// the CIB daemon fails first, and the executor fails 8 s later. The executor is still down when the CIB daemon
-// reaches the 18 s limit, but comes back before it reaches that limit itself. The test examines the trace, because
-// the general checkers allow a second copy of a resource if fencing is disabled.
+// This test checks that a node postpones leaving the cluster until its executor is back,
+// because the node needs the executor to stop its resources.
+//
+// A node leaves the cluster once one of its daemons has been down for 18 s. On node2, the CIB
+// daemon fails first. The executor fails 8 s later and stays down for 14 s, so it is still
+// down when the CIB daemon's outage reaches 18 s. The test examines the trace, because the
+// general checkers allow a second copy of a resource if fencing is disabled.
 func TestNodeWaitsForExecutorBeforeLeavingCluster(t *testing.T) {
 	v := variant{text: `cluster fencing=none
 resource name=web prefer=node2
