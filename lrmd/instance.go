@@ -29,8 +29,8 @@ type Instance struct {
 	// The resource then no longer counts as active. Its parameters are kept only in case the cluster had already
 	// requested a stop or demotion, which needs them.
 	Disowned bool
-	// The Reloaded field holds the parameters of the last reload. The field is nil if there
-	// was no reload, and an empty map if the reload had no parameters.
+	// The Reloaded field holds the parameters of the last reload. The field is nil if no
+	// reload has run, and an empty map if the reload had no parameters.
 	//
 	// A later stop or demotion can have different parameters, because the reload failed or
 	// because the stop was requested before the reload ended. The stop or demotion must then
