@@ -15,7 +15,7 @@ import (
 // This file interprets the positions in a patchset whose author could not see the whole document. See [ApplyAround].
 
 // indexOf converts a position in a patchset to an index into parent's children. The two can
-// differ because the position does not count the children that the patchset's author could not
+// differ because the position ignores the children that the patchset's author could not
 // see.
 func indexOf(parent *etree.Element, position int, unseen map[etree.Token]bool) int {
 	if parent == nil || len(unseen) == 0 {

@@ -52,7 +52,7 @@ func needsDevice(view messaging.QuorumView) bool {
 // replicasNeedDevice reports whether the group contains a majority of the replicas and yet
 // would lack quorum without the quorum device's votes.
 //
-// It does not count the votes of nodes that are in the ring but run no replica, so it can
+// It ignores the votes of nodes that are in the ring but run no replica, so it can
 // return true even if the ring has quorum without the device. The reason is the device's lms
 // (last man standing) algorithm, which lets a single node have quorum and revoke a ticket. If
 // that node rejoins the ring without its replica, the other replicas still know nothing of the

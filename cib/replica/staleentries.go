@@ -12,14 +12,17 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// dropOutdatedStates removes the node_state entries of down nodes if a merge has chosen an outdated status
-// section, and reports whether it removed any. A node that the section shows as down might have returned and
-// started resources in another partition. If the node were still shown as down, the scheduler would start those
-// resources a second time without fencing the node. Removing the entry makes the node's state unknown instead.
+// dropOutdatedStates acts if a merge has chosen an outdated status section. It removes the
+// node_state entries of the nodes that the section shows as down, and reports whether it
+// removed any.
 //
-// Two kinds of nodes keep their node_state entries in an outdated status section. The first kind is a node that
-// the section shows as up, because such a node must either report its resources or be fenced. The second kind is a
-// member of the group that supplied the section, because that node cannot have joined another partition.
+// Such a node might have returned and started resources in another partition. If it were still
+// shown as down, the scheduler would start those resources a second time without fencing the
+// node. Removing the entry makes the node's state unknown instead.
+//
+// A node that the section shows as up keeps its entry, because it must either report its
+// resources or be fenced anyway. A member of the group that supplied the section also keeps
+// its entry, because it cannot have joined another partition.
 func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 	if !c.isOutdated(source) {
 		return false

@@ -93,13 +93,16 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	c.answerCompletedWrites()
 }
 
-// speaksForCluster reports whether the group has a kind of quorum that allows it to treat its document as up to
-// date.
+// speaksForCluster reports whether the group's quorum is strong enough for the group to treat
+// its document as up to date.
 //
-// The result is false if a configured node is absent and the group reaches a majority only by counting nodes with
-// new or wiped disks. The absent node might have the only copy of an acknowledged write. This check is skipped for
-// a group that has at most half of the configured nodes. Such a group has quorum only through an option such as
-// two_node, with which the administrator has accepted the risk of losing a write.
+// One kind of quorum is not strong enough: the group has a majority of the configured nodes,
+// but only by counting nodes with new or wiped disks, and some configured node is absent. The
+// absent node might have the only copy of an acknowledged write.
+//
+// This restriction does not apply to a group with at most half of the configured nodes. Such a
+// group has quorum only through an option such as two_node. By setting that option, the
+// administrator has accepted the risk of losing a write.
 func (c *Core) speaksForCluster() bool {
 	present, configured := countIn(nodesOf(c.members), c.auth.nodes), len(c.auth.nodes)
 	lacksVoters := c.auth.standing == standingQuorum && 2*present > configured && present < configured
@@ -157,10 +160,12 @@ func (c *Core) standingIn(report *ringReport) standing {
 	return standingWeak
 }
 
-// standingOf returns the kind of quorum that applies to the writes of member m. All members compute the same
-// result. The result is standingNone if m itself has reported that it has no quorum. It is standingUnknown if the
-// group has no quorum according to other members, but m has not reported that yet. Otherwise it is the group's
-// kind of quorum.
+// standingOf returns the kind of quorum that applies to the writes of member m. All members
+// compute the same result, which is:
+//
+//   - standingNone, if m itself has reported that it has no quorum;
+//   - standingUnknown, if only other members have reported so far that the group has no quorum;
+//   - the group's kind of quorum otherwise.
 func (c *Core) standingOf(m messaging.MemberID) standing {
 	switch report := c.reports[m]; {
 	case report != nil && !report.Quorate:

@@ -233,10 +233,13 @@ func (c *Core) checkSyncProgress() {
 	}
 }
 
-// speakFor makes this member negotiate the protocol version on behalf of the unresponsive members. It lowers the
-// highest version that this member offers to a version that the unresponsive members support too. If the offer
-// changes, it sends this member's [statement] again. The negotiation considers only the offers of responsive
-// members, so it could otherwise pick a version that excludes the unresponsive members.
+// speakFor keeps the version negotiation from excluding the unresponsive members. The
+// negotiation considers only the versions that responsive members offer, so it could pick one
+// that an unresponsive member does not support.
+//
+// To prevent that, the method lowers the highest version that this member offers to one that
+// the unresponsive members support too. If the offer changes, it sends this member's
+// [statement] again.
 func (c *Core) speakFor(unresponsive []protocol.Range) {
 	st := c.sync.states[c.self]
 	offered := st.Max

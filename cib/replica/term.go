@@ -31,10 +31,11 @@ type quorumState struct {
 	// The stamped flag is set if the document's latest change has been given a write number ([stamp]) under this
 	// quorum state.
 	stamped bool
-	// The heldChange flag is set if a controller has changed the configuration after the latest write number
-	// ([stamp]) was assigned. A change by a controller gets no stamp. An administrator might later request the
-	// same change. In that case the administrator's write needs a stamp, even though it leaves the document
-	// unchanged.
+	// The heldChange flag is set if a controller has changed the configuration since the
+	// latest write number ([stamp]) was assigned. A controller's change gets no stamp, so a
+	// merge might discard it. If an administrator then requests the same change, the
+	// administrator's write needs a stamp to protect the change, even though that write leaves
+	// the document as it is.
 	heldChange bool
 }
 
@@ -58,21 +59,26 @@ func (c *Core) resetQuorumState() {
 	c.reportRing()
 }
 
-// leaveTerm stops the replica from acknowledging configuration writes and from giving them write numbers (see
-// [stamp]), until the next group forms. It is called when this replica might have missed writes. In that
-// situation, a new group always forms.
+// leaveTerm stops the replica from acknowledging configuration writes and from giving them
+// write numbers (see [stamp]). It is called when this replica might have missed writes. The
+// effect lasts until the next group forms, which always happens after such a miss.
 //
-// If the replica kept numbering writes, its document could look newer than the documents of the members that have
-// left. A merge could then drop a write that those members have acknowledged.
+// If the replica kept numbering writes, its document could look newer than the documents of
+// the members that have left. A merge could then drop a write that those members have
+// acknowledged.
 func (c *Core) leaveTerm() {
 	c.reports = nil
 	c.setQuorumState(quorumState{})
 }
 
-// isMajority reports whether the present nodes are certain to have every write that a majority acknowledged. Two
-// conditions must hold. First, the present nodes must be a majority of the configured nodes. Second, they must
-// include a majority of the previous voters (record.Voters) and of record.NextVoters. The previous voters are the
-// nodes that were configured in the latest major term. A voter that has lost its disk does not count as present.
+// isMajority reports whether the present nodes are certain to have every write that a majority
+// acknowledged. Two conditions must hold:
+//
+//   - The present nodes are a majority of the configured nodes.
+//   - They include a majority of the nodes that were configured in the latest major term
+//     (record.Voters), and a majority of record.NextVoters. A node that has lost its disk
+//     is ignored here.
+//
 // The second condition can be waived if all configured nodes are present.
 func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	n := countIn(present, nodes)
@@ -87,19 +93,22 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	if hasMostOf(voters) && hasMostOf(c.record.NextVoters) {
 		return true
 	}
-	// Too many of the previous voters (the nodes that were configured in the latest major term) have lost their
-	// disks or were removed from the node list. A removed voter might still have a newer document. The group
-	// therefore counts as a majority only if two stricter conditions hold. First, all configured nodes must be
-	// present. Second, either all previous voters are present, or the document has been written in a minor term
-	// after the latest major term.
+	// The present nodes are not a majority of the previous voters (the nodes that were
+	// configured in the latest major term). Too many of those voters have lost their disks or
+	// were removed from the node list, and a removed voter might still have a newer document.
+	// The group can still count as a majority, but only if all configured nodes are present
+	// and one of the following also holds:
+	//
+	//   - All previous voters are present.
+	//   - The document has been written in a minor term since the latest major term.
 	written := c.record.Written.Term
 	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
 	return n == len(nodes) && (countAmong(present, voters) == len(voters) || writtenSince)
 }
 
-// proposeTerm stores a proposed [term] on disk. The group does not assign writes to that term until enough members
-// have stored the term. If the group used the term earlier, a later group could choose the same term number for a
-// different document.
+// proposeTerm stores a proposed [term] on disk. The group assigns writes to the term only
+// after enough members have stored it. Without that wait, a later group might not know of the
+// term, and could use the same term number for a different document.
 func (c *Core) proposeTerm(t term, seed string) {
 	if c.record.ID == "" {
 		c.record.ID = inheritedPrefix + shortHash(seed, c.tag)
@@ -113,14 +122,16 @@ func (c *Core) proposeTerm(t term, seed string) {
 	c.promiseAt = c.persisted
 }
 
-// proposeVoters saves the configured node list in record.NextVoters if the list is new or has changed. The list is
-// stored together with this node's promise (its acceptance of a proposed major [term]). The node might never learn
-// whether the term was established. The saved list then tells the node that a majority of the previous node list
-// might not be enough.
+// proposeVoters saves the configured node list in record.NextVoters if the list is new or has
+// changed. The list goes to disk together with this node's promise (its acceptance of a
+// proposed major [term]). This node might crash before it learns whether the term was
+// established. The saved list then reminds it that the cluster might have switched to the new
+// list, so a majority of the old list is no longer enough.
 //
-// The method also counts the current members of the group as voters immediately. Without that, the same group
-// could not propose the term a second time, because the group would lack a majority of the new list. It is safe to
-// count the members, because each member stores the group's document together with the promise.
+// The method also counts the current members of the group as voters immediately. Otherwise the
+// group could not repeat a failed proposal, because it would lack a majority of voters in the
+// new list. Counting the members is safe, because each member stores the group's document
+// together with its promise.
 func (c *Core) proposeVoters() {
 	c.record.NextVoters = nil
 	if !sameCluster(c.record.Voters, c.auth.nodes) {
@@ -164,11 +175,13 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 	c.answerCompletedWrites()
 }
 
-// informsFormerVoters reports whether enough of the previous voters have stored a proposed [term] that changes the
-// node list. The previous voters are the nodes that were configured in the latest major term. Call such a node
-// uninformed if it is in the new list but has not stored that list. The uninformed nodes must not be a majority of
-// the previous voters. If they were, they could later establish a major term that lacks the writes of the proposed
-// term.
+// informsFormerVoters reports whether enough of the previous voters have stored a proposed
+// [term] that changes the node list. The previous voters are the nodes that were configured in
+// the latest major term.
+//
+// The danger comes from previous voters that remain in the cluster but have not stored the new
+// list. If they were a majority of the old list, they could later establish a major term on
+// their own, without the writes of the proposed term. The result is false in that case.
 func (c *Core) informsFormerVoters(stored []messaging.NodeID) bool {
 	voters, next := c.record.Voters, c.record.NextVoters
 	if c.auth.standing != standingMajority || len(next) == 0 || len(stored) == len(c.members) {
@@ -240,10 +253,12 @@ func (c *Core) noteHeldChange() {
 	c.auth.stamped, c.auth.heldChange = false, true
 }
 
-// stampWeak counts a weak write, which is a write that was made with quorum but outside any [term] (see
-// stamp.Weak). A higher count can make the document win a merge against the documents of absent replicas. Counting
-// the write is therefore safe only if its sender has all acknowledged writes. [Core.onConfirm] checks that
-// condition.
+// stampWeak increments the document's count of weak writes. A weak write is one that was made
+// with quorum but outside any [term] (see stamp.Weak).
+//
+// A higher count can make the document win a merge against the documents of absent replicas.
+// It is therefore safe to call the method only if the write's sender has all acknowledged
+// writes. [Core.onConfirm] checks that condition.
 func (c *Core) stampWeak(isChange bool) {
 	written, latest := &c.record.Written, term{}
 	switch {
@@ -257,9 +272,9 @@ func (c *Core) stampWeak(isChange bool) {
 		// Advance the stamp to the latest major term, so that an unacknowledged write of an earlier term cannot win.
 		latest.Major = c.record.lastMajor()
 	default:
-		// This write changed nothing, so leave the term in the document's [stamp] as it is. With a later term,
-		// this document would win a merge against an absent node whose weak writes (see stamp.Weak) might be real
-		// changes.
+		// This write changed nothing, so do not advance the term in the document's [stamp]. A
+		// later term would make this document win a merge against an absent node, although
+		// that node might have made real changes with its own weak writes (see stamp.Weak).
 		c.record.Repeated = term{Major: c.record.lastMajor()}
 	}
 	if written.Term.compare(latest) < 0 {
@@ -269,15 +284,17 @@ func (c *Core) stampWeak(isChange bool) {
 	c.auth.stamped = true
 }
 
-// stampUnchanged handles a configuration write that changed nothing, and reports whether the replication record
-// must be stored. The write might have changed nothing because the same change was made earlier, either without
-// quorum or by a controller. The client is about to be told that the change has succeeded, so a later merge must
-// not discard the change.
+// stampUnchanged handles a configuration write that changed nothing, and reports whether the
+// replication record must be stored. The write might be a no-op only because the same change
+// was made earlier, either without quorum or by a controller. The client is about to be told
+// that its change has succeeded, so the method must ensure that no later merge discards that
+// change:
 //
-// In a minor [term], the method protects the change by giving the write a number (a [stamp]). In a major term, a
-// merge prefers this document anyway, so the method normally just saves the term in record.Repeated. There is one
-// exception: the write does get a stamp if a controller has changed the configuration during the major term. Other
-// documents from the same term might lack the controller's change.
+//   - In a minor [term], it gives the write a number (a [stamp]).
+//   - In a major term, a merge prefers this document anyway, so it normally just saves the
+//     term in record.Repeated.
+//   - If a controller has changed the configuration during the major term, it does give the
+//     write a stamp. Other documents from the same term might lack the controller's change.
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	isMajor := c.auth.established && c.auth.standing == standingMajority
 	if isMajor && !c.auth.heldChange && c.record.lastWriteTerm() != c.auth.term {

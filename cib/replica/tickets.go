@@ -59,9 +59,12 @@ func (d doubts) with(grant, ticket string) doubts {
 	return all
 }
 
-// A denials map counts requests to revoke a ticket that the replicas did not know to be granted. A merge must
-// honor such a request anyway. The replicas might have lost their status section, and another partition might
-// still hold the ticket. Each key combines the ticket with the node that sent the request, so two partitions never
+// A denials map counts the requests to revoke a ticket that was not granted as far as the
+// replicas knew. Such a request changes nothing locally, but a later merge must still honor
+// it: the replicas might have lost their status section, while another partition still holds
+// the ticket.
+//
+// Each key combines the ticket with the node that sent the request, so two partitions never
 // increment the same count. The map is never modified once it is in use.
 type denials map[string]uint64
 
@@ -101,15 +104,17 @@ func (d denials) exceed(known denials, ticket string) bool {
 	return false
 }
 
-// supersedesDenials reports whether a merge must ignore the ticket revocations (see [denials]) in another record,
-// which is passed as the argument. Both records must belong to the same document. The revocations are obsolete if
-// r shows that a majority began a new [term] after the revocations were made. The new majority knew of all
-// revocations that earlier majorities had acknowledged. Any grant in the new term is therefore more recent than
-// those revocations.
+// supersedesDenials reports whether the ticket revocations (see [denials]) in the record
+// "other" are obsolete, so that a merge must ignore them. Both records must have the same
+// document identity.
 //
-// A merge must not ignore the revocations if the latest term of the argument is a minor term (quorum without a
-// majority). A group in a minor term can run at the same time as the majority. That group might have revoked a
-// ticket after the majority granted the ticket.
+// The revocations are obsolete if r shows that a majority began a new [term] after they were
+// made. That majority knew of all revocations that earlier majorities had acknowledged, so any
+// grant in the new term is more recent than those revocations.
+//
+// The revocations are never obsolete if "other" is in a minor term (quorum without a
+// majority). A group in a minor term can run at the same time as the majority, so it might
+// have revoked a ticket after the majority granted it.
 func (r *record) supersedesDenials(other *record) bool { return r.supersedes(other) }
 
 // trackTickets records which ticket grants a write has created or revoked, and reports whether the write revoked a
@@ -141,12 +146,13 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 	return revoked
 }
 
-// mayRevoke reports whether the write that was just applied might be a ticket revocation. The result is true if
-// the write changed, deleted or named a ticket, and that ticket is not granted after the write. The client will
-// rely on the revocation, so such a write must be on disk before it is acknowledged.
+// mayRevoke reports whether the write that was just applied might be a ticket revocation. That
+// is the case if the write refers to a ticket (it changes, deletes or merely names it), and
+// the ticket is not granted afterward. The client will rely on the revocation, so such a write
+// must be on disk before it is acknowledged.
 //
-// The write must be on disk even if the status section already showed the ticket as revoked. This replica's status
-// section might be outdated, or the earlier revocation might not be on disk yet.
+// This holds even if the status section already showed the ticket as revoked. This replica's
+// status section might be outdated, or the earlier revocation might not be on disk yet.
 func (c *Core) mayRevoke(old *etree.Element, data []byte) bool {
 	for before := range document.Children(ticketsOf(old), "ticket_state") {
 		id := document.ID(before)
@@ -199,14 +205,15 @@ func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 	return revoked
 }
 
-// isOutdated reports whether the status section that a merge has chosen is outdated. The section is outdated if it
-// comes from a member that was absent while the rest of the cluster continued to run. The tickets in such a
-// section cannot be trusted. The rest of the cluster might have begun to revoke a ticket, and lost power before
-// the revocation was complete.
+// isOutdated reports whether the status section that a merge has chosen is outdated. It is
+// outdated if it comes from a member that was absent while the rest of the cluster continued
+// to run. The tickets in such a section cannot be trusted. The rest of the cluster might have
+// begun to revoke a ticket, and lost power before the revocation was complete.
 //
-// Two facts are not enough to make the section outdated. The first is that other members have a later minor
-// [term], because with two_node both partitions might have kept quorum. The second is that the section comes from
-// a snapshot, or from a replica that had dropped out of its group.
+// The section does not count as outdated merely because other members have a later minor
+// [term]. With two_node, both partitions might have kept quorum. Nor does it count as outdated
+// merely because it comes from a snapshot, or from a replica that had dropped out of its
+// group.
 func (c *Core) isOutdated(source statement) bool {
 	own := source.Record
 	if source.InTerm || own.ID != c.record.ID {
@@ -215,14 +222,16 @@ func (c *Core) isOutdated(source statement) bool {
 	return own.Promised.Major < c.record.Term.Major || source.LostQuorum && own.Term.compare(c.record.Term) < 0
 }
 
-// revokeEndedGrants removes the ticket grants that a merged document must not keep, and reports whether it changed
-// the document. It revokes a ticket in two cases. In the first, some member knows that the grant has ended. In the
-// second, some member has recorded a revocation of the ticket, and the status section that the merge has chosen
-// lacks that revocation.
+// revokeEndedGrants removes the ticket grants that a merged document must not keep, and
+// reports whether it changed the document. It revokes a ticket if either of the following
+// holds:
 //
-// If nobody has revoked a ticket but the chosen status section is outdated, the method removes the ticket's
-// "granted" attribute instead. The state of the ticket is then unknown. Unlike a revocation, removing the
-// attribute does not end the grant in other partitions (see [doubts]).
+//   - Some member knows that the grant has ended.
+//   - Some member has recorded a revocation of the ticket that the chosen status section lacks.
+//
+// If the chosen status section is outdated, its other grants cannot be trusted either. The
+// method removes their "granted" attribute, which makes the state of each ticket unknown.
+// Unlike a revocation, this does not end the grant in other partitions (see [doubts]).
 func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
 	changed, outdated := false, c.isOutdated(source)
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {

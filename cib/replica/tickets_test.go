@@ -120,10 +120,11 @@ func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 	}
 }
 
-// This test checks that a ticket stays granted when its holder merges with a rebooted node, unless a client has
-// revoked the ticket on the rebooted node. The cluster has two_node enabled and wait_for_all disabled, and node 1
-// holds the ticket. Node 2 is cut off from node 1, reboots twice, and has quorum after each boot. Node 2 therefore
-// has a later minor term than node 1, but does not know of the grant.
+// This test checks what happens to a ticket when its holder merges with a rebooted node. The
+// ticket must stay granted, unless a client has revoked it on the rebooted node. The cluster
+// has two_node enabled and wait_for_all disabled, and node 1 holds the ticket. Node 2 is cut
+// off from node 1, reboots twice, and has quorum after each boot. Node 2 therefore has a later
+// minor term than node 1, but does not know of the grant.
 func TestTicketAfterMergeWithRebootedNode(t *testing.T) {
 	for _, tc := range []struct{ revoked, losesPower bool }{{false, false}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {

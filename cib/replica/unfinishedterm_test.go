@@ -120,12 +120,18 @@ func TestProposingNewerTermDoesNotWinMerge(t *testing.T) {
 	}
 }
 
-// This test checks that a merge keeps the node list of a proposed term (record.NextVoters), even if another node
-// has stored a different proposal. In a three-node cluster, only node 3 stores the proposal for a new term before
-// the power fails. The cluster restarts without node 3, and with the new nodes 4 and 5. Node 2 stores a proposal
-// with the five-node list, and then crashes. Nodes 1, 4 and 5 acknowledge a write. Node 5's disk is then wiped,
-// and nodes 2, 3 and 5 start. When these three nodes merge, they must keep the five-node list. Otherwise the write
-// could be lost.
+// This test checks that a merge keeps the node list of a proposed term (record.NextVoters),
+// even if another node has stored a different proposal. The steps are:
+//
+//  1. In a three-node cluster, only node 3 stores the proposal for a new term before the
+//     power fails.
+//  2. The cluster restarts without node 3, but with the new nodes 4 and 5. Node 2 stores a
+//     proposal with the five-node list, and then crashes.
+//  3. Nodes 1, 4 and 5 acknowledge a write.
+//  4. Node 5's disk is wiped, and nodes 2, 3 and 5 start. None of them has the write.
+//
+// When these three nodes merge, they must keep the five-node list. Otherwise the write could
+// be lost.
 func TestMergeKeepsProposedNodeList(t *testing.T) {
 	withControl(t, "node 3 has stored a promise", func(t *testing.T, hasPromise bool) {
 		w := newSimCluster(t, 1, 5)

@@ -8,12 +8,13 @@ import (
 	"testing"
 )
 
-// grownCluster creates a cluster, adds nodes to it one at a time, and returns it powered off. The arguments "from"
-// and "to" are the original and final numbers of nodes. The argument "failing" is the number of an original node
-// whose disk fails. The failure happens before the nodes are added if failsBefore is set, and afterward otherwise.
+// grownCluster creates a cluster, adds nodes to it one at a time, and sends a write to the
+// newest node. It checks that the write is acknowledged only if enough of the original nodes
+// have stored the longer node list. It returns the cluster with all nodes powered off.
 //
-// The newest node then receives a write. The function checks that the write is acknowledged only if enough of the
-// original nodes have stored the longer node list.
+// The arguments "from" and "to" are the original and final numbers of nodes. The argument
+// "failing" is the number of an original node whose disk fails. The disk fails before the
+// nodes are added if failsBefore is set, and afterward otherwise.
 func grownCluster(t *testing.T, from, to, failing int, failsBefore bool) *simCluster {
 	w := newSimCluster(t, 1, to)
 	w.quiet = true

@@ -43,9 +43,10 @@ type negotiation struct {
 	refused []messaging.MemberID
 }
 
-// negotiateVersion finds the highest protocol version that all members support. If there is no such version, the
-// function compares how many members support each version. It first counts only the members that are running and
-// have quorum. If that is a tie, it counts all running members. If that is a tie too, it counts all members.
+// negotiateVersion finds the highest protocol version that all members support. If there is no
+// such version, it chooses the version with the most supporters. At first, only running
+// members that have quorum count as supporters. A tie is broken by counting all running
+// members, and a further tie by counting all members.
 func negotiateVersion(
 	members []messaging.MemberID,
 	supportedBy map[messaging.MemberID]protocol.Range,

@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that a weak write (see stamp.Weak) does not displace the writes of an absent node if the weak
-// write changes nothing. Node 1 acknowledges two writes while the replicas of nodes 2 and 3 are down. Node 1 then
-// crashes. Nodes 2 and 3 establish a major term without the two writes. Node 3's replica goes down again, and node
-// 2 accepts a weak write that changes nothing. Node 1's two writes must survive when node 1 returns, because no
+// This test checks that a no-op write does not make its document win a merge against real
+// changes, even if both are weak writes (see stamp.Weak). Node 1 acknowledges two writes while
+// the replicas of nodes 2 and 3 are down. Node 1 then crashes. Nodes 2 and 3 establish a major
+// term without the two writes. Node 3's replica goes down again, and node 2 accepts a weak
+// write that changes nothing. Node 1's two writes must survive when node 1 returns, because no
 // other change conflicts with them.
 func TestNoOpWriteDoesNotDiscardWritesOfAbsentNode(t *testing.T) {
 	withControl(t, "node 2 accepts a no-op write", func(t *testing.T, writes bool) {

@@ -50,8 +50,9 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	out, err := c.write(req, *m.Meta)
 	switch {
 	case err != nil:
-		// Return needsStorage even though the write failed. The request's cached result then has
-		// cachedResult.Light unset, as it does in all other releases.
+		// Return needsStorage even though the write failed. The effect determines the Light
+		// flag of the request's cached result, which is replicated state. All other releases
+		// leave that flag unset for a failed write, so this one must too.
 		return cib.Result{}, needsStorage, err
 	case c.root == old:
 		return out.Result, c.effectWithoutChange(m.Req), nil
@@ -89,10 +90,13 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	return out.Result, affectsStatus, nil
 }
 
-// noteWriteWithoutTerms updates record.Inherited after a configuration write. It is called if the group uses an
-// older protocol version that has no terms. If this replica is alone and has no quorum, the field keeps the last
-// CIB version that might have been written with quorum. In all other cases, the method clears the field. The
-// argument is the CIB version from before the write.
+// noteWriteWithoutTerms updates record.Inherited after a configuration write in a group that
+// uses an older protocol version without terms. The argument is the CIB version from before
+// the write.
+//
+// If this replica is alone and has no quorum, the write must not improve the document's rank.
+// The field then keeps the last CIB version that might have been written with quorum. In all
+// other cases, the method clears the field.
 func (c *Core) noteWriteWithoutTerms(before cib.Version) {
 	if len(c.members) == 1 && c.ring != nil && !c.ring.Quorate {
 		c.record.Inherited = c.record.inherited(before)
@@ -165,13 +169,14 @@ func carriesConfig(req *sentRequest) bool {
 		(bytes.Contains(req.Data, []byte("<configuration")) || bytes.Contains(req.Data, []byte("/cib/configuration")))
 }
 
-// searchesAllSections reports whether a request might match elements in any section of the CIB. Such a request
-// must wait for the disks even if it has changed only the status section. There are two reasons. The request might
-// repeat a configuration change that has not been stored yet. It might also be meant to match an element that this
-// replica lacks.
+// searchesAllSections reports whether a request might match elements in any section of the
+// CIB. Such a request is acknowledged only after the disks have stored it, even if it has
+// changed only the status section. The client might have meant it to change the configuration
+// too. It would fail to do so in two cases: an earlier attempt has already made the change,
+// but is not on disk yet, or this replica lacks the element that the client meant.
 //
-// The request gets no write number ([stamp]). With a stamp, a mere status change could make this document win a
-// merge against the configuration of an absent node.
+// The request gets no write number ([stamp]). With a stamp, a mere status change could make
+// this document win a merge against the configuration of an absent node.
 func searchesAllSections(req *sentRequest) bool {
 	switch {
 	case req.HeldOnly:
@@ -182,9 +187,10 @@ func searchesAllSections(req *sentRequest) bool {
 	return (req.Op == cib.OpDelete || req.Op == cib.OpDeleteAll) && !addressesStatus(req)
 }
 
-// effectOfRepetition classifies a write that changed nothing but must still wait for the disks. It
-// assumes that the write repeats a configuration change. The exceptions are dry runs, cib_sync requests
-// and writes that are meant for the status section.
+// effectOfRepetition returns the [effect] of a write that changed nothing but must still wait
+// for the disks. Such a write is normally assumed to repeat an earlier configuration change
+// (repeatsConfig). A dry run, a cib_sync request or a write to the status section cannot do
+// that, so it only has to wait (needsStorage).
 func effectOfRepetition(req *sentRequest) effect {
 	if req.DryRun || req.Op == cib.OpSync || addressesStatus(req) {
 		return needsStorage

@@ -18,9 +18,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// These constants locate optional test inputs. The first two are names of environment variables. The first
-// variable holds the directory of Pacemaker's schemas (pacemaker-X.Y.rng), and the second holds a directory of
-// additional CIBs. corpusXML is the path of a collection of CIBs outside the module.
+// These constants locate optional test inputs. schemasVariable is the environment variable
+// that names the directory of Pacemaker's schemas (pacemaker-X.Y.rng). casesVariable is the
+// environment variable that names a directory of additional CIBs. corpusXML is the path of a
+// collection of CIBs outside the module.
 const (
 	schemasVariable = "QUORATE_REAL_SCHEMAS"
 	casesVariable   = "QUORATE_SCHEMA_CASES"

@@ -21,9 +21,10 @@ const prefix310 = "pcmk__3_10_upgrade-"
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// The copies field marks the elements that the upgrade has added, including the copies that stand in for
-	// id-ref references. At the end of the upgrade, a marked element might have the same ID as another element.
-	// The marked element is then replaced by an id-ref to the other element.
+	// The copies field marks the elements that the upgrade has added, including the copies
+	// that temporarily replace id-ref references. At the end of the upgrade, each marked
+	// element that has the same ID as another element is replaced by an id-ref to that
+	// element.
 	copies  map[*etree.Element]bool
 	changed bool
 }

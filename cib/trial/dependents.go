@@ -51,19 +51,20 @@ func dropDependents(root, next *etree.Element) (dropped []string) {
 	return dropped
 }
 
-// repairConstraints fixes the constraints that a rollback has restored. A restored constraint might name a
-// resource that was deleted or renamed after the commit. The first argument is the document before the rollback.
-// The second is the document after the rollback, which the function modifies. The first result lists the IDs of
-// the constraints that were not rolled back. The second result lists the references that were removed, in the form
-// CONSTRAINT.RESOURCE.
+// repairConstraints fixes constraints that a rollback has restored and that name a missing
+// resource. The resource might have been deleted or renamed after the commit. The argument
+// root is the document before the rollback, and next is the document after it, which the
+// function modifies.
 //
-// If possible, the function undoes the rollback of such a constraint, so the constraint keeps its current form. If
-// the current form also names a missing resource, the function uses the restored form and removes the missing
-// resources from it.
+// For each such constraint, the function takes the first of these options that applies:
 //
-// There is one exception. The current form might name a resource that the restored form lacks. That resource could
-// be one of the missing resources under a new ID, so removing the reference could break the order of the
-// resources. In that case the function does not repair the constraint, and the document remains invalid.
+//  1. If all resources of the constraint in root still exist, it keeps that version
+//     instead of the restored one. The result "kept" lists the IDs of these constraints.
+//  2. If the version in root names an existing resource that the restored version lacks, it
+//     does nothing, and the document remains invalid. That resource could be a missing one
+//     under a new ID, so removing the reference could break the order of the resources.
+//  3. Otherwise it removes the missing resources from the restored version. The result
+//     "dropped" lists the removed references in the form CONSTRAINT.RESOURCE.
 func repairConstraints(root, next *etree.Element) (kept, dropped []string) {
 	had, has := elementsByID(root), elementsByID(next)
 	isGone := func(id string) bool { return has[id] == nil }

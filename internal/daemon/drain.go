@@ -13,19 +13,28 @@ import (
 	"time"
 )
 
-// This file keeps the other daemons running while the controller drains the node. The order of their systemd units is
-// not enough for that, because it applies only to queued jobs. A start or restart during the drain replaces the
-// controller's stop job, and systemd then stops the other daemons at once.
+// This file keeps the other daemons running while the controller drains the node, that is,
+// while it moves the node's resources away before a shutdown.
 //
-// The controller therefore locks a file while it drains. The kernel releases the lock when the controller exits.
+// The ordering of the systemd units cannot guarantee that. systemd delays the stop of the
+// other daemons only while the controller has a stop job in the queue. If someone starts or
+// restarts the controller during the drain, the new job replaces the stop job, and systemd
+// stops the other daemons at once.
+//
+// The controller therefore holds a file lock during the drain, and the other daemons wait for
+// that lock before they stop. The kernel releases the lock when the controller exits.
 
-// drainPollInterval is how often a daemon checks whether the drain has ended. It extends its stop timeout as often,
-// because a reload of systemd discards the extension, and a new one has to be waiting when the reload ends.
+// drainPollInterval is how often a daemon checks whether the drain has ended. At each check,
+// the daemon also asks systemd to extend its stop timeout. The interval is short because
+// reloading systemd discards the extension. A new request must already be queued when the
+// reload ends, or the timeout could expire.
 const drainPollInterval = 20 * time.Millisecond
 
 func (e *Env) drainLock() string { return filepath.Join(e.Paths.RunDir(), "draining") }
 
-// BeginDrain makes the daemons that use [OutlastingDrain] postpone their stops until the caller calls end or exits.
+// BeginDrain announces that the controller is draining the node. Daemons that use
+// [OutlastingDrain] then keep running, even if they are told to stop. The drain lasts until
+// the caller calls the returned function or exits.
 func (e *Env) BeginDrain() (end func()) {
 	f, err := os.OpenFile(e.drainLock(), os.O_RDONLY|os.O_CREATE, 0o600)
 	if err == nil {
@@ -49,8 +58,10 @@ func (e *Env) isDraining() bool {
 	return errors.Is(err, syscall.EWOULDBLOCK)
 }
 
-// OutlastingDrain wraps the setup function of a daemon that the controller needs. If the daemon is told to stop during
-// a drain, its context is canceled only when the drain has ended. The controller limits how long that takes.
+// OutlastingDrain wraps a daemon's setup function so that the daemon keeps running while the
+// controller drains the node. Use it for daemons that the controller needs. If such a daemon
+// is told to stop during a drain, its context is not canceled until the drain has ended. The
+// controller limits how long a drain can take.
 func OutlastingDrain(
 	setup func(*flag.FlagSet) func(context.Context, *Env) error,
 ) func(*flag.FlagSet) func(context.Context, *Env) error {

@@ -14,10 +14,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A journalWriter writes log lines to the socket that systemd has connected to the journal. It never blocks, because a
-// daemon that waited for a hung journald would get its node fenced. If the socket's large buffer is full, the writer drops
-// lines and later reports their number. The socket stays broken after journald has been stopped, so the writer then uses
-// the syslog socket, which journald reads too.
+// A journalWriter writes log lines to the socket that systemd has connected to the journal. It
+// never blocks: if journald hung and the daemon waited for it, the node would be fenced. If
+// the socket's large buffer is full, the writer drops lines, and later logs how many it
+// dropped.
+//
+// Stopping journald breaks the socket permanently. In that case the writer falls back to the
+// syslog socket, which journald also reads.
 //
 // The caller must serialize the writes.
 type journalWriter struct {
@@ -28,8 +31,9 @@ type journalWriter struct {
 }
 
 func newJournalWriter(stream *os.File, syslogPath, tag string) *journalWriter {
-	// Without a handler, Go ends the process when any other write to standard error fails. The signal is not ignored
-	// instead, because child processes would inherit that.
+	// Handle SIGPIPE. Otherwise Go would end the process if other code wrote to standard error
+	// after the socket had broken. Ignoring the signal would work too, but child processes
+	// would inherit that setting.
 	signal.Notify(make(chan os.Signal, 1), unix.SIGPIPE)
 	const daemonFacility = 3
 	fallback := newSyslog(syslogPath, tag)

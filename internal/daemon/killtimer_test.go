@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// This test runs itself in a child process, which arms the timer and then stops as if it hung.
+// This test runs itself in a child process. The child arms the timer and then suspends itself
+// to simulate a hang.
 func TestHungProcessIsKilled(t *testing.T) {
 	if os.Getenv("HANG") != "" {
 		(&Env{Log: slog.New(slog.NewTextHandler(os.Stderr, nil))}).KillIfHung()

@@ -33,8 +33,10 @@ const StopExtension = time.Minute
 // notifyPatience is how long a [notifier] waits for systemd to accept a message.
 const notifyPatience = 100 * time.Millisecond
 
-// A notifier sends messages of one kind to systemd without holding up its caller for long. systemd reads no messages during
-// a reload, so its queue can be full. While one message is waiting for room, the notifier drops further ones.
+// A notifier sends one kind of notification to systemd, and blocks its caller only briefly.
+// Sending can block because systemd reads no messages while it reloads, so its queue can fill
+// up. While one message is waiting for space in the queue, the notifier drops any further
+// messages.
 type notifier struct {
 	clock  clock.Clock
 	isBusy atomic.Bool
@@ -64,12 +66,14 @@ func (n *notifier) sendWaiting(waitsFor string) {
 	n.send(fmt.Sprintf("STATUS=%s\nEXTEND_TIMEOUT_USEC=%d", text, StopExtension.Microseconds()))
 }
 
-// KillIfHung backs up systemd's watchdog for a daemon that has a long stop timeout. From then on, the process is killed if
-// it does not pass its health check for a little over one watchdog interval. The method does nothing if no watchdog is
-// configured. Call it at startup, because the daemon may hang before it is told to stop.
+// KillIfHung starts a timer that kills the process if it goes slightly longer than one
+// watchdog interval without passing its health check. It does nothing if no systemd watchdog
+// is configured. Call it at startup, because the daemon may hang before it is told to stop.
 //
-// systemd turns a unit's watchdog off when the unit begins to stop, and again at every reload. A short stop timeout that
-// the daemon keeps extending would not work either, because a reload discards the extension.
+// The timer detects hangs during shutdown in a daemon that has a long stop timeout. systemd's
+// own watchdog cannot do that, because systemd turns it off when the unit begins to stop, and
+// again at every reload. A short stop timeout that the daemon keeps extending would not work
+// either, because a reload discards the extension.
 func (e *Env) KillIfHung() {
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil || interval == 0 {

@@ -14,7 +14,8 @@ import (
 
 // Keep adds a file descriptor to the store. The name must not contain a colon.
 func Keep(name string, fd uintptr) error {
-	// Without FDPOLL=0, systemd would drop a socket at the first ICMP error.
+	// FDPOLL=0 tells systemd not to monitor the file descriptor for errors. Otherwise systemd
+	// would remove a socket from the store at the first ICMP error.
 	return notify("FDSTORE=1\nFDPOLL=0\nFDNAME="+name, unix.UnixRights(int(fd)))
 }
 

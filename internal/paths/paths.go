@@ -63,8 +63,9 @@ func (p Tree) RemoteHold() string { return filepath.Join(p.RunDir(), "remote.hol
 // a separate directory, because the same machine may also be a node of another cluster.
 func (p Tree) QnetdSocket() string { return p.Abs("/run/quorate-qnetd/qnetd.sock") }
 
-// OCFRoot returns the directory of the OCF agents. That is /usr/lib/ocf under the node's root directory if it
-// exists, and the host machine's /usr/lib/ocf otherwise.
+// OCFRoot returns the directory of the OCF agents. It prefers usr/lib/ocf under the node's
+// root directory. If that directory does not exist, it returns the host machine's
+// /usr/lib/ocf.
 func (p Tree) OCFRoot() string {
 	const machine = "/usr/lib/ocf"
 	own := p.Abs(machine)

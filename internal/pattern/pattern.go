@@ -1,9 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package pattern compiles the regular expressions in a cluster's configuration. They are written for the GNU C
-// library, which adds a few forms to the POSIX extended syntax. Go would read some of them as literal
-// characters, and the expression would then match nothing.
+// Package pattern compiles the regular expressions in a cluster's configuration. These
+// expressions are written for the GNU C library, which supports a few extensions to the POSIX
+// extended syntax. Go's regexp package would treat some of the extensions as literal
+// characters, so the expression would match nothing.
 package pattern
 
 import (
@@ -11,13 +12,15 @@ import (
 	"strings"
 )
 
-// Compile compiles an expression that prefers the longest match, as POSIX requires.
+// Compile compiles a regular expression. The result prefers the longest match, as POSIX
+// requires.
 func Compile(expr string) (*regexp.Regexp, error) {
 	expr = translate(expr)
 	if re, err := regexp.CompilePOSIX(expr); err == nil {
 		return re, nil
 	}
-	// Only Go's default syntax has escapes such as \b and \w. However, it rejects repetitions such as a**.
+	// Go's POSIX syntax lacks escapes such as \b and \w, so fall back to Go's default syntax.
+	// The default syntax is not tried first, because it rejects repetitions such as a**.
 	re, err := regexp.Compile(expr)
 	if err == nil {
 		re.Longest()
@@ -30,8 +33,9 @@ func CompileFold(expr string) (*regexp.Regexp, error) {
 	return regexp.Compile("(?i)" + translate(expr))
 }
 
-// translate replaces the GNU anchors with those of Go, which has one anchor for both ends of a word. It also adds the
-// missing minimum to an interval such as {,2}.
+// translate rewrites GNU extensions in Go's syntax. It replaces the GNU anchors with Go's. Go
+// does not distinguish the start of a word from its end, so both \< and \> become \b. It also
+// adds the missing minimum to an interval, so that {,2} becomes {0,2}.
 func translate(expr string) string {
 	return strings.NewReplacer(`\\`, `\\`, `\<`, `\b`, `\>`, `\b`, "\\`", `^`, `\'`, `$`, `\{`, `\{`, `{,`, `{0,`).Replace(expr)
 }

@@ -71,8 +71,9 @@ func (p *Protector) protect(ctx context.Context) {
 	lockOrWarn(p.log)
 	defer func() { _ = unix.Munlockall() }() // If this fails, the memory was not locked.
 	defer p.setPriority(false)
-	// Use a standard Go timer. Such a timer also wakes the Go runtime's sysmon thread, which is responsible for
-	// preempting busy goroutines.
+	// Use a standard Go timer instead of one from the clock package. A standard timer also
+	// wakes the Go runtime's sysmon thread, which has to run so that busy goroutines are
+	// preempted.
 	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
 	var b budget

@@ -10,9 +10,10 @@ import (
 	"testing"
 )
 
-// InOwnProcess runs the test function body in a new process that runs no other tests. Use it in a top-level test
-// that changes process-wide state, such as a resource limit. Such a change is not safe in the original test
-// process. That process also has to write a log file, which "go test" uses to cache test results.
+// InOwnProcess runs the function body in a new process that runs no other tests. Use it in a
+// top-level test that changes process-wide state, such as a resource limit. In the original
+// test process, such a change could break other tests. It could also prevent that process from
+// writing the log file that "go test" uses to cache test results.
 func InOwnProcess(t *testing.T, body func(*testing.T)) {
 	t.Helper()
 	const variable = "QUORATE_ISOLATED_TEST"
