@@ -65,10 +65,12 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	l.runDelayed()
 }
 
-// FenceTargetRejected handles the answer that a fence device does not control the target. If the device run is
-// still waiting for its delay, the run fails at once. A device's delay is meant to protect only the nodes that the
-// device controls. If the delay also applied to other targets, both halves of a split cluster would wait equally
-// long.
+// FenceTargetRejected handles a fence device's answer that it does not control the target. If
+// the device run is still waiting out its delay, the run fails at once.
+//
+// A delay is meant to give an advantage only to the nodes that the device controls. If a
+// fencing of any other node also waited out that delay, both halves of a split cluster would
+// wait equally long, and neither would have the advantage.
 func (l *Node) FenceTargetRejected(ev step.FenceTargetRejected) {
 	if at := slices.IndexFunc(l.delayed, func(d delayedRun) bool { return d.action.Run.ID == ev.ID }); at >= 0 {
 		l.delayed = slices.Delete(l.delayed, at, at+1)
@@ -84,10 +86,13 @@ func (l *Node) OnFenceRecall(from messaging.MemberID, r *wire.FenceRecall) {
 	}
 }
 
-// bootToReport returns the target's boot ID for a fence agent that is about to start. This node later reports that
-// ID together with the agent's result; see [fencing.RunReport]. The method returns "" unless this node has joined
-// a partition with quorum. Otherwise another partition could start resources on the target without fencing this
-// node first.
+// bootToReport returns the target's boot ID for a fence agent that is about to start. This
+// node later reports that ID together with the agent's result, as proof that the target is
+// fenced; see [fencing.RunReport].
+//
+// The method returns "" unless this node has joined a partition with quorum. If this node is
+// outside such a partition, other nodes could start resources on the target without fencing
+// this node first, so the agent's result would prove nothing.
 func (l *Node) bootToReport(target string) string {
 	n := l.Peers.ByName(target)
 	if n == nil || !l.HasCurrentQuorum() || l.joined == 0 {
@@ -107,7 +112,8 @@ type delayedRun struct {
 	hasExpired bool                 // a pause of this controller has used up the order's timeout
 	boot       string               // the target's boot ID when the order arrived
 	witnesses  []messaging.MemberID // the controllers that have yet to acknowledge an unfencing
-	// mayUndoFencing is set for an "on" action that would leave a running node unfenced if it overlapped with a fencing.
+	// mayUndoFencing is set for an "on" action that could undo a concurrent fencing of the
+	// same node, and so leave that node running and unfenced.
 	mayUndoFencing bool
 }
 
@@ -233,17 +239,21 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	return cmp.Or(l.whyUnneeded(run), l.Fences.WhyRecalled(run.ID))
 }
 
-// unfencingNeedsQuorum reports whether an "on" action needs quorum. Such an action may run only if this node is
-// certain that no other partition has fenced the target, or is fencing it. The result is false if a client has asked
-// to switch on a node's only outlet, or to restore the access of a node that runs no resources.
+// unfencingNeedsQuorum reports whether an "on" action needs quorum. Quorum gives this node the
+// certainty that no other partition has fenced the target or is fencing it. Two kinds of
+// client request need no quorum: switching on the only outlet of a node, and restoring the
+// access of a node that runs no resources.
 func (l *Node) unfencingNeedsQuorum(run *wire.FenceRun, device fencing.Device) bool {
 	return l.Fences.NeedsQuorum(run.Op, device) || l.restoresSharedOutlet(run) ||
 		l.Fences.Reconnects(run.Op, device) && l.mayRunResources(run.Target)
 }
 
-// restoresSharedOutlet reports whether an order switches on one of several outlets of the target on request. Such an order
-// is as dangerous as an unfencing: if it acted between two "off" steps of another partition, the target would never lose power.
-// The "on" steps of a reboot are harmless, because they begin only after all outlets have been off.
+// restoresSharedOutlet reports whether an order comes from a request to switch on a target
+// that has several power outlets. Such an order is as dangerous as an unfencing. Another
+// partition might be fencing the target by switching off the outlets one by one. If the first
+// outlet were switched on again before the second was off, the target would never lose power.
+// The "on" steps of a reboot are harmless, because they begin only after all outlets have been
+// off.
 func (l *Node) restoresSharedOutlet(run *wire.FenceRun) bool {
 	return l.Root != nil && l.Fences.IsPowerOn(run.Op) && fencing.IsSharedOutlet(l.Root, l.Devices(l.Cfg.Name), run.Device, run.Target)
 }
@@ -275,8 +285,9 @@ func (l *Node) whyMissedChange(run *wire.FenceRun) string {
 		"check cibd on that node"
 }
 
-// A deferredRun is an unfencing order that waits until this node's configuration is as new as the DC's. With the old
-// parameters, the device could grant access to the wrong disk, and the target would still count as unfenced.
+// A deferredRun is an unfencing order that waits until this node's configuration is as new as
+// the DC's. If the device ran with outdated parameters, it could grant access to the wrong
+// disk. The target would then count as unfenced although it lacks access to the right disk.
 type deferredRun struct {
 	from  messaging.MemberID
 	run   wire.FenceRun
@@ -285,11 +296,13 @@ type deferredRun struct {
 
 const maxDeferredRuns = 256
 
-// deferUntilConfigured queues an unfencing order if it needs a newer CIB than this node has. It
-// reports whether the order must wait. If the device never starts, the DC times the order out.
+// deferUntilConfigured queues an unfencing order if it needs a newer CIB than this node has.
+// It reports whether the order must wait. If the newer CIB never arrives, the order times out
+// on the DC.
 //
-// The "on" action that completes a reboot is not queued, because recovery depends on it. Instead it is treated
-// like an "off" action: the node refuses the order if the digest in the order shows that the device has changed.
+// The "on" action that completes a reboot is not queued, because that would delay recovery.
+// Instead it is treated like an "off" action: the node refuses the order if the digest in the
+// order shows that the device has changed.
 func (l *Node) deferUntilConfigured(from messaging.MemberID, f *wire.FenceRun) bool {
 	if f.Action != "on" || f.To != l.Cfg.Self || l.hasConfigurationOf(f) || f.Digest != "" && l.Fences.IsReboot(f.Op) {
 		return false
@@ -372,13 +385,14 @@ func (l *Node) OnFenced(e fencing.Event) {
 
 const straysWhy = "the cluster stack was restarted while resources kept running, and those resources have not been probed yet"
 
-// OnListedAsCutOff handles a peer's report that this node was cut off from its disks. It normally calls
-// [Node.OnCutOff], which may reset the machine.
+// OnListedAsCutOff handles a peer's report that this node was cut off from its disks. It
+// normally calls [Node.OnCutOff], which may reset the machine.
 //
-// The method ignores the report if this node itself was the source of the information, which happens when a fence
-// device has answered "off" to this node's status query. That answer does not prove that the node was fenced,
-// because an administrator might have cleared the disk reservations. When the report is ignored, the DC probes the
-// node's resources, and does not unfence the node while they are active.
+// The report is ignored if it only repeats what this node told the cluster, namely that a
+// fence device answered "off" to this node's status query. That answer does not prove that the
+// node was fenced, because an administrator might have cleared the disk reservations. Instead
+// of a reset, the DC then probes the node's resources, and does not unfence the node while
+// they are active.
 func (l *Node) OnListedAsCutOff() {
 	if !l.access.isNews {
 		l.OnCutOff()
@@ -394,9 +408,10 @@ func (l *Node) OnCutOff() {
 	}
 }
 
-// usesUnfencing reports whether the configuration enables unfencing. If it does not, the caller must ignore any record
-// that this node was fenced from its storage. Only an unfencing clears such a record, so the record would last forever,
-// even across reboots.
+// usesUnfencing reports whether the configuration enables unfencing. If unfencing is disabled,
+// the caller must ignore any record that this node was fenced from its storage. Nothing but an
+// unfencing clears such a record, so the node would otherwise count as cut off forever, even
+// after a reboot.
 func (l *Node) usesUnfencing() bool {
 	if slices.ContainsFunc(l.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {
 		return true

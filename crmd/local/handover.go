@@ -12,11 +12,13 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The connection resource of a remote node can migrate between cluster nodes. The source node then leaves the
-// remote node's state in the CIB unchanged, because the target node is going to update it. If the DC abandons the
-// migration, however, the DC stops the connection resource on the source node. After that stop, the daemon on the
-// remote node is free to shut down. The source node must therefore record the disconnection. Otherwise the remote
-// node would be fenced as soon as an attempt to reconnect failed.
+// This file handles an abandoned migration of a remote node's connection resource between
+// cluster nodes. During a migration, the source node does not record the remote node as
+// disconnected, because the target node is about to take over. If the DC abandons the
+// migration, it stops the connection resource on the source node, and the daemon on the remote
+// node is then free to shut down. At that point the source node must record the disconnection
+// after all. Otherwise the remote node would be fenced as soon as an attempt to reconnect
+// failed.
 
 // A handover describes a remote node's connection resource while that resource is migrating away from this node.
 // Only remote nodes that run no resources get a handover. The handover lasts until a cluster node is told to

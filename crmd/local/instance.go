@@ -64,9 +64,9 @@ func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	own := l.operationParams(op)
 	maps.DeleteFunc(addressed.Params, func(_, value string) bool { return secret.IsPlaceholder(value) })
 	for name, value := range op.Params {
-		// If a parameter referred to a secret when the resource was started, use the parameter's currently
-		// configured value. The secret might have been deleted in the meantime, and every operation except a stop
-		// fails if a secret is missing.
+		// If a parameter referred to a secret when the resource was started, use the
+		// parameter's currently configured value instead. The old secret might have been
+		// deleted since, and a missing secret makes every operation except a stop fail.
 		if _, isOwn := own[name]; isOwn || secret.IsPlaceholder(i.Params[name]) {
 			addressed.Params[name] = value
 		}

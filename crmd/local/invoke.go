@@ -70,11 +70,12 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 	}
 }
 
-// runsUnseenOp reports whether a remote node is still running an operation that began before this node connected
-// to the remote node. It considers only operations of the given resource. If the result is true, the caller must
-// not submit another action for the resource, because the DC might have planned the new action without knowing of
-// the running operation. The new action would time out in the executor's queue. Its pending record would also hide
-// the running operation from the scheduler.
+// runsUnseenOp reports whether a remote node is still running an operation on the given
+// resource that began before this node connected. If so, the caller must not submit another
+// action for the resource, because the DC might have planned that action without knowing of
+// the running operation. Submitting the action would cause two problems: it would time out in
+// the executor's queue, and its pending record would hide the running operation from the
+// scheduler.
 func (l *machine) runsUnseenOp(rsc string) bool {
 	return l.on != 0 && l.lastRequested[rsc] == "" && len(l.runningOps(rsc)) > 0
 }
@@ -232,10 +233,13 @@ func (l *machine) recordThenExecute(op lrmd.Op) {
 	})
 }
 
-// recordPending records an operation as pending in the CIB. The setting record-pending=false is honored only for
-// monitors, because a new DC learns of running operations from their pending records. Even with that setting, a
-// monitor is recorded if it has a start delay. Transitions do not wait for the result of such a monitor, so
-// without the record each new transition would request the monitor again.
+// recordPending records an operation as pending in the CIB. A new DC needs these records to
+// learn of running operations, so record-pending=false is ignored for everything except
+// monitors.
+//
+// The setting is also ignored for a monitor with a start delay. Transitions do not wait for
+// the result of such a monitor, so without the record each new transition would request the
+// monitor again.
 func (l *machine) recordPending(op lrmd.Op) {
 	l.prepare(op)
 	record, said := value.Bool(op.Params["CRM_meta_record_pending"])

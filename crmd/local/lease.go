@@ -32,11 +32,14 @@ type lease struct {
 	echoedAt time.Duration // when that earlier request was sent
 	from     time.Duration // when the lease began
 	until    time.Duration // when the lease expires
-	// The fields sentLimit, echoedLimit and limit hold copies of this node's lease length, read from the CIB at
-	// different times (see recordedLease). sentLimit is the length at the time of the latest echo request, and
-	// echoedLimit is the length at the time of the request before that. The field limit is the length at the
-	// beginning of the lease. A new length moves through the three fields in that order. It therefore takes effect
-	// only after echoes have proved that the other members have received the CIB change too.
+	// The fields sentLimit, echoedLimit and limit delay a change of this node's lease length
+	// until echoes prove that the other members have received the change too. Each field holds
+	// the length as read from the CIB (see recordedLease) at a different time, and a new
+	// length passes through the fields in this order:
+	//
+	//   - sentLimit: when the latest echo request was sent
+	//   - echoedLimit: when the request before that was sent
+	//   - limit: when the current lease began
 	sentLimit, echoedLimit, limit time.Duration
 }
 
@@ -60,9 +63,11 @@ func (l *Node) usableLease() step.Lease {
 	return step.Lease{From: e.from, Until: min(e.until, e.from+min(leaseLength(l.Timeouts), e.limit))}
 }
 
-// inheritLease returns a lease that continues the lease of the previous controller process on this node. No echo
-// returns while the ring is forming, so a controller that restarts at such a time could not otherwise feed the
-// watchdog. Continuing the old lease is safe, because the other nodes wait for that lease to expire anyway.
+// inheritLease returns a lease that continues the lease of the previous controller process on
+// this node. A new lease requires echoes, and none return while the ring is forming. Without
+// the old lease, a controller that restarts at such a time could not feed the watchdog.
+// Continuing the old lease is safe, because the other nodes wait for that lease to expire
+// anyway.
 func inheritLease(old step.Lease) lease {
 	return lease{from: old.From, until: old.Until, limit: old.Until - old.From}
 }
@@ -133,9 +138,11 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	return l.hasValidLease() && !wasHeard
 }
 
-// noteDeliveredOrders marks the poison pills whose orders must have reached their targets. It is called when an echo returns,
-// with the time at which the previous echo was requested. As for a lease, one echo alone proves nothing. The result is true if
-// some pill needs another echo.
+// noteDeliveredOrders is called when an echo returns. For each poison pill that this node has
+// sent, it determines whether the target must have received the fencing order through the
+// ring. As with the lease, that takes two echoes that were both requested after the order. The
+// argument is the time at which the previous echo was requested. The result is true if some
+// pill needs another echo.
 func (l *Node) noteDeliveredOrders(previousEcho time.Duration) (needsEcho bool) {
 	for i := range l.mailbox.pills {
 		if p := &l.mailbox.pills[i]; !p.sawOrder && p.ring == l.Quorum.Ring && l.Ring.Seq <= p.ring.Seq {

@@ -127,9 +127,10 @@ func (l *Node) continueDeparture() {
 	disarm := !needsWatchdog && l.releaseWatchdog()
 	l.departure = nil
 	l.Input(fsa.InStop, d.why)
-	// If resources were unmanaged recently, an administrator might have started a service on this node by hand.
-	// After leaving, the node does not read SBD poison pills. The other nodes must then not assume that a poison
-	// pill has fenced this node.
+	// Assume that resources stay active if some were unmanaged recently, because an
+	// administrator might have started a service on this node by hand. After leaving, this
+	// node no longer reads SBD poison pills, so the other nodes must not assume that a pill
+	// has stopped that service.
 	detached := l.leavesResources() || l.unmanaged.recent && l.mayExitUnseen()
 	l.Emit(step.LeaveGroup{Why: d.why, Err: d.err, Disarm: disarm, KeepSBD: needsSBD, Detached: detached})
 	for _, t := range l.shutdown {
@@ -154,13 +155,13 @@ func (l *Node) mayExitUnseen() bool {
 	return !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
 }
 
-// hasOutlastedPeers reports whether the cluster is being stopped cleanly, one node at a time, and this node is
-// among the last to stop. Such a node might be unable to retract its self-fencing records, for one of two reasons.
-// First, the node might have lost quorum. Second, the CIB might refuse changes, because the stopped nodes still
-// vote in the ring but do not run CIB replicas.
+// hasOutlastedPeers reports whether the cluster is being stopped cleanly, one node at a time,
+// and this node is among the last to stop. Such a node might be unable to retract its
+// self-fencing records. It might have lost quorum, or the CIB might refuse changes because the
+// stopped nodes still vote in the ring but run no CIB replicas.
 //
-// The result is false if any node was lost rather than stopped cleanly. A node might have been lost before this
-// controller started, so the method also checks the node states in the CIB.
+// The result is false if any node was lost rather than stopped cleanly. To detect nodes that
+// were lost before this controller started, the method also checks the node states in the CIB.
 func (l *Node) hasOutlastedPeers() bool {
 	onlyVotes := func(n *peer.Node) bool { return n.Ring && !n.Online() }
 	hasRival := l.mayHaveSBDRival() || l.mayHaveDeviceRival(l.receivesWrites)

@@ -48,11 +48,13 @@ func (l *Node) restoreRemoteAttrs(r *remote) {
 	l.writeStateUnless("@in_ccm", update)
 }
 
-// writeStateUnless updates a node_state element, unless the given relative XPath matches something in that
-// element. The XPath is sent as part of the request, so the CIB daemon evaluates it against the cluster's CIB.
-// This controller cannot use its own copy of the CIB to tell whether the status section was really lost. That copy
-// comes from the local CIB daemon, which has no status section after a restart until it has synchronized with its
-// peers.
+// writeStateUnless updates a node_state element, unless the given relative XPath matches
+// something in that element. Callers use the XPath to restore data only if the status section
+// was really lost.
+//
+// The XPath is sent with the request, so that it is evaluated against the cluster's CIB. This
+// controller's own copy would give the wrong answer. The copy comes from the local CIB daemon,
+// and a restarted daemon has no status section until it has synchronized with its peers.
 func (l *Node) writeStateUnless(path string, update *etree.Element) {
 	req := statusUpdate(update)
 	req.Section, req.CanCreate = "", false
@@ -88,9 +90,9 @@ func isFromBoot(sets *etree.Element, boot string) bool {
 	return false
 }
 
-// missingAttrs filters a saved transient_attributes element (the first argument), and returns the element with
-// only the attributes that should be restored. It removes an attribute if the current node_state element (the
-// second argument) already has that attribute. It also removes the attributes that the cluster itself sets.
+// missingAttrs returns the saved transient_attributes element "lost", reduced to the
+// attributes that should be restored. It removes the attributes that the current node_state
+// element "state" already has, and those that the cluster itself sets.
 func missingAttrs(lost, state *etree.Element) *etree.Element {
 	present := map[string]bool{}
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {

@@ -136,7 +136,8 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	}
 	l.restoreHistory(kept)
 	l.trackMonitors(monitors...)
-	// Keep unfinished operations pending in the new history, because the DC may run the scheduler after any write.
+	// Keep unfinished operations pending in the new history. The DC may run the scheduler
+	// after any write, so the operations must not be missing from the CIB even briefly.
 	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
 		if op := l.unfinishedOps[key]; !restored[key] {
 			op.UserData = cmp.Or(l.repeated[key].key, key)

@@ -21,13 +21,15 @@ import (
 // that runs the connection resource) records the remote node's address and container in the CIB.
 const machineRecordsSince = 3
 
-// recordMachineForOlderHolder updates the address and container that the CIB records for an idle remote or guest
-// node. The update is needed when the DC orders the connection to start on a cluster node that runs an older
-// release of Quorate. That cluster node would leave the previous address and container in the CIB. The scheduler
-// could then try to fence a guest node by stopping the wrong container.
+// recordMachineForOlderHolder records the address and container of an idle remote or guest
+// node on behalf of a cluster node that runs an older release of Quorate. It acts when the DC
+// orders such a cluster node to start the connection. The older release would leave the
+// previous address and container in the CIB, and the scheduler could then try to fence a guest
+// node by stopping the wrong container.
 //
-// Every upgraded controller makes these writes, because the DC might run an older release too. Each write takes
-// effect only if the CIB still has the previous value, so a delayed write changes nothing.
+// Every upgraded controller makes these writes, because the DC might run an older release too.
+// Each write takes effect only if the CIB still has the previous value, so a delayed write
+// changes nothing.
 func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invoke) {
 	a, holder := &m.Action, l.Peers.ByUUID(fmt.Sprint(m.To))
 	if !a.OfConnection() || a.Operation != "start" || from != l.DC || holder == nil {
@@ -59,12 +61,13 @@ func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invo
 	}
 }
 
-// recordContainersOfOlderHolders corrects the name of a guest node's container in the CIB. It applies to each
-// guest whose connection resource runs on a cluster node with an older release of Quorate. The guest's container
-// might have been replaced while no upgraded controller was present. The operation history of the cluster node
-// names the right container, but that history is erased when the cluster node is upgraded. Without the correction,
-// the scheduler would then see that the previous container is not running, and would consider the guest to be
-// down.
+// recordContainersOfOlderHolders corrects the container name in the node_state of each guest
+// node whose connection runs on a cluster node with an older release of Quorate. The name is
+// outdated if the guest's container was replaced while no upgraded controller was present.
+//
+// The method copies the right name from the cluster node's operation history, before an
+// upgrade of that node erases the history. If the outdated name remained, the scheduler would
+// see that the previous container is not running, and would consider the guest to be down.
 func (l *Node) recordContainersOfOlderHolders() {
 	for _, name := range l.Remotes() {
 		holders := l.Holders(name)

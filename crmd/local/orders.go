@@ -169,8 +169,11 @@ func (l *Node) OnFail(f *wire.Fail) {
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
 
-// whyKeepFailedStop returns why the failed stop of a removed container must not be cleaned up, or "" if it may be.
-// Such a container is never probed again, so the resources of its guest node would count as stopped.
+// whyKeepFailedStop returns a reason to refuse the cleanup of a resource, or "" if the cleanup
+// may proceed. It refuses if the resource is a guest node's container that has failed to stop
+// and has been removed from the configuration. Such a container is never probed again. After a
+// cleanup, the guest's resources would therefore count as stopped although they might be
+// running.
 func (l *machine) whyKeepFailedStop(rsc string) string {
 	if r := l.history.Resource(rsc); r == nil || !r.Active() || r.FailedAction() != "stop" {
 		return ""
@@ -184,21 +187,21 @@ func (l *machine) whyKeepFailedStop(rsc string) string {
 	return ""
 }
 
-// keepsGuestKnown reports whether a resource's history must be kept for the sake of a guest node that still runs
-// resources. Without that history, the scheduler would lose track of the guest node. Normally a probe rebuilds a
-// deleted history, but a resource that has been removed from the configuration is never probed. The result is
-// therefore true for:
+// keepsGuestKnown reports whether a resource's history must be kept so that the scheduler does
+// not lose track of a guest node that still runs resources. Deleting a history is normally
+// harmless, because a probe rebuilds it. However, a resource that has been removed from the
+// configuration is never probed. The result is therefore true for:
 //
 //   - the guest's container, if it has been removed from the configuration;
 //   - the guest's connection, even if it is still configured, because it may be removed before the next probe.
 //
-// As an exception, the result is false for a connection resource that has failed and is still configured. Keeping
-// its history would make a dead guest appear to be connected. Such a connection is probed again. If it is removed
-// from the configuration before the probe, the guest is fenced anyway, because the connection is on this node's
-// list of active resources.
+// There are two exceptions, in which the result is false:
 //
-// The result is false after a failed stop, because an administrator confirms that rsc is down by deleting that
-// failure. For a container, [machine.whyKeepFailedStop] demands an explicit confirmation first.
+//   - The connection has failed and is still configured. Keeping its history would make a dead guest appear to be
+//     connected. Deleting the history is safe even if the connection is removed before the next probe. The connection
+//     stays on this node's list of active resources, so the guest is fenced in that case.
+//   - The resource has failed to stop. Deleting that failure is how an administrator confirms that the resource is
+//     down. For a container, [machine.whyKeepFailedStop] demands an explicit confirmation first.
 func (l *machine) keepsGuestKnown(rsc string) bool {
 	r := l.history.Resource(rsc)
 	if r != nil && document.Get(r.Last(), "operation") == "stop" && r.Active() && !history.IsPending(r.Last()) {

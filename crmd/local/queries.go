@@ -51,14 +51,15 @@ func (l *Node) isDetaching() bool {
 
 func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined > 0 }
 
-// mayLeaveBeforeFirstPlan reports whether this node may shut down before the first scheduler run. That run is
-// delayed until all nodes have joined or dc-deadtime has passed.
+// mayLeaveBeforeFirstPlan reports whether this node may shut down before the first scheduler
+// run. That run is delayed until all nodes have joined or dc-deadtime has passed.
 //
-// If any member runs resources, the node normally waits for that scheduler run. One reason is that only the DC can
-// keep stops on different nodes in the right order. Another is that the other nodes can lose quorum when this node
-// leaves, even if this node is idle. There are two exceptions. The node does not wait in maintenance mode. It also
-// does not wait if it has no quorum, because a node with active resources would be reset or fenced during the
-// wait.
+// If any member runs resources, the node normally has to wait for that run. Only the DC can
+// keep stops on different nodes in the right order, and even an idle node can make the others
+// lose quorum by leaving.
+//
+// The node does not wait in maintenance mode. It also does not wait without quorum, because a
+// node with active resources would be reset or fenced in the meantime.
 func (l *Node) mayLeaveBeforeFirstPlan() bool {
 	if l.Settled || !l.hasDC() {
 		return false
@@ -139,10 +140,11 @@ func (l *Node) unprobedResources() []string {
 	return slices.Compact(names)
 }
 
-// arrivedResources lists the configured resources that have migrated to this node. The evidence for an arrival is
-// a successful migrate_to in the history of another node. An unfinished migrate_to is ignored, because stopping
-// the resource would be premature: the migration could still deliver the resource after the stop. The list also
-// omits a resource that this node has already tried to stop without a DC.
+// arrivedResources lists the configured resources that have migrated to this node, so that the
+// node can stop them without a DC. A resource counts as migrated if another node's history has
+// a successful migrate_to. An unfinished migrate_to does not count, because the migration
+// could still deliver the resource after the stop. The list omits the resources that this node
+// has already tried to stop.
 func (l *Node) arrivedResources() []string {
 	var ids []string
 	for source := range document.Children(document.Section(l.Root, "status"), "node_state") {

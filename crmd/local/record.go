@@ -140,10 +140,11 @@ func (l *machine) withdrawRecord(r *history.Resource, op lrmd.Op, then func(cib.
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, then)
 }
 
-// forgetDisplacedFailures deletes those operation records of a resource's recurring monitors that contain a
-// failure. The scheduler then starts the monitors again if they are still needed. A monitor's failure is normally
-// stored in the resource's last_failure record. When a later failure overwrites that record, the earlier failure
-// is "displaced": it moves to the monitor's own record.
+// forgetDisplacedFailures deletes the records of a resource's displaced monitor failures. A
+// monitor's failure is normally stored in the resource's last_failure record. When a later
+// failure overwrites that record, the earlier failure is "displaced" to the monitor's own
+// record. After the deletion, the scheduler starts the affected monitors again if they are
+// still needed.
 func (l *machine) forgetDisplacedFailures(rsc string) {
 	for _, id := range l.history.Resource(rsc).DisplacedFailures() {
 		l.history.ForgetRecord(rsc, id)
@@ -261,8 +262,9 @@ func (l *machine) runningOps(rsc string) []lrmd.Op {
 func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func(cib.Version, error)) {
 	l.history.Know(res.Op.Resource, res.Op.Agent).ContinueAfter(l.HistoryOf(l.uuid, res.Op.Resource))
 	if res.Status != lrmd.StatusPending && history.Failed(res, targetRC(res.Op)) {
-		// Drop any reload that is waiting for metadata. A reload is recorded as a start, so the scheduler would
-		// conclude that the resource had been recovered from this failure.
+		// Drop any reload that is waiting for metadata. If the reload ran, it would be
+		// recorded as a start, and the scheduler would conclude that the resource had been
+		// recovered from this failure.
 		l.dropReload(res.Op.Resource, "the resource has failed")
 		if res.Op.Interval > 0 || res.Op.Action == "asyncmon" {
 			l.newFailures[res.Op.Resource] = true

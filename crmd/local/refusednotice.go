@@ -23,10 +23,13 @@ type refusalNotice struct {
 	writeAt  time.Duration // when the node may next update the attribute
 }
 
-// ShowRefusal sets or deletes the node attribute [crmd.AttrStartsRefused]. The scheduler does not know that a node
-// refuses starts, and keeps assigning resources to it, so the cluster status has to say why those resources stay
-// stopped. Call it after each event. It needs no timer of its own, because timerRecords fires regularly for as long as
-// starts can be refused.
+// ShowRefusal sets or deletes the node attribute [crmd.AttrStartsRefused], which explains in
+// the cluster status why resources stay stopped. The explanation is needed because the
+// scheduler does not know that a node refuses starts, and keeps assigning resources to the
+// node.
+//
+// Call ShowRefusal after each event. It needs no timer of its own, because timerRecords fires
+// regularly for as long as starts can be refused.
 func (l *Node) ShowRefusal() {
 	r, why := &l.watchdog.notice, ""
 	if l.Root == nil || l.joined == 0 {

@@ -30,11 +30,12 @@ type releasedRemote struct {
 	history    *etree.Element // its lrm element
 }
 
-// restoreReleased writes the saved final state of each disconnected remote node again, if the CIB wrongly shows
-// that node as connected.
+// restoreReleased corrects the CIB if it wrongly shows a remote node as connected after this
+// node has disconnected it. The method writes the remote node's saved final state again.
 //
-// Each write takes effect only if the latest connection that the CIB records for the remote node is still this
-// node's connection. A write therefore never overwrites the record of a later connection or of a fencing.
+// The write takes effect only if this node's connection is still the latest one that the CIB
+// records for the remote node. It therefore never overwrites the record of a later connection
+// or of a fencing.
 func (l *Node) restoreReleased() {
 	if l.Speakers.Version() < machineRecordsSince {
 		clear(l.released)

@@ -78,8 +78,10 @@ func (l *Node) ensureAttached(name string) *remote {
 	return l.attach(name, conn.Given)
 }
 
-// attachAfterMonitor attaches a remote node whose connection has passed a recurring monitor. For the scheduler, that result
-// ends an earlier loss of the connection, even one that [Node.failConnection] had to record as the connection's last operation.
+// attachAfterMonitor attaches a remote node after a recurring monitor of its connection has
+// succeeded. The scheduler takes that success to mean that a lost connection is working again.
+// This holds even if the connection's last operation is still the failure that
+// [Node.failConnection] recorded, so the method attaches the node in that case too.
 func (l *Node) attachAfterMonitor(name string) {
 	conn := l.history.Resource(name)
 	if l.ensureAttached(name) == nil && conn != nil && document.Get(conn.Last(), "operation") == "asyncmon" {
@@ -255,10 +257,10 @@ func (l *Node) detachBeforeAction(name, action string) {
 	}
 }
 
-// isDrained reports whether a connected remote node has asked to shut down and runs no resources. When this node
-// stops the connection resource of a drained node, it always allows the drained node to shut down. It makes no
-// difference whether the CIB also shows the connection as active on another cluster node that is waiting to be
-// fenced.
+// isDrained reports whether a connected remote node has asked to shut down and runs no
+// resources. Stopping the connection resource of a drained node always lets that node shut
+// down. This holds even if the CIB also shows the connection as active on another cluster
+// node, such as one that is waiting to be fenced.
 func (l *Node) isDrained(r *remote) bool {
 	return r.live && l.Seen.Attr(r.name, "shutdown") != "" && l.IsRemoteIdle(r.name)
 }
@@ -364,10 +366,13 @@ func (l *Node) onUnreachable(r *remote, why string, taken bool) {
 	}
 }
 
-// isSparedByMaintenance reports whether this node should disconnect a lost remote node without recording a
-// failure. That is the case if the connection resource is in maintenance and a failure would lead to fencing. With
-// fencing disabled, the result is false for every remote node that is not a guest node. Recording the failure is
-// then the better choice, because the scheduler would disregard the history of a disconnected remote node.
+// isSparedByMaintenance reports whether this node should disconnect a lost remote node without
+// recording a failure. That is the case if the connection resource is in maintenance and a
+// failure would lead to fencing.
+//
+// If fencing is disabled, only guest nodes are spared. For other remote nodes it is then
+// better to record the failure, because the scheduler would disregard the history of a
+// disconnected remote node.
 func (l *Node) isSparedByMaintenance(r *remote) bool {
 	if l.Root == nil || !r.guest && !l.Options.Bool("stonith-enabled") {
 		return false
@@ -408,8 +413,8 @@ func (l *Node) failConnection(name, why string) {
 	if conn == nil {
 		return
 	}
-	// Records with the same call ID are ordered by their time in seconds, and this record must be the
-	// later one.
+	// Date the failure one second ahead, so that it counts as the later record. Records with
+	// the same call ID are ordered by their time in whole seconds.
 	res := history.MadeUpFailure(name, conn.Agent, conn.Given, l.calls, l.Now.Wall.Add(time.Second), l.Cfg.NewID())
 	res.ExitReason = why
 	if op, ok := l.monitorOf(name); ok {

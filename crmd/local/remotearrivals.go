@@ -14,13 +14,16 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A remote executor runs no part of a migration to its node before migrate_from. If the migration is interrupted, the
-// executor's results therefore show the resource as stopped, even if the resource has arrived. Both the status section and
-// the executor record that an arrival is expected (see [machine.expectArrival]), but either record can be missing.
+// This file handles interrupted live migrations to a remote node. The remote node's executor
+// takes no part in a migration until migrate_from. If the migration is interrupted before
+// that, the executor's results show the resource as stopped, even if the resource has arrived.
+// To cover this gap, the expected arrival is recorded both in the status section and in the
+// executor (see [machine.expectArrival]). However, either record can be missing.
 
-// forgetArrivals forces a probe of each resource that might have migrated to a remote node unnoticed. A resource qualifies
-// if it was migrating to the node when the node was cut off from its storage, or when the previous session ended. Every
-// inactive resource qualifies if the status section has lost the node's history.
+// forgetArrivals erases the history of each resource that might have migrated to a remote node
+// unnoticed, which forces a probe. This applies to a resource that was migrating to the node
+// when the node was cut off from its storage, or when the previous session ended. If the
+// status section has lost the node's history, it applies to every inactive resource.
 func (l *Node) forgetArrivals(r *remote, snap lrmd.Snapshot) {
 	state := l.NodeState(r.name)
 	lrm := document.Child(state, "lrm")
@@ -43,9 +46,11 @@ func (l *Node) forgetArrivals(r *remote, snap lrmd.Snapshot) {
 	}
 }
 
-// forgetOnRemote erases a resource's history in a remote executor, which also cancels the resource's monitors. The node's
-// state is written only after the executor has answered. Otherwise a later attachment could find a history in the CIB, and
-// would believe the executor's old results.
+// forgetOnRemote erases a resource's history in a remote executor, which also cancels the
+// resource's monitors. The remote node's state is written to the CIB only after the executor
+// has confirmed the erasure. If the state were written first and the erasure never happened,
+// the next attachment would find a history in the CIB and would therefore trust the executor's
+// old results.
 func (l *Node) forgetOnRemote(r *remote, rsc string) {
 	r.history.Forget(rsc)
 	r.erasures++

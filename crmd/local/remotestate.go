@@ -89,10 +89,10 @@ func (l *Node) restoreNodeEntries() {
 	}
 }
 
-// isAnotherMachine reports whether a remote node's address seems to have changed to that of a different machine
-// while the old machine might still be running resources. If so, the remote node must be fenced before the cluster
-// connects to it. The machine counts as different if its snapshot shows none of the resources that might be active
-// at the old address.
+// isAnotherMachine reports whether a remote node's address now seems to lead to a different
+// machine, while the old machine might still be running resources. If so, the remote node must
+// be fenced before the cluster connects to it. The machine counts as different if its snapshot
+// shows none of the resources that might be active at the old address.
 func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
 	recorded := document.Get(l.NodeState(r.name), status.AddressAttr)
 	isStatusLost := recorded == "" && !l.HasHistory(r.name)
@@ -206,10 +206,11 @@ func (l *Node) unprobedOn(r *remote) []string {
 	return slices.Compact(names)
 }
 
-// noteFailedConnect handles a failed attempt to reconnect to a guest node. In two cases it sets the guest's
-// clean-disconnect flag to false, after which the guest counts as lost. In the first case, the guest had been
-// disconnected cleanly. In the second case, the cluster node that ran the connection was lost, and the CIB still
-// shows the guest as connected.
+// noteFailedConnect handles a failed attempt to reconnect to a guest node. It marks the guest
+// as lost, by setting the clean-disconnect flag to false, in either of these cases:
+//
+//   - The guest had been disconnected cleanly.
+//   - The cluster node that ran the connection was lost, and the CIB still shows the guest as connected.
 func (l *Node) noteFailedConnect(name string) {
 	recorded := l.NodeState(name)
 	clean := document.Get(document.Child(recorded, "lrm"), status.CleanDisconnectAttr)

@@ -80,11 +80,13 @@ func (l *machine) isCoveredByLaterStop(op lrmd.Op) bool {
 	return false
 }
 
-// mayRepeat reports whether an operation may be run again. An operation is not repeated if a later operation has
-// been requested for the same resource. A newly started controller repeats only stops and probes, because it knows
-// neither its predecessor's requests nor the resources that other nodes have started. A start or promotion is
-// repeated only if this node still has quorum and access to its disks. Without quorum or disk access, another node
-// might have taken over the resource.
+// mayRepeat reports whether an operation may be run again. These restrictions apply:
+//
+//   - An operation is not repeated if a later operation has been requested for the same resource.
+//   - A newly started controller repeats only stops and probes. It does not know what the previous controller
+//     requested, or which resources other nodes have started since.
+//   - A start or promotion is repeated only if this node still has quorum and access to its disks. Otherwise another
+//     node might have taken over the resource.
 func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.lastRequested[op.Resource]; {
 	case last == "":
@@ -107,9 +109,10 @@ func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// splitLostResults divides an executor's snapshot in two. The second return value holds the results that the
-// controller still has to process. For example, the controller might be waiting for a result, or an executor crash
-// might have interrupted the operation. The first return value is the rest of the snapshot.
+// splitLostResults separates the results that the controller still has to process from the
+// rest of an executor's snapshot. It returns those results as "lost" and the remaining
+// snapshot as "kept". For example, a result needs processing if the controller is waiting for
+// it, or if an executor crash interrupted the operation.
 func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil
@@ -141,8 +144,9 @@ func (l *machine) isRunningAgain(snap lrmd.Snapshot, op lrmd.Op) bool {
 	})
 }
 
-// isSupersededIn reports whether a snapshot has a later one-shot operation of the same resource. An
-// executor keeps the last result of each action, however old it is.
+// isSupersededIn reports whether a snapshot has a one-shot operation of the same resource that
+// is later than res. The check is needed because res can be very old: an executor keeps the
+// last result of each action indefinitely.
 func isSupersededIn(snap lrmd.Snapshot, res lrmd.Result) bool {
 	follows := func(op lrmd.Op) bool { return op.Resource == res.Op.Resource && op.ShowsState() }
 	return slices.ContainsFunc(snap.InFlight, follows) ||

@@ -14,12 +14,14 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// mayHaveUninformedRival reports whether a quorum could be formed entirely by other nodes that have missed this
-// node's latest CIB writes. If so, this node must remain able to reset itself even after it has retracted its
-// self-fencing record (see selffence.go). Those nodes might never see the retraction, and would still expect the
-// reset.
+// mayHaveUninformedRival reports whether other nodes could miss this node's latest CIB writes
+// and form a quorum among themselves. Those nodes might never see that this node has retracted
+// its self-fencing record (see selffence.go), and would still expect this node to reset
+// itself. If the result is true, this node must therefore remain able to reset itself even
+// after the retraction.
 //
-// The callback isInformed reports whether an online peer has received this node's latest CIB writes.
+// The callback isInformed reports whether an online peer has received this node's latest CIB
+// writes.
 func (l *Node) mayHaveUninformedRival(isInformed func(*peer.Node) bool) bool {
 	return l.mayHaveDeviceRival(isInformed) || l.mayHaveVotingRival(isInformed)
 }
@@ -70,23 +72,24 @@ func (w *retractionWitness) noteAnswer(from messaging.MemberID, a *wire.Answer) 
 	return true
 }
 
-// mayHaveVotingRival reports whether this node's quorum depends on ring members that receive no CIB writes, for
-// example because their Pacemaker daemons are stopped. Those members could later form a quorum together with the
-// absent nodes.
+// mayHaveVotingRival reports whether this node's quorum depends on ring members that receive
+// no CIB writes, for example because their Pacemaker daemons are stopped. Those members could
+// later form a quorum together with the absent nodes.
 //
-// The result is false if this node is leaving while its resources stay active. Without this exception, an
-// administrator could not stop the Pacemaker daemons on one node after another in maintenance mode, because the
-// node that was stopped last would always be reset. [Node.retractsOnDeparture] keeps that procedure safe. The
-// result is also false with the two_node option, because then any single node can have quorum; see
-// [Node.mayHaveSBDRival].
+// There are two exceptions, in which the result is false:
+//
+//   - This node is leaving while its resources stay active. This exception lets an administrator stop the Pacemaker
+//     daemons on one node after another in maintenance mode, without a reset of the last node.
+//     [Node.retractsOnDeparture] keeps that procedure safe.
+//   - The two_node option is set. Any single node can then have quorum; see [Node.mayHaveSBDRival].
 func (l *Node) mayHaveVotingRival(isInformed func(*peer.Node) bool) bool {
 	informed, hasUninformedMember := l.votesOfControllers(l.Cfg.Self, isInformed)
 	return hasUninformedMember && !slices.Contains(l.Quorum.Flags, "2Node") && !l.isDetaching() && l.mayHaveQuorumWithout(informed)
 }
 
-// votesOfControllers adds up the votes of selected ring members. The node whose ID is given as the first argument
-// is always selected. Any other member is selected if it runs a controller and the callback returns true for it.
-// The second result reports whether any ring member was not selected.
+// votesOfControllers returns the total votes of the node "own" and of the ring members that
+// run a controller and satisfy the callback "counts". The result hasOthers is true if the ring
+// has any members besides those.
 func (l *Node) votesOfControllers(own messaging.NodeID, counts func(*peer.Node) bool) (votes uint32, hasOthers bool) {
 	for _, n := range l.Quorum.Nodes {
 		switch p := l.Peers.Find(n.ID); {
@@ -123,16 +126,16 @@ func (l *Node) mayHaveDeviceRival(isInformed func(*peer.Node) bool) bool {
 	return q.ExpectedVotes >= q.Quorum+unavailable
 }
 
-// mayJoinDeviceRival reports whether a node could miss this node's CIB writes and still be part of a quorum.
+// mayJoinDeviceRival reports whether node n could miss this node's CIB writes and still get
+// quorum from the quorum device. The answer depends on the state of n:
 //
-// The result can be true for a fenced node, because a fenced node might be running. It might have rebooted, or it
-// might have been idle and therefore never reset by its watchdog. The result can also be true for a ring member
-// whose CIB daemon is not running, because such a member misses writes too.
-//
-// The result is false for a node that left cleanly. Otherwise, stopping a cluster in maintenance mode would always
-// reset the node that is stopped last. With wait_for_all, the result is also false for a node outside the ring,
-// because that node cannot regain quorum alone. The wait_for_all option makes no difference for ring members,
-// because they already have quorum and can keep it.
+//   - A fenced node could, because it might be running. It might have rebooted, or it might have been idle and
+//     therefore never reset by its watchdog.
+//   - A ring member whose CIB daemon is not running could, because it misses writes too.
+//   - A node that left cleanly is assumed not to. Otherwise, stopping a cluster in maintenance mode would always reset
+//     the node that is stopped last.
+//   - With wait_for_all, a node outside the ring could not, because it cannot regain quorum alone. The option makes no
+//     difference for ring members, which already have quorum and can keep it.
 func (l *Node) mayJoinDeviceRival(n messaging.Node, isInformed func(*peer.Node) bool) bool {
 	p := l.Peers.Find(n.ID)
 	switch {

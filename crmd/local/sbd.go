@@ -28,11 +28,14 @@ import (
 
 const (
 	timerVouch = "vouch"
-	// maxQuorumProofAge applies to a node that has lost its SBD disks. Such a node counts as healthy only if it
-	// has confirmed, within this time, that a quorum of nodes receives its messages. The node must reset before
-	// SBD considers a poison pill delivered, which happens after msgwait regardless of the ring's timeouts. The
-	// sum of maxQuorumProofAge, feedDelay and the watchdog timeout must therefore not exceed msgwait. The SBD
-	// watcher checks this condition.
+	// maxQuorumProofAge is how recently a node without its SBD disks must have confirmed that
+	// a quorum of nodes receives its messages. If the confirmation is older, the node no
+	// longer counts as healthy, and its watchdog resets it.
+	//
+	// That reset must happen before SBD considers a poison pill delivered, which is after
+	// msgwait regardless of the ring's timeouts. The sum of maxQuorumProofAge, feedDelay and
+	// the watchdog timeout must therefore not exceed msgwait. The SBD watcher checks this
+	// condition.
 	maxQuorumProofAge = 3 * time.Second
 	// maxPills is the number of recently sent SBD poison pills that a node remembers.
 	maxPills = 256
@@ -50,8 +53,10 @@ type sbdState struct {
 	lastOutOfRisk     time.Duration // the last time at which all such orders were known to have ended
 	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
 	pills             []sentPill
-	// peersIgnoreQuorum is set if this controller has had quorum since no-quorum-policy was last set to "ignore". Otherwise
-	// the absent nodes may have missed that setting, or may have changed it.
+	// peersIgnoreQuorum is set if the absent nodes can be assumed to use
+	// no-quorum-policy=ignore too. This requires that this controller has had quorum at some
+	// point since the policy was last set to "ignore". Without quorum, the absent nodes might
+	// have missed the setting or changed it.
 	peersIgnoreQuorum bool
 }
 
@@ -167,37 +172,40 @@ func (l *Node) haveMissedOrdersEnded() bool {
 	return m.lastOutOfRisk > m.lastPartitionRisk || l.Now.Mono > m.lastPartitionRisk+m.longest
 }
 
-// noteEndOfPartitionRisk handles the risk that another partition has ordered the fencing of this node without this
-// node's knowledge. If all such orders must have timed out by now, the method records the current time. The
-// recorded time ensures that the orders do not count as pending again if the fencing timeouts are raised later.
-// The method does nothing while the local CIB might be outdated, because another partition might have raised the
-// timeouts already.
+// noteEndOfPartitionRisk records the current time if every order to fence this node that
+// another partition might have issued must have timed out by now. Without the recorded time,
+// those orders would count as pending again if the fencing timeouts were raised later. The
+// method does nothing while the local CIB might be outdated, because another partition might
+// have raised the timeouts already.
 func (l *Node) noteEndOfPartitionRisk() {
 	if m := &l.mailbox; m.wanted && l.haveMissedOrdersEnded() && !l.Stale && !l.mayLackWrites() {
 		m.lastOutOfRisk = l.Now.Mono
 	}
 }
 
-// hasPendingFencing reports whether the fencing history shows an unfinished fencing of this node. The history is
-// needed because this controller might have missed the DC's command to run the fence device. Waiting for the
-// configured fencing delays would not be safe either, because a client can request a longer delay.
+// hasPendingFencing reports whether the fencing history shows an unfinished fencing of this
+// node. The history is the only reliable source. This controller might have missed the DC's
+// command to run the fence device, and it cannot simply wait out the configured fencing
+// delays, because a client can request a longer delay.
 func (l *Node) hasPendingFencing() bool {
 	return slices.ContainsFunc(l.Fences.History(l.name), func(e fencing.Event) bool {
 		return e.State == fencing.StatePending && e.Action != "on"
 	})
 }
 
-// NoteMissedOrders records that this node might have missed a fencing order against itself. Another partition
-// could have issued the order at any time up to the present. The quorum views do not always reveal this risk: a
-// node that was paused sees quorum in both its old ring and its new ring, with nothing in between.
+// NoteMissedOrders records that another partition might have ordered the fencing of this node,
+// at any time up to now. This explicit call is needed because the quorum views do not always
+// reveal the risk. For example, a node that was paused sees quorum in its old ring and in its
+// new ring, and does not see that it was out of the ring in between.
 func (l *Node) NoteMissedOrders() { l.mailbox.lastPartitionRisk = l.Now.Mono }
 
-// NoteReturningMembers checks whether a member that returns from another partition might have begun to fence this
-// node. Call it for each membership change of the process group. If one change lists a member as both leaving and
-// joining, that member has been in another ring in between. The method then assumes that the other ring has begun
-// to fence this node, unless that ring was unable to fence. The other ring was unable to fence if two conditions
-// hold. First, fencing requires quorum. Second, the members that stayed in this node's ring have quorum even
-// without a quorum device.
+// NoteReturningMembers checks whether a member that returns from another partition might have
+// begun to fence this node. Call it for each membership change of the process group.
+//
+// If one change lists a member as both leaving and joining, that member has been in another
+// ring in between. The method assumes that the other ring has begun to fence this node, unless
+// that ring certainly lacked the quorum to do so. That is certain if fencing requires quorum,
+// and the members that stayed with this node have quorum even without a quorum device.
 func (l *Node) NoteReturningMembers(cc *messaging.ConfigChange) {
 	var returned bool
 	var stayedVotes uint32
@@ -237,7 +245,8 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 	if f.Action == "on" {
 		return true
 	}
-	// Assume that the device uses SBD, because this node's CIB may not list it yet.
+	// If the order is against this node, assume that the device uses SBD. The device cannot be
+	// looked up reliably, because this node's CIB may not list it yet.
 	if strings.EqualFold(f.Target, l.name) {
 		m.fencingUntil = max(m.fencingUntil, l.Now.Mono+f.Delay+f.Timeout)
 	}
@@ -288,9 +297,13 @@ func (l *Node) SentInVain(id string) error {
 	return nil
 }
 
-// checkSBDWatcher returns an error if d is an SBD device and there is no evidence that the target
-// watches the SBD disks. Remote nodes cannot give such evidence, so they are assumed to run the sbd
-// daemon. A target that has seen the fencing order resets itself even if it cannot read the disks.
+// checkSBDWatcher returns an error if d is an SBD device and there is no evidence that the
+// target watches the SBD disks. Remote nodes cannot give such evidence, so they are assumed to
+// run the sbd daemon.
+//
+// The method also returns an error if the target could lose its disks and keep running. That
+// check is skipped if sawOrder is true, because a target that has seen the fencing order
+// resets itself even if it cannot read the disks.
 func (l *Node) checkSBDWatcher(d fencing.Device, target string, sawOrder bool) error {
 	all := l.clusterNodes()
 	at := slices.IndexFunc(all, func(n *peer.Node) bool { return strings.EqualFold(n.Name, target) })

@@ -14,20 +14,22 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Watchdog fencing and SBD fencing report success without any answer from the target, so they need evidence that the
-// target will reset itself. That evidence is called a self-fencing record. It is a permanent node attribute, and
-// there is one for the watchdog and one for SBD. By setting it, a node promises to run resources only while that
-// self-fencing method works.
+// Watchdog fencing and SBD fencing report success without any answer from the target, so they
+// need evidence that the target will reset itself. That evidence is called a self-fencing
+// record. It is a permanent node attribute, and there is one for the watchdog and one for SBD.
+// By setting it, a node promises to run resources only while that self-fencing method works.
 //
-// This file keeps the self-fencing records accurate. A node sets its record once the self-fencing
-// method works, and retracts the record before turning the method off. If a record is set but the
-// method does not work, the node starts no resources. Each node also maintains the records of
-// absent nodes and of nodes that run older releases.
+// This file keeps the self-fencing records accurate. A node sets its record once the
+// self-fencing method works, and retracts the record before turning the method off. If a
+// record is set but the method does not work, the node starts no resources. Each node also
+// maintains the records of absent nodes and of nodes that run older releases.
 //
-// Nodes that receive no CIB writes may go on relying on a retracted record, or on a watchdog timeout that the options no
-// longer ask for. To pass that obligation on to its next controller, a node writes a second permanent attribute with each
-// of its own records. This attribute is called the promise, and stays set until the retraction of the record is complete.
-// Only the node itself reads or writes it.
+// A node can still be obliged to reset itself after it has retracted its record. Nodes that
+// receive no CIB writes may go on relying on the old record, or on an old watchdog timeout.
+// This obligation must survive a restart of the controller, so the node stores it in a second
+// permanent attribute, called the promise. The node writes the promise together with its
+// record, and keeps the promise set until the retraction is complete. No other node reads or
+// writes the promise.
 
 const (
 	timerRecords = "self-fencing records"
@@ -111,11 +113,12 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 	}
 }
 
-// wantedPromise returns the value that this node's promise should have. The values are those of a record, except that a
-// duration is the timeout of the watchdog.
+// wantedPromise returns the value that this node's promise attribute should have. A promise
+// takes the same values as a self-fencing record, except that a duration stands for the
+// watchdog's timeout.
 //
-// A node that leaves with active resources ends its promise at once, because it does not wait for uninformed nodes
-// either; see [Node.mayHaveVotingRival].
+// A node that leaves with active resources retracts its promise at once. Such a node makes no
+// allowance for nodes that might miss the retraction; see [Node.mayHaveVotingRival].
 func (l *Node) wantedPromise(m method) string {
 	timeout := cmp.Or(l.watchdog.armed, l.watchdog.promised)
 	switch {
@@ -174,17 +177,20 @@ func (l *Node) writeRecord(key recordKey, value string) {
 	})
 }
 
-// whyNotProtected returns why this node must not start or promote resources yet, or "" if it may.
+// whyNotProtected returns why this node must not start or promote resources yet, or "" if it
+// may.
 //
-// With quorum, the node refuses starts while the other nodes rely on a self-fencing method that does not work here.
-// Without quorum, that check is skipped, because the node could not retract its self-fencing records. The node then
-// leaves the decision to no-quorum-policy, except that it refuses starts in three cases:
+// A node with quorum refuses starts if the other nodes rely on a self-fencing method that does
+// not work on this node.
+//
+// A node without quorum cannot retract its self-fencing records, so that rule does not apply.
+// The node follows no-quorum-policy instead, but still refuses starts in three cases:
 //
 //   - The node's watchdog is armed or is going to be armed.
 //   - The policy is "ignore", fencing is enabled, and the other nodes expect this node's watchdog to be armed. If they
 //     get quorum without this node, they consider it fenced after a wait.
-//   - The policy is "ignore", and the other nodes expect this node to watch the SBD disks, but it does not. The node
-//     could then start every resource, and a poison pill would not stop it.
+//   - The policy is "ignore", and this node does not watch the SBD disks although the other nodes expect it to. The
+//     node could then start every resource, and a poison pill would not stop it.
 func (l *Node) whyNotProtected() string {
 	ignoresQuorum := l.Options.Text("no-quorum-policy") == "ignore"
 	sbdIgnoresQuorum := ignoresQuorum && l.usesSBDFencing() && l.mailbox.addressed

@@ -33,9 +33,10 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	if n == nil || n.RemoteFenced || isFenced || l.IsRemoteCutOff(r.name) {
 		return names
 	}
-	// The CIB does not show that the node was fenced, but the record can be missing. That happens if the DC ran an
-	// older release, or if a backup of the CIB was restored. A recovery on another node proves a fencing too.
-	// Therefore, return only the resources that have been recovered elsewhere.
+	// The CIB does not show that the node was fenced. It might have been fenced anyway,
+	// because the record is missing if the DC ran an older release or if a backup of the CIB
+	// was restored. If the cluster has recovered one of the node's resources elsewhere, the
+	// node must have been fenced. Return only such resources.
 	known := history.NewNode(r.name, r.name)
 	known.Restore(snap, nil)
 	return slices.DeleteFunc(names, func(id string) bool {

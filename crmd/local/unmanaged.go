@@ -55,9 +55,11 @@ func (l *Node) mayHaveUnmanaged() bool {
 		slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool { return value.True(l.Seen.Attr(n.UUID(), "maintenance")) })
 }
 
-// DCIdle handles the DC's announcement that the DC is idle. By then, the DC has run any probes that an
-// administrator requested before ending a maintenance. The announcement is ignored if this partition has no
-// quorum, because the nodes in the other partition might still be in maintenance.
+// DCIdle handles the announcement that the DC is idle. If no resource is unmanaged any longer,
+// this node stops assuming that an administrator might have started services by hand. That is
+// safe because an idle DC has run any probes that the administrator requested before ending
+// the maintenance. The announcement is ignored if this partition has no quorum, because the
+// nodes in the other partition might still be in maintenance.
 func (l *Node) DCIdle() {
 	if l.hasQuorum() && !l.Stale {
 		l.unmanaged.recent = l.mayHaveUnmanaged()
@@ -94,15 +96,18 @@ func (l *Node) warnOfUnguardedResources() {
 	l.unmanaged.unguarded = unguarded
 }
 
-// noteUnseenNodes maintains the list of nodes that have been absent ever since a cold start. It adds nodes only
-// while maintenance mode is on. The self-fencing records of a listed node cannot be trusted, for two reasons.
-// First, the absent node might have left the cluster without stopping a service, and retracted its records without
-// this node's knowledge. Second, the absent node might have no running cluster stack or no quorum. No watchdog
-// then protects a service that was started there by hand.
+// noteUnseenNodes maintains the list of nodes that have been absent ever since a cold start.
+// It adds nodes only while maintenance mode is on. The self-fencing records of a listed node
+// cannot be trusted, for two reasons:
 //
-// A node is not added to the list while it is being fenced, because a fencing that began before the maintenance is
-// still allowed to complete. A node stays on the list even if a CIB merge turns maintenance mode off, because the
-// other partition might have turned off maintenance mode during this cold start.
+//   - The absent node might have left the cluster with a service still running, and retracted its records without this
+//     node's knowledge.
+//   - An administrator might have started a service there by hand. No watchdog protects that service if the absent
+//     node has no running cluster stack or no quorum.
+//
+// A node is not added while it is being fenced, so that a fencing that began before the
+// maintenance can complete. A node is not removed when a CIB merge turns maintenance mode off,
+// because the other partition might have been in maintenance earlier during this cold start.
 func (l *Node) noteUnseenNodes() {
 	for _, n := range l.Peers.All() {
 		switch id := n.UUID(); {
@@ -120,14 +125,17 @@ func (l *Node) wasUnseenInMaintenance(n *peer.Node) bool {
 	return l.unmanaged.unseen[n.UUID()] && !l.mayLackWrites()
 }
 
-// retractsOnDeparture reports whether this controller must retract the watchdog self-fencing record of node n
-// before the controller exits. That is necessary if too few controllers remain to retract the record later. Node n
-// could then stop its cluster stack and disarm its watchdog while an unmanaged resource keeps running. The nodes
-// that have already left would not learn of this, and would keep relying on the watchdog of n.
+// retractsOnDeparture reports whether this controller, before it exits, must retract the
+// watchdog self-fencing record of node n. That is necessary if too few controllers would
+// remain to retract the record later. Otherwise, node n could stop its cluster stack and
+// disarm its watchdog while an unmanaged resource keeps running. The nodes that had already
+// left would not learn of this, and would keep relying on the watchdog of n.
 //
-// The result can be true even if node n has been ordered to shut down while its resources stay active. Node n then
-// retracts its own record, but perhaps only after this controller has left. The result is false if node n runs an
-// older release, because the remaining controllers would set the record again on behalf of that node.
+// The result can be true even if node n is itself shutting down with active resources. Node n
+// then retracts its own record, but might do so only after this controller has left.
+//
+// The result is false if node n runs an older release. A retraction would be useless, because
+// the remaining controllers would set the record again on behalf of n.
 func (l *Node) retractsOnDeparture(n *peer.Node) bool {
 	stays := func(p *peer.Node) bool { return p.ID != l.Cfg.Self && !l.Record(p).Is(nodes.Stopping) }
 	if l.departure == nil || !l.requestsShutdown(l.uuid) || !n.Online() || !stays(n) && !l.Runs(n.UUID()) {
@@ -153,9 +161,10 @@ func (l *Node) lagsBehindShutdownOrder() bool {
 	return !l.Stale && l.Record(l.Peers.Get(l.Cfg.Self)).Is(nodes.Stopping) && !l.requestsShutdown(l.uuid)
 }
 
-// mayBeRetractedByPeers reports whether peers that are shutting down might have retracted this node's self-fencing
-// record for the watchdog. If so, this node must not set the record again yet. It has to wait until the change can
-// no longer reach those peers' copies of the CIB.
+// mayBeRetractedByPeers reports whether peers that are shutting down might have retracted this
+// node's self-fencing record for the watchdog; see [Node.retractsOnDeparture]. If so, this
+// node must not set the record again yet. The peers must leave with the retraction in their
+// copies of the CIB, so this node waits until its writes can no longer reach them.
 func (l *Node) mayBeRetractedByPeers() bool {
 	votes, othersLeave := l.votesOfControllers(l.Cfg.Self, func(p *peer.Node) bool { return !l.requestsShutdown(p.UUID()) })
 	return othersLeave && l.areTooFew(votes) && l.mayHaveUnmanaged()

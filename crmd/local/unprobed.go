@@ -32,8 +32,9 @@ func (l *machine) precedesProbe(op lrmd.Op) bool {
 	return expectsActive(op) && (r == nil || r.Last() == nil)
 }
 
-// precedesProbeIn reports whether the resource of op still needs a probe, which a record of op's result would
-// prevent. It decides whether the probe is needed by looking at an executor's snapshot.
+// precedesProbeIn reports whether recording the result of op would prevent a probe that the
+// resource still needs. Unlike [machine.precedesProbe], it uses an executor's snapshot to tell
+// whether the resource has been probed.
 func precedesProbeIn(snap lrmd.Snapshot, op lrmd.Op) bool {
 	showsState := func(o lrmd.Op) bool { return o.Resource == op.Resource && o.ShowsState() }
 	if slices.ContainsFunc(snap.Results, func(r lrmd.Result) bool { return showsState(r.Op) }) {

@@ -18,18 +18,20 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that may be running resources feeds its watchdog only while it has quorum and a valid lease (see lease.go).
-// Another node can therefore fence it simply by waiting for the lease length plus the watchdog timeout. For that whole
-// time, the waiting node must stay in one quorate ring in which the target's controller is absent. Afterwards, nothing
-// can still be running on the target.
+// This file implements watchdog fencing. A node that may be running resources feeds its
+// watchdog only while it has quorum and a valid lease (see lease.go). Another node can
+// therefore fence that node simply by waiting for the lease length plus the watchdog timeout.
+// Throughout the wait, the waiting node must stay in the same ring, that ring must have
+// quorum, and the target's controller must be absent. After the wait, nothing can still be
+// running on the target.
 
 const (
 	timerWatchdog = "watchdog"
 	feedInterval  = 500 * time.Millisecond
 	// feedDelay is the longest allowed time between the decision to feed the watchdog and the write to the device.
 	feedDelay = time.Second
-	// maxResetDelay is the longest time by which a working watchdog can fire after its timeout. For example,
-	// stopping the executor postpones the reset by up to a second.
+	// maxResetDelay is how late a working watchdog can fire, measured from the end of its
+	// timeout. For example, stopping the executor postpones the reset by up to a second.
 	maxResetDelay = 2 * time.Second
 	// maxElectionWait is the longest that a restarted controller waits for a DC to be elected, or for the ring to deliver
 	// messages again. After that time, it feeds the watchdog without having joined.
@@ -57,9 +59,10 @@ type watchdog struct {
 	// The field "orders" lists the DC's commands to fence this node by its watchdog. A command is removed when the
 	// command expires, or when the reason for the fencing no longer exists.
 	orders []watchdogOrder
-	// timedOutWaits tracks the watchdog fencing attempts that timed out. It maps each target to the time at which
-	// this node began to wait for the target's watchdog. The next attempt counts from that time, because the required
-	// wait may be longer than the timeout of one attempt. An entry is removed when its target returns.
+	// timedOutWaits lets a watchdog fencing continue its wait across attempts, because the
+	// required wait may be longer than the timeout of one attempt. It maps the target of each
+	// timed-out attempt to the time at which this node began to wait. The next attempt counts
+	// from that time. An entry is removed when its target returns.
 	timedOutWaits map[string]time.Duration
 	lastView      messaging.QuorumView // the quorum view at the last check of the waits
 	published     *watchdogReport      // what this controller last wrote to the CIB, or nil
@@ -140,12 +143,14 @@ func (l *Node) isArmed() bool {
 	return l.watchdog.armed > 0 && l.Now.Mono < l.watchdog.fedAt+l.watchdog.armed
 }
 
-// wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog should have.
+// wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog
+// should have.
 //
-// The node retracts the record before it changes the watchdog's timeout, because the watchdog ends up disarmed if
-// the device rejects the new timeout. In two cases, the node keeps both the record and the old timeout, so that
-// the other nodes can still fence it. The first case is that the node is being fenced. The second is that another
-// partition could miss the retraction (see [Node.mayHaveUninformedRival]).
+// The node retracts the record before it changes the watchdog's timeout, because the watchdog
+// ends up disarmed if the device rejects the new timeout. The change is postponed while the
+// node is being fenced, or while another partition could miss the retraction (see
+// [Node.mayHaveUninformedRival]). The node then keeps both the record and the old timeout, so
+// that the other nodes can still fence it.
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
 	changesTimeout := w.armed > 0 && w.armed != timeout && !w.isBeingFenced() && !l.mayHaveUninformedRival(l.receivesWrites)
@@ -190,16 +195,17 @@ func (l *Node) watchdogTick() {
 	}
 }
 
-// feedWatchdog feeds the watchdog, or disarms it if timeout is 0. It does neither if the
-// other nodes may be waiting for the watchdog to reset this node.
+// feedWatchdog feeds the watchdog, or disarms it if timeout is 0. It does neither if the other
+// nodes may be waiting for the watchdog to reset this node.
 //
-// Disarming the watchdog needs a valid lease, just as feeding does. An administrator might have disabled watchdog
-// fencing in a partition without quorum, and the nodes in the other partition would then still expect a reset.
-// Even an idle node needs a valid lease as long as it believes that it has quorum, because an order to start a
-// resource might be on its way.
+// A valid lease is required not only for ordinary feeding, but also in these cases:
 //
-// Arming the watchdog needs a valid lease too. Otherwise a node that boots without quorum, and finds a resource that
-// it cannot stop, would be reset after every boot.
+//   - Disarming the watchdog. An administrator might have disabled watchdog fencing in a partition without quorum, and
+//     the nodes in the other partition would then still expect a reset.
+//   - Feeding the watchdog of an idle node that believes that it has quorum. An order to start a resource might be on
+//     its way.
+//   - Arming the watchdog. Otherwise a node that boots without quorum, and finds a resource that it cannot stop, would
+//     be reset after every boot.
 func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
@@ -472,15 +478,17 @@ func (l *Node) isQuorateWithout(target string) bool {
 	return l.Quorum.Quorate && l.isConnected() && (n == nil || !n.Ring || l.isUnattended(n))
 }
 
-// isUnattended reports whether a ring member counts as absent for watchdog fencing because it has no controller.
-// Without a controller, a node cannot renew its watchdog lease. If the node's watchdog is armed, the node is
-// therefore reset before the fencing completes. If the watchdog has never been armed during the current boot, the
-// node cannot have started any resources.
+// isUnattended reports whether a ring member counts as absent for watchdog fencing because it
+// has no controller. Treating the member as absent is safe. If its watchdog is armed, the
+// member cannot renew its lease without a controller, and is reset before the fencing
+// completes. If its watchdog has never been armed during the current boot, the member cannot
+// have started any resources.
 //
-// In three cases the result is false, and the fencing succeeds only after the node has left the ring:
+// In three cases the result is false, and the fencing succeeds only after the node has left
+// the ring:
 //
 //   - The node has stayed in the ring with active resources. Its watchdog must be armed, so a reset is expected.
-//   - A member runs an older release, which expects every target to leave the ring.
+//   - Any member runs an older release, which expects every target to leave the ring.
 //   - The node itself runs an older release, which has no lease and feeds the watchdog before it joins the group.
 func (l *Node) isUnattended(n *peer.Node) bool {
 	state := l.NodeState(n.UUID())

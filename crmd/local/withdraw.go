@@ -18,37 +18,38 @@ import (
 // daemons work again.
 var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because a daemon is unusable")
 
-// Withdraw takes this node out of the cluster because the named daemons are unusable. The other nodes can then
-// recover this node's resources. Call Withdraw repeatedly for as long as the outage lasts. The argument canStop is
-// false if the executor has been unusable for so long that the node has given up waiting for the executor.
+// Withdraw takes this node out of the cluster because the named daemons are unusable. The
+// other nodes can then recover this node's resources. Call Withdraw repeatedly for as long as
+// the outage lasts. The argument canStop is false if the executor has been unusable for so
+// long that the node has given up waiting for it.
 //
-// If the node runs no resources, it leaves the cluster cleanly. If the node runs resources and fencing is enabled,
-// Withdraw reports that the node must be fenced. If fencing is disabled, the node tries to stop its resources
-// before it leaves (ADR 27).
+// If the node runs no resources, it leaves the cluster cleanly. If the node runs resources and
+// fencing is enabled, Withdraw reports that the node must be fenced. If fencing is disabled,
+// the node tries to stop its resources before it leaves (ADR 27).
 //
-// As an exception, the node stays in the cluster if it is in maintenance or if all its resources are unmanaged. No
-// other node would recover the resources in those cases.
+// The node stays in the cluster in two cases:
 //
-// A node without active resources also stays if the cluster has any unmanaged resource, unless the node is
-// shutting down. The reason is that an administrator might have started the unmanaged resource on this node. If
-// the node left the cluster, a later refresh would report success without having probed for the resource on this
-// node.
+//   - The node is in maintenance, or all its resources are unmanaged. No other node would recover those resources.
+//   - The node has no active resources and is not shutting down, but the cluster has an unmanaged resource. An
+//     administrator might have started that resource on this node. If the node left, a later refresh would report
+//     success without having probed this node.
 //
-// That exception does not apply if the DC is waiting for an action on the node, or if the DC believes that a
-// managed resource runs there. Withdraw then treats the node as if it had active resources.
+// The second case does not apply if the DC is waiting for an action on the node, or believes
+// that a managed resource runs there. Withdraw then treats the node as if it had active
+// resources.
 func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
 		return false
 	}
 	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
 	settings := l.withdrawalSettings()
-	// Do not exit cleanly while the CIB shows an active resource on this node. The other nodes will have to fence
-	// this node, even if the resource has in fact stopped. That fencing relies on the watchdog or the SBD watcher,
-	// which a clean exit would disarm. A clean exit would also remove the node attribute which states that this
-	// node resets itself.
+	// Do not exit cleanly while the CIB shows an active resource on this node. The other nodes
+	// will have to fence this node, even if the resource has in fact stopped. A clean exit
+	// would make that fencing impossible: it would disarm the watchdog or the SBD watcher, and
+	// retract the node's self-fencing record.
 	//
-	// Check the DC's list of resources too, because after a reboot the resource might appear only in the DC's copy
-	// of the CIB.
+	// Check the DC's list of resources too, because after a reboot the resource might appear
+	// only in the DC's copy of the CIB.
 	resetsItself := l.watchdog.armed > 0 || l.isReliedOn(byWatchdog) || l.isReliedOn(bySBD)
 	needsReset := settings.Fencing && resetsItself && (l.Runs(l.uuid) || len(settings.Managed) > 0)
 	switch {

@@ -11,10 +11,11 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// onWatchdogUse arranges for the function renew to be called whenever the watchdog depends on this controller to
-// prevent a reset. It wraps two functions in cfg that call the executor. The first wrapper calls renew after the
-// watchdog has been fed. The second wrapper calls renew if the executor reports that it is watching SBD disks,
-// because the executor relies on the controller whenever those disks are slow.
+// onWatchdogUse arranges for renew to be called whenever the node would be reset if this
+// controller stalled. It does so by wrapping two functions in cfg. The wrapper of Feed calls
+// renew after the watchdog has been fed. The wrapper of Vouch calls renew if the executor
+// reports that it is watching SBD disks. Whenever those disks are slow, the executor needs the
+// controller's reports to avoid a reset.
 func onWatchdogUse(cfg *engine.Config, renew func()) {
 	feed, vouch := cfg.Feed, cfg.Vouch
 	cfg.Feed = func(ctx context.Context, timeout time.Duration) (string, error) {

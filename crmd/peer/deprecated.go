@@ -39,12 +39,13 @@ func (n *Node) Joined() {
 	n.Boot, n.Doubted = n.reportedBoot, false
 }
 
-// Born estimates when the node rebooted, and returns 0 if there is no sign of a reboot. A reboot is presumed if
-// the node has reentered the ring and its controller is a new process or has not joined yet. The result is then
-// the time at which the node reentered the ring. If the node still runs the first controller that was seen there,
-// the result is that controller's start time.
+// Born estimates when the node rebooted. If the node has reentered the ring, and its
+// controller is a new process or has not joined yet, Born returns the time of the reentry.
+// Otherwise, if the node still runs the first controller that was seen there, Born returns
+// that controller's start time. In all other cases it returns 0.
 //
-// Deprecated: The controller tracks the lifecycle of nodes internally and no longer calls this method.
+// Deprecated: The controller tracks the lifecycle of nodes internally and no longer calls this
+// method.
 func (n *Node) Born() time.Duration {
 	switch {
 	case !n.Online():

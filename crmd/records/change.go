@@ -53,9 +53,10 @@ func redactPatchset(diff *etree.Element, a Access) {
 		if e := document.Child(c, ""); e != nil && document.Get(c, "operation") == "create" {
 			path += "/" + e.Tag + "[@id='" + document.ID(e) + "']"
 		}
-		// A confirmed commit (a change that is rolled back unless the user confirms it) stores a rollback record
-		// in the CIB. The commit might create the acls section just to protect that record, so omit the creation
-		// of the acls section too.
+		// Omit the rollback record that a confirmed commit stores in the CIB. (A confirmed
+		// commit is a change that is rolled back unless the user confirms it.) Omit the
+		// creation of the acls section too, because the commit might have created the section
+		// just to protect that record.
 		section := strings.HasSuffix(strings.TrimSuffix(path, "[@id='']"), "/acls")
 		if a.Hides && isIrrelevantToPlacement(path) || strings.Contains(path, "[@id='"+trial.SetID) ||
 			section && document.At(c, "acls", "acl_target") == nil {

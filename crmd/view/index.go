@@ -245,9 +245,9 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[stateP
 	return d
 }
 
-// updateOps reindexes the operation records of a node's resources. It reindexes every resource if the boolean
-// argument is true, and only the changed resources otherwise. The map argument holds the previous index entries of
-// the changed resources.
+// updateOps reindexes the operation records of a node's resources. The map "was" holds the
+// previous index entries of the resources that have changed. Only those resources are
+// reindexed, unless "all" is true.
 func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]string, all bool, d *Difference) {
 	for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		rsc := document.ID(r)

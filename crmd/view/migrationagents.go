@@ -17,8 +17,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This file tracks the migrate_to agents that may still be running. Storage fencing does not end such an agent, so the
-// agent could deliver its resource after the cluster has recovered the resource elsewhere. That fencing therefore waits.
+// This file tracks the migrate_to agents that may still be running, so that storage fencing
+// can wait for them. Storage fencing leaves the source node running, and so does not end such
+// an agent. Without the wait, the agent could complete the migration after the cluster had
+// already recovered the resource elsewhere.
 
 // killGrace is how long a node may need to end an agent that has timed out.
 const killGrace = 5 * time.Second
@@ -30,7 +32,8 @@ type migrationAgent struct {
 	until                 time.Duration // the source has ended the agent by this time
 }
 
-// noteMigrationAgent records the order for a migrate_to, which a lost source may be unable to record in the CIB.
+// noteMigrationAgent starts to track a migrate_to as soon as the DC orders it. The CIB alone
+// is not enough, because the source node might be lost before it can record the operation.
 func (c *Cluster) noteMigrationAgent(a *graph.Action, key string) {
 	if !a.OfConnection() { // Only the target can establish a connection.
 		until := c.Now.Mono + history.Millis(a.Attr("CRM_meta_start_delay")) + history.Millis(a.Attr("CRM_meta_timeout")) + killGrace
@@ -38,8 +41,9 @@ func (c *Cluster) noteMigrationAgent(a *graph.Action, key string) {
 	}
 }
 
-// forgetEndedMigrationAgents drops the agents that have returned or have timed out. An entry stays for as long as the CIB
-// shows its operation as unfinished, because the record would otherwise start a new wait.
+// forgetEndedMigrationAgents stops tracking the agents that have returned or have timed out. A
+// timed-out entry is kept while the CIB still shows its operation as unfinished. If it were
+// dropped, noteRecordedMigrations would find the record and start the wait all over again.
 func (c *Cluster) forgetEndedMigrationAgents() {
 	c.migrationAgents = slices.DeleteFunc(c.migrationAgents, func(m migrationAgent) bool {
 		rsc := c.HistoryOf(m.source, m.resource)
@@ -48,8 +52,9 @@ func (c *Cluster) forgetEndedMigrationAgents() {
 	})
 }
 
-// isUnfinished reports whether the record of a migrate_to, which may be nil, belongs to an agent that may still be running.
-// The loss of a remote connection fails the operation, but does not end the agent.
+// isUnfinished reports whether the agent of a recorded migrate_to may still be running. The
+// record may be nil. The result can be true for an operation that failed because a remote
+// connection was lost, since the agent keeps running on the remote node.
 func isUnfinished(rsc, record *etree.Element) bool {
 	return opStatusIs(record, outcome.Pending) || opStatusIs(record, outcome.NotConnected) && status.MayStillMigrate(rsc, record)
 }
@@ -58,8 +63,10 @@ func opStatusIs(record *etree.Element, s outcome.Status) bool {
 	return document.Get(record, "op-status") == strconv.Itoa(int(s))
 }
 
-// noteRecordedMigrations starts a wait for each unfinished migrate_to in a node's history that does not have one yet. The whole
-// timeout counts from now, because the operation may have been queued, or this controller may have missed the order.
+// noteRecordedMigrations starts to track each unfinished migrate_to in a node's history,
+// unless its record is tracked already. The operation's full timeout is counted from now,
+// because it is unknown when the agent started. The operation may have been queued, or this
+// controller may have missed the DC's order.
 func (c *Cluster) noteRecordedMigrations(uuid string) {
 	for rsc := range document.All(c.NodeState(uuid), "lrm_resource") {
 		record := document.ChildWith(rsc, "lrm_rsc_op", "operation", "migrate_to")
@@ -76,8 +83,9 @@ func (c *Cluster) noteRecordedMigrations(uuid string) {
 	}
 }
 
-// RunningMigration returns a resource that the node with the given ID, or a guest on that node, may still be migrating
-// away. It also returns how long that can take at most. The resource is "" if there is none.
+// RunningMigration reports whether a resource may still be migrating away from the node with
+// the given ID, or from a guest on that node. It returns the resource and the longest time
+// that the migration can still take. The resource is "" if there is no such migration.
 func (c *Cluster) RunningMigration(uuid string) (resource string, left time.Duration) {
 	sources := []string{uuid}
 	for state := range document.Children(document.Section(c.Root, "status"), "node_state") {

@@ -46,10 +46,12 @@ func (c *Cluster) NoteArrivals() {
 	}
 }
 
-// hasArrived reports whether the target node has recorded a successful migrate_from for the given migration. A
-// record might be left over from an earlier migration, so it counts only in two cases. Either the record refers to
-// this migration's migrate_to action, or the same DC ordered both actions and migrate_from was not in an earlier
-// transition than migrate_to.
+// hasArrived reports whether the target node has recorded a successful migrate_from for the
+// given migration. A record might be left over from an earlier migration, so it counts only in
+// one of these cases:
+//
+//   - The record refers to this migration's migrate_to action.
+//   - The same DC ordered both actions, and migrate_from was in the same transition as migrate_to or in a later one.
 func (c *Cluster) hasArrived(o MigrationOrder) bool {
 	records := c.HistoryOf(cmp.Or(c.Remote(o.Target), attrs.NodeID(c.Root, o.Target)), o.Resource)
 	record := document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_from")

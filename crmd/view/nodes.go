@@ -58,13 +58,14 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 	return ""
 }
 
-// AwaitingUnfencing lists the cluster nodes that were fenced from storage or the network and have not been
-// unfenced yet. The list is sent to all controllers. If a listed node is running resources, that node resets
-// itself.
+// AwaitingUnfencing lists the cluster nodes that were fenced from storage or the network and
+// have not been unfenced yet. The list is sent to all controllers. If a listed node is running
+// resources, that node resets itself.
 //
-// The list omits a node that has lost its disk access without being fenced, because that node does not need to
-// reset itself. The CIB still has the node's resource history. From the history, the DC can tell whether resources
-// are running on the node, and postpones the unfencing while they are.
+// The list omits a node that has lost its disk access without being fenced. Such a node does
+// not need to reset itself, because the CIB still has its resource history. The DC can
+// therefore see which resources are running there, and postpones the unfencing until they have
+// stopped.
 func (c *Cluster) AwaitingUnfencing() []string {
 	var names []string
 	for _, n := range c.Peers.All() {

@@ -98,9 +98,10 @@ func (c *Cluster) UnprobedOnRemote(name string) []string {
 	})
 }
 
-// IsReplacedByRemote reports whether a cluster node has been removed, and its name now belongs to a remote or guest
-// node. Fencing and the scheduler identify nodes by name, so all records of such a cluster node must be discarded.
-// A cluster node keeps its name while it is online, has an entry in the nodes section, or still needs fencing.
+// IsReplacedByRemote reports whether a cluster node has been removed and its name now belongs
+// to a remote or guest node. All records of such a cluster node must be discarded, because
+// fencing and the scheduler identify nodes by name. The result is false while the cluster node
+// is online, has an entry in the nodes section, or still needs fencing.
 func (c *Cluster) IsReplacedByRemote(uuid, name string) bool {
 	if n := c.Peers.ByUUID(uuid); n != nil && n.Online() || c.NodeEntry(uuid) != nil {
 		return false

@@ -47,17 +47,20 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	return e
 }
 
-// holdsDespiteMissedQuorum reports whether a successful fencing result is safe to accept even though another
-// partition might have had quorum after the fencing was ordered. The result is never safe if storage fencing is
-// configured, because the other partition might have unfenced the target. Otherwise it is safe in four cases:
+// holdsDespiteMissedQuorum reports whether a successful fencing result is safe to accept even
+// though another partition might have had quorum after the fencing was ordered.
+//
+// The result is never safe if storage fencing is configured, because the other partition might
+// have unfenced the target. Otherwise it is safe in four cases:
+//
 //   - The target was fenced by its watchdog. The wait for a watchdog restarts with each new ring, so the result is
 //     current.
 //   - The target has rebooted, but a poison pill prevents the target from starting its controller.
-//   - This partition is known to lack quorum, and therefore recovers no resources. When quorum returns, the
-//     partition marks its information about other nodes as unverified.
+//   - This partition is known to lack quorum, so it recovers no resources on the basis of the result. When quorum
+//     returns, the partition marks its information about other nodes as unverified.
 //   - This node had quorum when the fencing was ordered, and watchdog fencing is not configured. Another partition
-//     would have had to fence this node before starting any resource. This controller is still running, so no such
-//     fencing has happened. Watchdog fencing is excluded because it leaves an idle node running.
+//     must fence this node before it starts any resource. This controller is still running, so that has not happened.
+//     The argument does not hold for watchdog fencing, which leaves an idle node running.
 func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 	devices := c.Devices("")
 	switch {
@@ -70,13 +73,14 @@ func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 		!slices.ContainsFunc(devices, func(d fencing.Device) bool { return d.Agent == fencing.WatchdogAgent })
 }
 
-// isHeldByPill reports whether a node that was fenced through SBD has rebooted and reentered the ring, but has not
-// started its controller yet. A poison pill prevents a booting node from starting its controller; see
-// [nodes.Report.CoversReturn].
+// isHeldByPill reports whether a node that was fenced through SBD has rebooted and reentered
+// the ring, but has not started its controller yet. A poison pill prevents a booting node from
+// starting its controller; see [nodes.Report.CoversReturn].
 //
-// The caller must accept such a fencing as successful. The target's return to the ring can look like a merge with
-// a partition that had quorum, which normally invalidates a fencing result. But a retry would only write another
-// poison pill and leave the target in the same state, so the retry would be rejected too.
+// The caller must accept such a fencing as successful. Normally the caller would reject it,
+// because the target's return to the ring can look like a merge with a partition that had
+// quorum. But a retry would only write another poison pill and leave the target in the same
+// state, so the fencing could never succeed.
 func (c *Cluster) isHeldByPill(e fencing.Event) bool {
 	n := c.Peers.ByName(e.Target)
 	orderedAt, ordered := c.Fences.OrderedAt(e.ID)
@@ -97,14 +101,17 @@ func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
 	return !seen && !strings.EqualFold(e.Target, c.Cfg.Name)
 }
 
-// canVerify reports whether this node can check that the target of a successful fencing has not rebooted in the
-// meantime. The check compares the boot ID in the fencing result with the boot ID that the target's current
-// controller reports. Neither ID exists if the target is a remote node. Storage fencing cannot be checked either,
-// because this node cannot tell whether another partition has unfenced the target.
+// canVerify reports whether this node can check that the target of a successful fencing has
+// not rebooted in the meantime. The check compares the boot ID in the fencing result with the
+// boot ID that the target's current controller reports. A remote node cannot be checked,
+// because it has no boot ID. Storage fencing cannot be checked either, because this node
+// cannot tell whether another partition has unfenced the target.
 //
-// canVerify also returns true for two kinds of result that need no check. The first is a result whose target is
-// this node. This node must accept such a result, because the other nodes expect this node to stop its resources.
-// The second is a result with the Back flag, which already states that the target has rebooted.
+// canVerify also returns true for results that need no check:
+//
+//   - The target is this node. This node must accept the result, because the other nodes expect it to stop its
+//     resources.
+//   - The result has the Back flag, which already states that the target has rebooted.
 func (c *Cluster) canVerify(e fencing.Event) bool {
 	n := c.Peers.ByName(e.Target)
 	switch {

@@ -54,10 +54,11 @@ func (c *Cluster) EndsCutOff(e fencing.Event) bool {
 		(strings.HasPrefix(e.Client, fencing.Controller) || c.CutsOff(e.Device) && c.isPresent(e.Target))
 }
 
-// HasCutOff reports whether a successful fencing might only have revoked the target's storage or network access,
-// and left the target running. The result is true if the fencing level includes any storage or network fencing
-// device. The other devices in the level are ignored. The configuration does not show whether such a device powers
-// off the machine or merely checks a condition.
+// HasCutOff reports whether a successful fencing might only have revoked the target's storage
+// or network access, and left the target running. The result is true if the fencing level
+// includes any storage or network fencing device. Other devices in the level do not change the
+// result, because the configuration does not show whether they power off the machine or merely
+// check a condition.
 func (c *Cluster) HasCutOff(e fencing.Event) bool { return len(c.cuttingLevels(e)) > 0 }
 
 // cuttingLevels returns the storage or network fencing levels that might have produced the fencing result e. A
@@ -102,10 +103,11 @@ func (c *Cluster) Rival() string {
 	return ""
 }
 
-// isOutOfAction reports whether an absent node is certainly not using the shared disks. The result is true for a
-// node that was shut down or switched off, even though that node might have booted again in another partition.
-// After booting, the node has to assume that this partition is running resources, so the node does not unfence
-// itself; see [Cluster.Rival].
+// isOutOfAction reports whether an absent node is certainly not using the shared disks. The
+// result is true for a node that was shut down or switched off. Such a node might have booted
+// again in another partition, but it cannot have regained its disk access. It has to assume
+// that this partition is running resources, and therefore does not unfence itself; see
+// [Cluster.Rival].
 func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	switch r := c.Record(n); {
 	case !r.ExpectedDown():
@@ -144,10 +146,11 @@ func (c *Cluster) usedReservation(e fencing.Event) bool {
 	return len(levels) > 0 && !slices.ContainsFunc(levels, lacksReservation)
 }
 
-// MayHaveLostRace reports whether this partition might have lost a storage fencing race. The argument e is this
-// partition's attempt to fence another node. That node might have revoked this partition's disk access if the
-// quorum rules let two partitions fence each other. The result is false if the attempt revoked the other node's
-// disk reservation; see [Cluster.wonRaceAgainst].
+// MayHaveLostRace reports whether this partition might have lost a storage fencing race. The
+// argument e is this partition's attempt to fence another node. If the quorum rules let two
+// partitions fence each other, the other node might have revoked this partition's disk access
+// at the same time. That is ruled out if the attempt has revoked the other node's disk
+// reservation; see [Cluster.wonRaceAgainst].
 func (c *Cluster) MayHaveLostRace(e fencing.Event) bool {
 	return e.Action != "on" && c.MayHaveRivals() &&
 		(e.State == fencing.StateFailed || e.State == fencing.StateSuccess && !c.usedReservation(e))

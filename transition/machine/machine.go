@@ -41,9 +41,9 @@ type synapse struct {
 	waiting int // number of inputs that have not completed
 	open    int // number of its own actions that have not completed
 	state   synState
-	// afterFailure is set if one of the synapse's inputs has failed, directly or indirectly. An input fails
-	// indirectly if it belongs to a synapse with infinite priority that fired despite a failure among its own
-	// inputs.
+	// afterFailure is set if one of the synapse's inputs has failed, directly or indirectly. A
+	// synapse with infinite priority fires even if its own inputs have failed, and its actions
+	// then count as indirect failures.
 	afterFailure bool
 }
 
@@ -302,10 +302,10 @@ func (m *Machine) finish(a *action, failed bool) {
 	m.notifyDependents(a)
 }
 
-// notifyDependents updates the synapses that are waiting for a finished action. If the action failed, only
-// synapses with infinite priority can proceed. The dependents of those synapses then treat their input as failed
-// too. Without this rule, a clone's "running" pseudo action could signal that the clone has started, even though
-// the start failed.
+// notifyDependents updates the synapses that are waiting for a finished action. If the action
+// failed, only synapses with infinite priority can proceed, and they pass the failure on to
+// their own dependents. If the failure were not passed on, a clone's "running" pseudo action
+// could signal that the clone has started, even though the start failed.
 func (m *Machine) notifyDependents(a *action) {
 	failed := a.failed || a.syn.afterFailure
 	for _, dep := range m.dependents[a.src.ID] {

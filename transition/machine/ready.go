@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A limitGroup identifies a set of synapses that are subject to the same concurrency limits. If a limit keeps the
-// first synapse of a group from firing, the machine can skip the rest of the group. The machine therefore handles
-// each action result in the same time, no matter how many probes are waiting to fire.
+// A limitGroup identifies a set of synapses that are subject to the same concurrency limits.
+// If a limit keeps the first synapse of a group from firing, the machine can skip the rest of
+// the group. The cost of handling an action result therefore does not grow with the number of
+// probes that are waiting to fire.
 type limitGroup struct {
 	kind     graph.Kind
 	node     string // the node whose limit applies
