@@ -105,7 +105,7 @@ func sequenceOf(record *etree.Element) int {
 // staysPromoted reports whether the new record for the result res must be marked as promoted.
 // The new record replaces the previous record. If the instance might be promoted and res does
 // not show the role, the mark is the only way to preserve the role. The argument wasPromoted
-// says whether the instance was promoted before res. It is needed when the previous record
+// is true if the instance was promoted before res. It is needed when the previous record
 // does not show the role, for example because the history was erased.
 func staysPromoted(res lrmd.Result, previous *etree.Element, wasPromoted bool) bool {
 	switch res.Op.Action {

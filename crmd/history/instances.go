@@ -186,7 +186,7 @@ func (n *Node) hasIgnoredStop(r *Resource) bool {
 }
 
 // hasUnrecoveredFault reports whether a resource has failed and has not been recovered since.
-// Failures of monitors with on-fail=ignore do not count, because the cluster never attempts to
+// Failures of monitors with on-fail=ignore are skipped, because the cluster never attempts to
 // recover from them.
 func (n *Node) hasUnrecoveredFault(r *Resource) bool {
 	records := maps.Clone(r.Records)

@@ -142,7 +142,7 @@ func (l *Node) unprobedResources() []string {
 
 // arrivedResources lists the configured resources that have migrated to this node, so that the
 // node can stop them without a DC. A resource counts as migrated if another node's history has
-// a successful migrate_to. An unfinished migrate_to does not count, because the migration
+// a successful migrate_to. An unfinished migrate_to is ignored, because the migration
 // could still deliver the resource after the stop. The list omits the resources that this node
 // has already tried to stop.
 func (l *Node) arrivedResources() []string {
