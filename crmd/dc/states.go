@@ -61,9 +61,10 @@ func (s *nodeStates) membershipOf(n *peer.Node) [][2]string {
 	return attrs
 }
 
-// isExpectedDown reports whether the DC may mark a node as intentionally down in the CIB. If the node shut down
-// while its resources were still active, the mark is allowed only as long as the CIB holds the node's operation
-// history. Without that history, the scheduler would assume that the resources have stopped.
+// isExpectedDown reports whether the DC may mark a node as intentionally down in the CIB. A
+// node that shut down and left its resources running may be marked only while the CIB holds
+// its operation history. If the node had the mark but no history, the scheduler would assume
+// that the resources have stopped.
 func (s *nodeStates) isExpectedDown(n *peer.Node) bool {
 	r := s.Record(n)
 	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))

@@ -10,16 +10,19 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// This file handles a DC whose status section may be outdated because other nodes ran the cluster without it.
+// This file handles a DC whose status section may be outdated because other nodes ran the
+// cluster without it.
 //
-// A watchdog does not reset a node that runs no resources. Such a node therefore keeps its old status section after the
-// other nodes have fenced it. That is normally harmless, because the node can regain quorum only together with a node
-// that has a more recent CIB. With a quorum device, however, the node can regain quorum alone. Its status section may
-// then show a peer as down, although that peer has taken over all resources in the meantime.
+// An isolated node that runs no resources is not reset by its watchdog, although the other
+// nodes consider it fenced. The node therefore keeps its old status section. That is normally
+// harmless, because the node can regain quorum only together with a node that has a more
+// recent CIB. With a quorum device, however, the node can regain quorum alone. Its status
+// section may then show a peer as down, although that peer has taken over all resources in the
+// meantime.
 //
-// The other nodes might also have started resources on a remote node. The remote node keeps running those
-// resources when the other nodes are fenced or reboot. This problem can occur even without a quorum device,
-// because a reboot of the other nodes destroys the only status section that shows the resources.
+// Remote nodes cause a similar problem, even without a quorum device. The other nodes might
+// have started resources on a remote node, which keeps running them if those nodes are fenced
+// or reboot. Such a reboot destroys the only status section that shows the resources.
 
 // DoubtAbsentNodes records that the absent nodes might have formed a quorum and fenced this partition by watchdog.
 // The next scheduler run with quorum then does not rely on what the CIB says about absent nodes and remote nodes.
@@ -79,8 +82,9 @@ func (t *transitions) markDoubtedNodesLost() (found bool) {
 		t.Nodes.Distrust() // Let the CIB override the in-memory record, or the DC would mark the node as down again.
 		t.writer.writeStatus("loss of "+n.Name, document.New("node_state", "id", id, "expected", "member"))
 		if t.HasHistory(id) && !t.Runs(id) {
-			// Delete the node's history. Watchdog fencing would fail against a node that has an operation history
-			// but no record of an armed watchdog.
+			// Delete the node's history, which shows no active resources, so that watchdog
+			// fencing can succeed. Watchdog fencing fails against a node that has an operation
+			// history but no record of an armed watchdog.
 			t.writer.deleteStatus(id, view.StatePath(id, "lrm"), nil)
 		}
 	}

@@ -33,7 +33,8 @@ type transitions struct {
 	uuid string // identifies this DC's transitions
 	last int    // the number of the last transition
 	run  *run   // the transition in progress, or nil
-	// outdated is the number of the last transition whose input has changed since it was planned.
+	// outdated is the highest transition number that is known to be outdated. A transition is
+	// outdated if the scheduler's input has changed since the transition was planned.
 	outdated int
 
 	pending   bool          // a scheduler run has been requested

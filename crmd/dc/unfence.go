@@ -64,10 +64,12 @@ func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 	}
 }
 
-// unseenNode returns the name of a node that is subject to startup fencing, or "" if there is none. It is unsafe
-// to unfence other nodes while such an unseen node exists. One of the other nodes might have been fenced from
-// storage, and the unseen node might have taken over its resources. After a cold start, the cluster has no record
-// of that storage fencing.
+// unseenNode returns the name of a node that is subject to startup fencing, or "" if there is
+// none.
+//
+// No node may be unfenced while such an unseen node exists. The node to be unfenced might have
+// been fenced from storage before a cold start, which erases the record of that fencing. It
+// might then still run resources that the unseen node has taken over.
 func (f *fencer) unseenNode() string {
 	listed := document.Section(f.Root, "nodes")
 	for _, n := range f.Peers.All() {

@@ -13,10 +13,10 @@ import (
 // a new DC waits for the requester to repeat the request before the new DC fails the operation.
 const inheritedOpTimeout = 5 * time.Second
 
-// unknownLag is a very long duration that is used when it is unknown when a fence device was started. Subtracting
-// unknownLag from the recorded start time makes the device appear to have started before any boot of the target. A
-// comparison of times can then never prove that the target is still in the same boot. Only a matching boot ID can
-// prove that.
+// unknownLag is a very long duration that stands in for the lag of a device run whose real
+// start time is unknown. Subtracting it from the recorded start time moves the start to before
+// any boot of the target. The coordinator must then assume that the target has rebooted since
+// the run started, unless a matching boot ID proves otherwise.
 const unknownLag = 100 * 365 * 24 * time.Hour
 
 // An inheritedOp is a fencing operation that a former DC did not finish. No fence device is running for the
@@ -47,10 +47,10 @@ func (c *Coordinator) Adopt(
 			req.joinedAt = now
 		}
 		if o := c.findEquivalent(m, req); o != nil {
-			// Only the former DC knew the cause of this fencing, so this DC cannot tell when to withdraw the
-			// request. The request joins an existing operation, so copy the withdrawal conditions from that
-			// operation. If they withdraw the request too early, the next scheduler run asks for the fencing
-			// again.
+			// This request will share the existing operation o. Only the former DC knew under
+			// which conditions to withdraw the request, so copy those conditions from o. If
+			// the request is withdrawn too early as a result, the next scheduler run asks for
+			// the fencing again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			req.IfNoQuorum = req.isFromCluster() && !req.isForOutage() && o.endsWithQuorum()
 			o.join(m, req)
@@ -72,10 +72,13 @@ func (c *Coordinator) Adopt(
 	return out
 }
 
-// awaitAbandoned makes the coordinator wait for the last known device run of an abandoned operation. An operation
-// is abandoned when two partitions merge and the DC that was executing the operation steps down. The method is
-// needed for runs that no node has reported with a boot ID; adoptReported handles the reported runs. The method
-// skips operations that a client requested, because clients repeat their requests.
+// awaitAbandoned makes the coordinator wait for the last known device run of an abandoned
+// operation. An operation is abandoned when two partitions merge and the DC that was executing
+// the operation steps down.
+//
+// If a node has reported the run in its election vote, with the target's boot ID,
+// adoptReported handles the run. This method covers the other runs. It skips operations that a
+// client requested, because clients repeat their requests.
 func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action, target string) [][]Device, timeout time.Duration) {
 	req := requestOf(e, timeout)
 	tries := c.log.attemptsOf(e.ID)
@@ -87,17 +90,17 @@ func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action,
 	}
 }
 
-// awaitRun takes over a fencing operation after another DC has already started a device for the operation. The
-// coordinator waits for the result of that device, so that the target is not fenced twice.
+// awaitRun takes over a fencing operation for which another DC has already started a device.
+// The coordinator waits for the result of that device, so that the target is not fenced twice.
+// The takeover requires all of these conditions:
+//   - The device is the only one in its fencing level.
+//   - This DC knows that the target has not rebooted.
+//   - The device powers off or resets the target. Revoking storage access is not enough,
+//     because the other DC might have restored the access.
 //
-// If the device fails, the coordinator tries other devices only if the same fencing has been requested again in
-// the meantime. If the device has already succeeded, the coordinator uses that result. However, it ignores the
-// result if the target might have been alive after the device succeeded.
-//
-// The method takes over the operation only if three conditions hold. First, the device must be the only one in its
-// fencing level. Second, the DC must know that the target has not rebooted. Third, the device must power off or
-// reset the target. Revoking storage access is not enough, because the DC that started the device might have
-// restored the access.
+// If the device has already succeeded, the coordinator uses that result, unless the target
+// might have been alive afterward. If the device fails, the coordinator tries other devices
+// only if the same fencing has been requested again in the meantime.
 func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels func(action, target string) [][]Device) {
 	if req.Action == "on" || run.Action != req.Action || m.now >= run.overdue {
 		return
@@ -134,8 +137,9 @@ func requestOf(e Event, timeout time.Duration) Request {
 func (o *op) resume(tries []attempt) {
 	o.began, o.bootIDSetAt = tries[0].began, tries[0].earliest()
 	if tries[0].Action == "on" && o.req.Action != "on" {
-		// This node saw only the final "on" of a reboot, and missed the "off". The target might have booted after
-		// that "off".
+		// This node saw only the final "on" of a reboot, so it does not know when the "off"
+		// ran. The target might have booted at any time since that "off", so treat the start
+		// of the operation as unknown.
 		o.bootIDSetAt -= unknownLag
 	}
 	for _, t := range tries {

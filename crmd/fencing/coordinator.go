@@ -36,10 +36,12 @@ type Request struct {
 	// IfNoQuorum is set if a partition without quorum made the request. Such a request is
 	// withdrawn when quorum returns.
 	IfNoQuorum bool
-	// Epoch is the value of [Log.Epoch] at the time when the caller checked that the request was safe. If Epoch is
-	// zero, the value at the start of the operation is used. If the log's epoch changes later, another partition
-	// might have fenced the target. An unfencing then starts no more devices. A client's "on" request may still
-	// run power switches, but not unfencing devices.
+	// Epoch is the value of [Log.Epoch] at the time when the caller checked that the request
+	// was safe. If Epoch is zero, the value at the start of the operation is used.
+	//
+	// A later change of the log's epoch means that another partition might have fenced the
+	// target. To avoid undoing that fencing, an unfencing then starts no more devices. A
+	// client's "on" request may still run power switches, but not unfencing devices.
 	Epoch int
 
 	// The field dropped is "" while the requester is waiting for the result. Otherwise it holds the reason why the
@@ -72,8 +74,9 @@ type Runner struct {
 	// Born is the time when the node's latest reboot was noticed, or 0. The field is used only if
 	// [Coordinator.Observe] is nil.
 	Born time.Duration
-	// SkipsRecords is set if the node might run an older release. The CIB records whether each target is able to
-	// reset itself, but older releases do not check those records before they run a device.
+	// SkipsRecords is set if the node might run an older release. Before running a watchdog or
+	// SBD device, a node must check the CIB's record of whether the target is able to reset
+	// itself. Older releases skip that check.
 	SkipsRecords bool
 }
 
@@ -108,7 +111,8 @@ type Output struct {
 type Coordinator struct {
 	// Observe, if set, returns what is currently known about a target.
 	Observe func(target string) Target
-	// The Standing function, if set, returns whether this partition may act for the whole cluster.
+	// The Standing function, if set, returns the current [Standing], which determines whether
+	// this partition may act for the whole cluster.
 	Standing func() Standing
 	// DevicesOn, if set, returns the fence devices with their parameters evaluated for the given node. The
 	// argument is the node that is about to run a device.
@@ -196,10 +200,10 @@ func Refuse(req Request, why string, wall time.Time) Output {
 	return Output{Events: []Event{failure(req, why, wall)}}
 }
 
-// unknownEpoch is a value that [Log.Epoch] never returns. A new DC uses it as the epoch of a client's unfencing
-// request if the former DC had already begun the unfencing. The epochs then never match, so the request runs no
-// more unfencing devices. Continuing would be unsafe, because the target might have been fenced after the client
-// made the request.
+// unknownEpoch is a value that [Log.Epoch] never returns, so a request with this epoch runs no
+// more unfencing devices. A new DC assigns it to a client's unfencing request that the former
+// DC had already begun. Continuing such an unfencing would be unsafe, because the target might
+// have been fenced after the client made the request.
 const unknownEpoch = -1
 
 func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
@@ -543,8 +547,10 @@ func (c *Coordinator) sortedOps() []*op {
 // valid even if the machine reboots.
 func (e Event) IsClientPowerOff() bool { return requestOf(e, 0).isClientPowerOff() }
 
-// Manual reports whether the event is an administrator's confirmation that a node is down. A real fence device
-// could also be named "manual_ack", but the Delegate field of its events holds a node name.
+// Manual reports whether the event is an administrator's confirmation that a node is down.
+// Such an event has the device name "manual_ack". A real fence device could have that name
+// too, so the method also checks the field Delegate, which holds a node name if a real device
+// has run.
 func (e Event) Manual() bool {
 	return e.Device == "manual_ack" && (e.Delegate == "" || e.Delegate == "a human")
 }

@@ -119,9 +119,12 @@ func rebootInLevelProblems(c *status.Cluster, devices []Device) []string {
 	return slices.Compact(list)
 }
 
-// oldPillProblems returns a warning for each fence_sbd device that the cluster would ask to switch a node off. That agent
-// takes any poison pill in the slot as proof that the node is off, including one that an earlier fencing has left on a
-// single disk. It then reports success without writing a pill or waiting. Only a reboot with method=cycle skips that check.
+// oldPillProblems returns a warning for each fence_sbd device that would be run with the
+// action "off", including as part of a reboot. Before an "off", that agent checks the target's
+// slot. If the slot already holds a poison pill, the agent assumes that the node is off, and
+// reports success without writing a pill or waiting. However, the pill might be left over from
+// an earlier fencing, and might be on only one disk. Only a reboot with method=cycle skips the
+// check.
 func oldPillProblems(c *status.Cluster, devices []Device) []string {
 	var list []string
 	for _, n := range c.Nodes {

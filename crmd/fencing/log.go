@@ -58,8 +58,8 @@ type Attempt struct {
 	Timeout, Delay               time.Duration
 	IfAbsent, IfUnusable         bool // see [Run]
 	IfNoQuorum                   bool // see [Run]
-	// Lag is an upper bound on the delay with which this node read the DC's command for this run. The delay is the
-	// time that the command spent waiting in a queue.
+	// Lag is an upper bound on the time that the DC's command for this run waited in a queue
+	// before this node read it.
 	Lag time.Duration
 	// Outsider is set if this node did not belong to a quorate partition when the node read the DC's command for
 	// this run. [Log.NoteTargetAlive] can clear the flag.
@@ -83,14 +83,14 @@ type attempt struct {
 	answer  *Answer
 	// isLost is set if the run was recorded as failed because its node left without answering.
 	isLost bool
-	// doubtUntil is normally 0. It is set if the controller that was running the device leaves the process group.
-	// It is then the deadline for a controller of the same node to return and report the run; see
-	// [Log.Interrupted].
+	// doubtUntil is the deadline by which the node that ran the device must report the run
+	// again after its controller has left the process group; see [Log.Interrupted]. It is 0 if no report is awaited.
 	doubtUntil time.Duration
 	// isOutdated is set if the target might have been alive at some time after the device answered.
 	isOutdated bool
-	// predatesGap is set if other nodes might have formed a quorate partition without this node after the DC
-	// ordered the run.
+	// predatesGap is set if this node might have missed a quorum since the DC ordered the run.
+	// This means that other nodes might have formed a quorate partition without this node; see
+	// [Log.NoteMissedQuorum].
 	predatesGap bool
 	// isUndone is set if this is an "off", and a later run of the same device may have switched the target on again.
 	isUndone bool
@@ -218,9 +218,10 @@ func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 	return tries[0].began, true
 }
 
-// SwitchedOffAt returns a time at which all devices of a fencing operation had already switched the target off.
-// Call it when the operation's result arrives. If the operation is a reboot with separate "off" and "on" steps,
-// the method returns the start time of the first "on" step. Otherwise it returns the argument now.
+// SwitchedOffAt returns the latest time by which all devices of a fencing operation must have
+// switched the target off. Call it when the operation's result arrives. For a reboot with
+// separate "off" and "on" steps, that time is the start of the first "on" step. For any other
+// operation, it is the argument now.
 func (l *Log) SwitchedOffAt(now time.Duration, op string) time.Duration {
 	for _, a := range l.attemptsOf(op) {
 		if a.Action == "on" {

@@ -88,8 +88,9 @@ type op struct {
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
 	o := &op{number: number, req: req, cause: NoDevice}
-	// The target counts as running if it is one of the runners, or if the cluster itself asks to unfence the
-	// target. The second condition is needed for remote nodes, which are never runners.
+	// A target that is already running needs unfencing, and not its power switched on. Assume
+	// that the target is running if it is one of the runners, or if the cluster itself made
+	// the request. The second condition covers remote nodes, which are never runners.
 	up := req.isFromCluster() || slices.ContainsFunc(runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Target) })
 	if req.Action == "on" && up {
 		levels = unfencingLevel(levels)
@@ -161,9 +162,10 @@ func (l *level) currentStep() *step {
 	return nil
 }
 
-// hasActed reports whether the level is past the step of at least one device that is not a heuristic. Heuristics
-// are ignored, because they only check a condition and switch nothing. Once a device has acted, the coordinator
-// normally runs the level to its end; see [Coordinator.whyObsolete] for the exceptions.
+// hasActed reports whether the level has finished a step of a device that is not a heuristic.
+// Heuristics are ignored, because they only check a condition and switch nothing. Once a
+// device has acted, the coordinator normally runs the level to its end; see
+// [Coordinator.whyObsolete] for the exceptions.
 func (l *level) hasActed() bool {
 	return slices.ContainsFunc(l.steps[:l.at], func(st step) bool { return !st.device.IsHeuristic() })
 }
@@ -173,15 +175,19 @@ func (l *level) advance() {
 	l.tried = map[string]bool{}
 }
 
-// pickRunner chooses the node that runs a step. It prefers nodes on which the device is started, and otherwise
-// follows the order of runners. To restore the power, it first tries the node that has switched the device off, because
-// that node is known to reach the device, and an "on" step that times out is not repeated.
+// pickRunner chooses the node that runs a step. It prefers nodes on which the device is
+// started, and otherwise follows the order of runners. There are three special cases.
 //
-// For watchdog and SBD fencing, it avoids nodes of older releases, which do not check that the target is able to
-// reset itself. If that check fails on a newer node, the step is not tried elsewhere.
+// For a step that restores the power, the first choice is the node that switched the power
+// off. That node is known to reach the device, which matters because an "on" step that times
+// out is not repeated.
 //
-// The target itself is chosen only for an unfencing, or if no other runner is eligible for the step. The target
-// never runs the "on" step that would undo its own fencing.
+// For watchdog and SBD fencing, nodes of older releases are avoided, because they do not check
+// that the target is able to reset itself. If that check fails on a newer node, the step is
+// not tried elsewhere.
+//
+// The target itself is chosen only for an unfencing, or if no other runner is eligible for the
+// step. The target never runs the "on" step that would undo its own fencing.
 func (l *level) pickRunner(st *step, target string, runners []Runner) (string, bool) {
 	const self = 3
 	rank := func(r Runner) int {
@@ -307,9 +313,10 @@ func (o *op) skipStep() {
 	o.levels = o.levels[1:]
 }
 
-// seekStep advances the operation to the step with the given device and action, which a former DC has tried. The
-// method never skips a required step of a level, because the former DC might not have completed that step. For
-// example, the former DC might have run the given device as part of a different level.
+// seekStep advances the operation to the step with the given device and action, which a former
+// DC has tried. The step matches only if no required step of its level is still open before
+// it. The former DC's use of the device does not prove that those earlier steps are done,
+// because it might have run the device as part of a different level.
 func (o *op) seekStep(device, action string) {
 	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
 	restores := action == "on" && o.req.Action != "on"
@@ -325,18 +332,20 @@ func (o *op) seekStep(device, action string) {
 			return
 		}
 	}
-	// The step was not found in any level. Either the configuration has changed, or this node has missed earlier
-	// device runs. Create a level that holds only this step, and mark the level as incomplete, because the real
-	// level might require more steps. There are two exceptions. A "reboot" step is always alone in its level, and
-	// the final "on" of a reboot runs only after all required steps.
+	// The step was not found in any level. Either the configuration has changed, or this node
+	// has missed earlier device runs. Create a level that holds only this step. Mark the level
+	// as incomplete, because the real level might require more steps. That cannot be the case
+	// for a "reboot" step, which is always alone in its level, or for the final "on" of a
+	// reboot, which follows all required steps.
 	l := newLevel([]step{{device: Device{ID: device}, action: action}})
 	l.incomplete = action != "reboot" && !restores
 	o.levels = slices.Insert(o.levels, 0, l)
 }
 
-// decisiveDevice returns the ID of the device that is reported in the result of the level. The method returns the
-// level's first device, but skips heuristics, which only check a condition and switch nothing. The choice matters
-// because the kind of the reported device determines whether the target is expected to leave the ring.
+// decisiveDevice returns the ID of the device that the level's result names. This is the
+// level's first device that is not a heuristic (a device that only checks a condition). The
+// choice matters because the controllers use the kind of that device, power or storage, to
+// decide whether the target is expected to leave the ring.
 func (l *level) decisiveDevice() string {
 	at := slices.IndexFunc(l.steps, func(st step) bool { return !st.device.IsHeuristic() })
 	return l.steps[max(at, 0)].device.ID

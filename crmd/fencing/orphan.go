@@ -24,7 +24,7 @@ import (
 // A Standing describes whether a partition may act for the whole cluster.
 type Standing int
 
-// The standings.
+// These are the possible values of a [Standing].
 const (
 	// Entitled means that the partition has quorum, or is configured to ignore quorum.
 	Entitled Standing = iota
@@ -62,8 +62,8 @@ func (o *op) dropClientsOf(node string) {
 
 const clientLeftWhy = "the node that made the request has left"
 
-// ClientAsks reports whether a client has a pending request for the target. A client counts only if isHere returns true
-// for its node.
+// ClientAsks reports whether a client has a pending request for the target. It considers only
+// clients that run on a node for which isHere returns true.
 func (l *Log) ClientAsks(target string, isHere func(node string) bool) bool {
 	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool {
 		return strings.EqualFold(e.Target, target) && !Request{Client: e.Client}.isFromCluster() && isHere(e.Origin)
@@ -84,13 +84,14 @@ func (l *Log) AwaitsFirstDevice(op string, isHeuristic func(device string) bool)
 // partition with quorum.
 const quorumWait = 30 * time.Second
 
-// standingFor decides whether this partition may continue a fencing operation; see [Standing]. The first of the
-// following rules that applies gives the answer.
-//
-// An operation that is partway through a fencing level may always continue. An operation may also continue if a
-// controller in this partition requested it, although [Target.OutOfReach] restricts such requests separately. If a
-// client in this partition requested the operation, quorum is needed only to revoke an absent node's access to
-// storage or the network. All other operations need quorum.
+// standingFor decides whether this partition may continue a fencing operation; see [Standing].
+// The first of these rules that applies gives the answer:
+//   - An operation that is partway through a fencing level may continue.
+//   - An operation that a controller in this partition requested may continue.
+//     ([Target.OutOfReach] restricts such requests separately.)
+//   - An operation that a client in this partition requested may continue, but needs quorum
+//     if it revokes an absent node's access to storage or the network.
+//   - Any other operation needs quorum.
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
 	here := slices.DeleteFunc(o.requests(), func(req Request) bool { return !m.hasRunner(req.Origin) })
 	switch {

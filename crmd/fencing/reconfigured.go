@@ -140,9 +140,10 @@ func (l *level) isRestoringPower() bool {
 	return l.at > 0 && l.steps[l.at-1].lenient || st != nil && st.lenient && len(l.tried) > 0
 }
 
-// restartWith replaces the remaining steps of the level with the given steps. If the level is partly done, the
-// completed steps stay in the list. If they were removed, the level would look as if it had not begun. The
-// operation could then be withdrawn before the level had restored the power.
+// restartWith replaces the remaining steps of the level with the given steps. If the level is
+// partly done, the completed steps stay in the list, so that the level still counts as begun.
+// Otherwise the operation could be withdrawn after a device had cut the power, and the power
+// would never be restored.
 func (l *level) restartWith(steps []step) {
 	if l.currentStep() == nil {
 		l.at = 0

@@ -22,9 +22,10 @@ type RunReport struct {
 	// node, and the requested action. The fields are empty if the DC started the device before announcing the
 	// operation.
 	Client, Origin, Requested string
-	// BootID is the ID of a boot of the target. That boot began before the DC ordered the run. The reporting node
-	// leaves BootID empty if the target might have rebooted and started resources afterward. A report with an
-	// empty BootID can show that the device is still running, but can never prove that the target is fenced.
+	// BootID is the target's latest boot ID as known to the reporting node when the DC ordered
+	// the run. The node leaves BootID empty if the target might since have rebooted and started
+	// resources. A report with an empty BootID can show that the device is still running, but
+	// can never prove that the target is fenced.
 	BootID    string
 	Left      time.Duration // the time until the run's timeout
 	Succeeded bool

@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// This test checks that a new DC restores the power from the node that has switched it off. The former DC has had node2
-// switch off the first of two power strips. The new DC, node1, cannot reach the strips, and its agents time out. In the control
-// case, they fail at once.
+// This test checks that a new DC completes a reboot by running the "on" steps on the node that
+// ran the "off" steps. Under the former DC, node2 switched off the first of two power strips.
+// The new DC, node1, cannot reach the strips, so its fence agents time out. In the control
+// case, those agents fail at once instead.
 func TestNewDCRestoresPowerFromNodeThatSwitchedItOff(t *testing.T) {
 	for title, cause := range map[string]Cause{"control": "", "timeout": TimedOut} {
 		t.Run(title, func(t *testing.T) {

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// This test checks that a reboot restores the power if the DC cannot reach the two power strips, but another node
-// can. The agents on the DC time out. In the control case, they fail at once.
+// This test checks that a reboot restores the power if the DC cannot reach the two power
+// strips, but another node can. The fence agents on the DC time out. In the control case,
+// those agents fail at once instead.
 func TestOtherNodeRestoresPowerAfterTimeout(t *testing.T) {
 	for title, cause := range map[string]Cause{"control": "", "timeout": TimedOut} {
 		t.Run(title, func(t *testing.T) {

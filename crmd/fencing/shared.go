@@ -66,8 +66,10 @@ func (c *Coordinator) isTooLateToShare(m callContext, o *op, req Request) bool {
 	return len(runs) > 0 && c.target(m, o.req.Target).EnteredAt > runs[0].began
 }
 
-// hasMissedItsBoot reports whether a client's request began to share an operation after the target had already
-// rebooted. The DC might learn this only later, when the target's controller reports its uptime.
+// hasMissedItsBoot reports whether a client's request was merged into operation o after the
+// target had already rebooted. The client then wants the new boot to be fenced, but o applies
+// only to the previous boot. The DC might learn of the reboot only later, when the target's
+// controller reports its uptime.
 func (c *Coordinator) hasMissedItsBoot(m callContext, o *op, req Request) bool {
 	return !req.isFromCluster() && req.joinedAt > 0 && c.hasEscaped(m, o) && c.target(m, req.Target).wasUpAt(req.joinedAt)
 }

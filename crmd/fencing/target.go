@@ -17,8 +17,8 @@ type Target struct {
 	BootedAt time.Duration
 	// EnteredAt is when the node last entered the ring, or 0.
 	EnteredAt time.Duration
-	// The node is known to have been running continuously, without a reboot, from the time UpSince until now. The
-	// actual boot might have been earlier than UpSince. The field is valid only if HasUpSince is set.
+	// UpSince is a time since which the node is known to have been running without a reboot.
+	// The actual boot might have been earlier. The field is valid only if HasUpSince is set.
 	UpSince    time.Duration
 	HasUpSince bool
 	// Excused says why a node that was absent no longer needs fencing. It is "" if the node
@@ -89,9 +89,10 @@ func (c *Coordinator) requestedBoot(m callContext, o *op) string {
 	return o.req.BootID
 }
 
-// A condition says how long a command to run a fence device stays valid. The constants are ordered from the
-// longest validity to the shortest. For example, whileUnusable lasts longer than whileAbsent. A node stops being
-// absent as soon as it returns, but its daemons count as usable only some time after that.
+// A condition says how long a command to run a fence device stays valid. The constants are
+// ordered from the longest validity to the shortest. For example, whileUnusable lasts longer
+// than whileAbsent, because the daemons of a returning node count as usable only some time
+// after the node has returned.
 type condition int
 
 const (

@@ -35,13 +35,14 @@ func (l *Log) noteOpenRun(now time.Duration, s openRun) {
 	l.openRuns = append(l.openRuns, s)
 }
 
-// Acknowledged restarts the timeout that this log keeps for an "on" action. It is called when a controller
+// Acknowledged restarts this log's timeout for an "on" action. It is called when a controller
 // acknowledges the action.
 //
-// The log first starts the timeout when the local node reads the DC's command. However, the node that runs the
-// agent might read the command much later, and the agent's real timeout starts only then. That node asks the
-// controllers for their acknowledgments as soon as it has read the command. An acknowledgment therefore shows when
-// the real timeout started.
+// The log first starts the timeout when the local node reads the DC's command. That can be too
+// early, because the node that runs the agent might read the command, and start the agent,
+// much later. When that node reads the command, it asks all controllers to acknowledge the
+// action. The time of an acknowledgment is therefore a better estimate of when the agent
+// started.
 func (l *Log) Acknowledged(now time.Duration, id string) {
 	for i := range l.openRuns {
 		if s := &l.openRuns[i]; s.id == id {
@@ -55,11 +56,12 @@ func (l *Log) endOpenRun(id string) {
 	l.openRuns = slices.DeleteFunc(l.openRuns, func(s openRun) bool { return s.id == id })
 }
 
-// mayBeUndone reports whether an agent that is still running could undo the step st.
-//
-// If the step is a fencing, an "on" action of the same device could undo the step. If the step fences with an
-// unfencing device, an "on" action of any device could undo the step, because several devices might control the
-// same disk. If the step is an unfencing, a fencing with the same device could undo the step.
+// mayBeUndone reports whether an agent that is still running could undo the step st. Which
+// agents count depends on the step:
+//   - A power fencing can be undone by an "on" action of the same device.
+//   - A storage or network fencing can be undone by an "on" action of any device, because
+//     several devices might control the same disk.
+//   - An unfencing can be undone by a fencing with the same device.
 func (l *Log) mayBeUndone(now time.Duration, st *step, target string) bool {
 	return slices.ContainsFunc(l.openRuns, func(s openRun) bool {
 		switch {
@@ -72,8 +74,10 @@ func (l *Log) mayBeUndone(now time.Duration, st *step, target string) bool {
 	})
 }
 
-// awaitsMigration reports whether a step would cut off a node that is still migrating a resource. The step has to wait,
-// because the node would keep running and could deliver the resource after its recovery elsewhere.
+// awaitsMigration reports whether a step must wait because it would cut a node off from
+// storage while a resource is migrating away from that node. The fenced node would keep
+// running and could still complete the migration. If the cluster had recovered the resource
+// elsewhere by then, the resource would run twice.
 func (c *Coordinator) awaitsMigration(o *op, st *step) bool {
 	return st.device.Unfences && st.action != "on" && c.IsMigrating != nil && c.IsMigrating(o.req.Target)
 }
