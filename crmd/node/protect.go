@@ -12,8 +12,8 @@ import (
 )
 
 // onWatchdogUse arranges for renew to be called whenever the node would be reset if this
-// controller stalled. It does so by wrapping two functions in cfg. The wrapper of cfg.Feed calls
-// renew after the watchdog has been fed. The wrapper of cfg.Vouch calls renew if the executor
+// controller stalled. It does so by wrapping two functions in cfg. The first wrapper calls
+// renew after the watchdog has been fed. The second wrapper calls renew if the executor
 // reports that it is watching SBD disks. Whenever those disks are slow, the executor needs the
 // controller's reports to avoid a reset.
 func onWatchdogUse(cfg *engine.Config, renew func()) {
