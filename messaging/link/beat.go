@@ -19,7 +19,7 @@ type Beat struct {
 	Group bool
 	// Probe requests an immediate reply.
 	Probe bool
-	// Deaf tells the recipient that the sender receives few or no packets. The sender sets it
+	// Deaf warns the recipient that the sender receives few or no packets. The sender sets it
 	// for a short time after it has declared all of its peers down, either because of packet
 	// loss or because they all fell silent at once. Quorate's second release (commit 70c3bf3)
 	// and earlier releases ignore the flag.

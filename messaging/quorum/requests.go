@@ -51,7 +51,7 @@ func (c *Core) SetExpected(v uint32) []Action {
 // if the request implies that the absent nodes are down, which it does in two cases:
 //
 //   - An administrator lowers the expected votes. A node that lowers them because it is
-//     catching up with a missed reload does not count.
+//     catching up with a missed reload gets no waiver.
 //   - The new value does not exceed the total votes of the current members.
 func (c *Core) setExpected(out []Action, v uint32, by origin) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected

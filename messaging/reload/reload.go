@@ -19,13 +19,13 @@ const (
 	MaxFault  = 512 // bytes per error
 )
 
-// Errors of a reload, in addition to [messaging.ErrRefused]. All of them except ErrRing mean that
-// nothing was changed on any node.
+// Errors of a reload, in addition to [messaging.ErrRefused]. After ErrRing, some nodes may
+// have applied the reload. After any other error, no node has.
 var (
 	// ErrBusy indicates that another reload is in progress.
 	ErrBusy = fmt.Errorf("%w: another reload is under way", messaging.ErrAgain)
-	// ErrRing indicates that the membership changed or is changing. Nodes that received the last vote before
-	// the change have applied the reload.
+	// ErrRing indicates that the membership changed or is changing. The reload may still have
+	// taken effect on the nodes that received all votes before the change.
 	ErrRing = fmt.Errorf("%w: the membership changed during the reload, which may have reached only some nodes", messaging.ErrAgain)
 	// ErrTime indicates that a node did not answer in time.
 	ErrTime = fmt.Errorf("%w: timed out", messaging.ErrRefused)

@@ -35,9 +35,10 @@ func TestRecommendedTokenTimeout(t *testing.T) {
 	}
 }
 
-// This test checks that following the recommendation for the token timeout does not cause another warning,
-// provided that the network delays stay the same. This is not obvious, because a longer timeout increases the
-// default hold time, and a longer hold time lengthens each gap between tokens.
+// This test checks that raising the token timeout to the recommended value does not cause
+// another warning, provided that the network delays stay the same. The risk exists because a
+// longer timeout makes an idle ring hold the token longer, which lengthens the gaps between
+// tokens.
 func TestTimeoutRecommendationIsStable(t *testing.T) {
 	const rest = 0.8 / 4.2
 	for worst := 667 * ms; worst <= 3000*ms; worst += ms {

@@ -43,10 +43,9 @@ type Timer struct{ ID TimerID }
 // The caller must first check with [Core.Room] that the message fits in the queue.
 type Submit struct {
 	Body []byte
-	// The Flow field identifies the local client that sends the message. The messages of one client are always
-	// sent in order. A small message may overtake the queued messages of other clients, provided that its own
-	// client has no message in the regular send queue (see Core.Quick). A message whose Flow is 0 never overtakes
-	// other messages.
+	// Flow identifies the local client that sends the message. The messages of one client are
+	// always sent in order, but a small message may overtake the queued messages of other
+	// clients (see Core.Quick). A message whose Flow is 0 never overtakes other messages.
 	Flow uint64
 	// The Sync field marks a sync message, which members use to exchange their state after a new ring is installed.
 	// If Config.HoldForSync is set, only sync messages are sent until a [SyncDone] event arrives. A sync message is

@@ -11,32 +11,35 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file handles partial connectivity. Suppose that nodes A and B cannot reach each other, but can reach all
-// other nodes. Only one of the two can be a member of the ring, and the protocol has to choose. It cannot simply
-// believe whichever node reports the fault first. If it did, A would evict B, then B would rejoin through a third
-// node and evict A, and so on forever.
+// This file handles partial connectivity. Suppose that nodes A and B cannot reach each other,
+// but can reach all other nodes. Only one of the two can be a member of the ring, and the
+// protocol has to choose. It cannot simply believe whichever node reports the fault first. If
+// it did, A would evict B, then B would rejoin through a third node and evict A, and so on
+// forever.
 //
-// To keep the membership stable, each node includes a connectivity report in its JOIN and merge detect packets.
-// The report lists the peers that the node cannot hear. If the reports show a broken connection between a joining
-// node and a member, the joining node is admitted only if the ring ends up larger. A ring cannot grow forever, so
-// the membership changes eventually stop.
+// To keep the membership stable, each node includes a connectivity report in its JOIN and
+// merge detect packets. The report lists the peers that the node cannot hear. If the reports
+// show a broken connection between a joining node and a member, the joining node is admitted
+// only if the ring ends up larger. A ring cannot grow forever, so the membership changes
+// eventually stop.
 //
-// In particular, the ring never evicts one member in order to admit one joining node. Such a swap would be
-// harmful, because the joining node might already be due for fencing after it dropped out earlier. The cluster
-// would then have to fence both nodes, or would lose quorum.
+// In particular, the ring never swaps one member for one joining node. The joining node might
+// already be due for fencing because it dropped out earlier. After a swap, the cluster would
+// have to fence both nodes, or would lose quorum.
 //
-// The ring waits before it evicts a member in favor of a joining node, because connectivity reports can be out of
-// date. For example, node 1 crashes, and node 2 reports that it cannot hear node 1. After node 1 has restarted,
-// the old report wrongly suggests that the link between nodes 1 and 2 is broken. During the wait, node 2 can hear
-// from node 1 and withdraw the report.
+// Even if an eviction would make the ring larger, the ring first waits, because connectivity
+// reports can be out of date. For example, node 1 crashes, and node 2 reports that it cannot
+// hear node 1. After node 1 has restarted, the old report wrongly suggests that the link
+// between nodes 1 and 2 is broken. During the wait, node 2 can hear from node 1 and withdraw
+// the report.
 
-// minAdmissionWait is the minimum time that the ring waits before it evicts a member in order to admit a joining
-// node. Such an eviction is considered only if the two nodes cannot communicate. The actual wait is
-// minAdmissionWait or the token timeout, whichever is longer.
+// minAdmissionWait is how long the ring waits before it evicts a member that cannot
+// communicate with a joining node. If the token timeout is longer, the ring waits for the
+// token timeout instead.
 //
-// The wait is needed because a node that has just been connected to the network does not reach all peers at the
-// same moment. The reason is that the kernel retries address resolution only once a second for each peer. The wait
-// is long enough for several retries, because a member that was evicted by mistake would be fenced.
+// The wait is needed because a newly connected node does not reach all peers at the same
+// moment: the kernel retries address resolution only once a second for each peer. The wait
+// covers several retries, because a member that was evicted by mistake would be fenced.
 const minAdmissionWait = 3 * time.Second
 
 // A report is another node's latest list of the nodes that it cannot hear.
@@ -219,9 +222,10 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	}
 	settled := c.trackUnreachable(from)
 	helpsBoth := len(best) > len(c.memb) && (len(best) > len(others) || others.subsetOf(best))
-	// Record which joining nodes are refused. If the merge would not benefit both rings, all joining nodes are
-	// refused. This ring lists the refused nodes in its merge detect packets, which tells them to stop trying to
-	// join. A refused node cannot always work that out itself, because it might lack some connectivity reports.
+	// Record which joining nodes are refused. If the merge would not benefit both rings, all
+	// joining nodes are refused. This ring's merge detect packets list the refused nodes, so
+	// that those nodes stop trying to join. They need to be told, because they might lack the
+	// connectivity reports on which the refusal is based.
 	refused := all.minus(c.memb)
 	if helpsBoth {
 		refused = refused.minus(best)
@@ -256,19 +260,23 @@ func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bo
 	return best.has(c.self) && len(best) > len(c.memb)
 }
 
-// isAccuserInDoubt reports whether to ignore a JOIN packet for now, because its sender may be faulty. For example,
-// node 1 (the accuser) declares nodes 2 and 3 failed, but all other members can still hear them. It is then better to
-// exclude node 1 than to lose two healthy nodes.
+// isAccuserInDoubt reports whether to ignore a JOIN packet for now, because its sender may be
+// faulty. For example, node 1 (the accuser) declares nodes 2 and 3 failed, but all other
+// members can still hear them. It is then better to exclude node 1 than to lose two healthy
+// nodes.
 //
-// To find out whether the accused members are alive, this node starts a membership negotiation. The accuser
-// repeats its JOIN packet one join interval later. This node then counts the accused members that have answered in
-// the negotiation. If the count is zero or one, this node accepts the accuser's JOIN packet. If the count is two
-// or more, this node keeps ignoring the accuser. In that case, the accuser is excluded when an accused member
-// declares it failed, or when the consensus timeout expires.
+// To find out whether the accused members are alive, this node starts a membership
+// negotiation. When the accuser repeats its JOIN packet one join interval later, this node
+// counts the accused members that have answered:
 //
-// There is no delay if two members both report that they cannot hear the same node: this node accepts that
-// accusation at once. If this node excluded the first accuser instead, the report of the second accuser would
-// still force the accused node out. The ring would then lose the first accuser for nothing.
+//   - If at most one has answered, this node accepts the JOIN packet.
+//   - If two or more have answered, this node keeps ignoring the accuser. The accuser is
+//     then excluded when an accused member declares it failed, or when the consensus
+//     timeout expires.
+//
+// An accusation is accepted at once if a second member also reports that it cannot hear the
+// accused node. The second report would force the accused node out anyway, so excluding the
+// first accuser would only cost the ring another node.
 func (c *Core) isAccuserInDoubt(from messaging.NodeID, theirFailed nodeSet, repeated bool) bool {
 	if !c.memb.has(from) || theirFailed.has(c.self) {
 		return false

@@ -133,9 +133,10 @@ func (c *Core) processJoin(from messaging.NodeID, j *wire.Join, repeated bool) {
 	default:
 		changed = c.mergeJoin(from, proc, failed)
 	}
-	// Restart the membership negotiation, which broadcasts a JOIN packet. If a negotiation is already in progress,
-	// restart it only if this node's proposal has changed. Otherwise, two nodes that disagree would answer each
-	// other's JOIN packets endlessly. When the consensus timeout expires, two such nodes form separate rings.
+	// Restart the membership negotiation, which broadcasts a JOIN packet. If a negotiation is
+	// already in progress, restart it only if this node's proposal has changed, so that two
+	// nodes that disagree do not answer each other's JOIN packets endlessly. They instead wait
+	// for the consensus timeout and then form separate rings.
 	if changed || c.state != Gather {
 		c.enterGather("join from " + nodeName(from))
 	}
@@ -214,11 +215,12 @@ func (c *Core) checkConsensus() {
 	c.createRing(cand)
 }
 
-// onConsensusTimeout restarts the membership negotiation without the nodes that have not agreed in time.
+// onConsensusTimeout restarts the membership negotiation without the nodes that have not
+// agreed in time.
 //
-// There is one exception. If all nodes have agreed, the commit token might merely be late, so the method postpones
-// the restart by one token timeout. When that time has passed, the method is called with the argument "again" set
-// to true, and does not postpone the restart a second time.
+// If all nodes have agreed, the commit token might merely be late, so the method first waits
+// for one more token timeout. It waits only once: the again argument is true when the method
+// is called at the end of that wait.
 func (c *Core) onConsensusTimeout(why string, again bool) {
 	if c.state != Gather {
 		return

@@ -27,13 +27,13 @@ type pace struct {
 // limit returns how many packets this node may send in one visit.
 func (p *pace) limit(cfg *Config) int { return min(max(p.burst, minBurst), cfg.MaxMessages) }
 
-// measure adjusts the burst limit when the token returns. It takes the number of packets that were sent in the
-// previous visit and the duration of the rotation.
+// measure adjusts the burst limit when the token returns. It takes the number of packets that
+// were sent in the previous visit and the duration of the rotation.
 //
-// The limit grows gradually, to at most twice the size of the previous burst. The reason is that a link can carry
-// a short burst at a higher rate than a long burst. If the node sends no large burst for one token timeout, the
-// limit returns to its initial value. The old measurement is then unreliable, because the traffic might have moved
-// to a slower link.
+// The limit grows gradually, to at most twice the size of the previous burst, because a link
+// that carried a short burst quickly might not sustain that rate. If the node sends no large
+// burst for one token timeout, the limit is reset to its initial value, because the traffic
+// might have moved to a slower link since the last measurement.
 func (p *pace) measure(now time.Duration, sent int, rotation time.Duration, cfg *Config) {
 	if sent < minBurst {
 		if now-p.measuredAt > cfg.Token {

@@ -11,11 +11,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A silence tracks the candidates that send no JOIN packets while a membership is negotiated.
+// A silence tracks the nodes that are candidates for the next ring but send no JOIN packets.
 //
-// Each change of the proposed membership begins a new round, and restarts the consensus timeout. A candidate that
-// stays silent must not get a new timeout in each round. Otherwise, every node that starts or stops meanwhile would
-// prolong the pause of the ring, until the watchdogs reset the healthy nodes.
+// A membership negotiation consists of rounds. Each change of the proposed membership begins a
+// new round, and restarts the consensus timeout. A candidate's silence must therefore be timed
+// across rounds. Otherwise, every node that starts or stops during the negotiation would give
+// the silent candidate a fresh timeout. The ring could then stall until the watchdogs reset
+// the healthy nodes.
 type silence struct {
 	roundBegan time.Duration
 	// since maps each silent candidate to the beginning of the first round in which it did not answer.
@@ -42,8 +44,9 @@ func (s *silence) beginRound(now time.Duration, others nodeSet) {
 // heard records a JOIN packet from a node.
 func (s *silence) heard(n messaging.NodeID) { delete(s.since, n) }
 
-// overdue returns the candidates that have been silent for the given time, beginning in an earlier round. The
-// consensus timeout takes care of those that have only been silent in the current round.
+// overdue returns the candidates that fell silent in an earlier round of the negotiation and
+// have been silent for at least limit. Candidates that fell silent in the current round are
+// left to the consensus timeout.
 func (s *silence) overdue(now, limit time.Duration, candidates nodeSet) nodeSet {
 	return candidates.filter(func(n messaging.NodeID) bool {
 		since, isSilent := s.since[n]

@@ -10,8 +10,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This test checks that a restored Core excludes a silent candidate at the same time as the original. Node 2 never
-// answers. A second round begins when node 3 is declared dead, except in the control.
+// This test checks that a Core's serialized state includes how long each candidate for the
+// next ring has been silent. Node 2 never answers during a membership negotiation, and a
+// restored Core must exclude it at the same time as the original Core. Before the state is
+// saved, node 3 is declared dead, which restarts the consensus timeout. The control case omits
+// that step.
 func TestRestoredCoreRemembersSilentCandidates(t *testing.T) {
 	for name, hasSecondRound := range map[string]bool{"control": false, "second round": true} {
 		t.Run(name, func(t *testing.T) {

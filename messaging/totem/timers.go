@@ -107,14 +107,14 @@ func (c *Core) detectPause() {
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// minPauseAllowance limits how far the token timeout is extended after this process was paused. The extension
-// normally equals the length of the pause. The maximum extension is minPauseAllowance or one token timeout,
-// whichever is longer.
+// minPauseAllowance is used when the token timeout is extended after this process was paused.
+// The extension equals the length of the pause, but is capped at minPauseAllowance or one
+// token timeout, whichever is longer.
 //
-// The value is several seconds, because suspending or migrating a virtual machine takes that long. The extension
-// helps when all nodes run on one host and are paused together: their ring stays intact. The extension is harmless
-// when only one node is paused and the other nodes form a new ring. When the paused node resumes, it learns of the
-// new ring from their packets.
+// The value is several seconds, because suspending or migrating a virtual machine takes that
+// long. If all nodes run on one host and are paused together, the extension keeps their ring
+// intact. If only one node is paused, the extension does no harm. The other nodes form a new
+// ring, and the paused node learns of that ring from their packets when it resumes.
 const minPauseAllowance = 4 * time.Second
 
 // extendTokenTimeout extends the token timeout after this process was paused, because a paused process cannot

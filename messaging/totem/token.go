@@ -93,19 +93,22 @@ func (c *Core) acceptToken(t *wire.Token) {
 	}
 }
 
-// shouldHold reports whether this node should keep the token for a while instead of forwarding it. On an idle
-// ring, the node that sent the most recent message keeps the token, so that it can send again without waiting. If
-// no message has been sent on the ring yet, the member with the lowest ID keeps the token.
+// shouldHold reports whether this node should keep (hold) the token for a while instead of
+// forwarding it. The ring counts as idle once the token has circulated for a while without new
+// messages. On an idle ring, the node that is most likely to send next holds the token, so
+// that it can send without waiting:
 //
-// There is an exception for two nodes that take turns sending, such as a client and a server. If the client sent
-// the most recent message, the server is likely to send the next message. The server therefore gets to hold the
-// token before the client does.
+//   - Normally, that is the node that sent the most recent message.
+//   - If two nodes take turns sending, such as a client and a server, the node whose
+//     turn is next gets to hold the token first.
+//   - If no message has been sent on the ring yet, it is the member with the lowest ID.
 //
-// Normally a node keeps the token only after the token has circulated for a while without new messages. If only one
-// node is sending (see Core.isSoleSender), that node keeps the token right away.
+// A node that is the only sender (see Core.isSoleSender) holds the token right away, without
+// waiting for the ring to become idle.
 //
-// As a side effect, shouldHold sets the field c.held if another node might hold the token. While c.held is set,
-// this node must request the token when it has a message to send (see Core.cancelHold).
+// As a side effect, shouldHold sets c.held if another node might hold the token. While c.held
+// is set, this node must request the token when it has a message to send (see
+// Core.cancelHold).
 func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
@@ -141,9 +144,10 @@ const (
 	// maxTokenStay limits how long one node may keep the token while it sends messages. The token must circulate
 	// now and then, because a member that has missed the latest message can detect the loss only from the token.
 	maxTokenStay = 20 * time.Millisecond
-	// streamGap is the minimum interval between messages at which the sending node still keeps the token. If
-	// messages are submitted faster, the node forwards the token. The messages then accumulate until the token
-	// returns, and several of them can share a packet.
+	// streamGap is a threshold for the interval between a node's messages. If messages are
+	// submitted closer together than this, the node forwards the token instead of keeping it.
+	// The messages then accumulate until the token returns, and several of them can share a
+	// packet.
 	streamGap = 30 * time.Microsecond
 )
 
@@ -157,10 +161,10 @@ func (c *Core) isSoleSender(t *wire.Token) bool {
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyIdleRotations applies when the ring is idle but a member is missing messages. It is the number of rotations
-// that the token must then make before any node may hold it. The token has to keep moving, because the member
-// needs the token to request a retransmission. The number is high because the member delays its request briefly,
-// and on a fast network the token makes many rotations during that delay.
+// lossyIdleRotations is how many rotations the token must make on an idle ring before a node
+// may hold it, if some member is missing messages. That member needs the token to request a
+// retransmission. The number is high because the member waits briefly before it makes the
+// request, and on a fast network the token makes many rotations in that time.
 const lossyIdleRotations = 30
 
 // firstHold is how long a node holds the token when the ring first becomes idle. The hold time doubles with each
@@ -337,20 +341,19 @@ func (c *Core) sendStored() {
 	c.out.send(c.storedTo, c.stored, true)
 }
 
-// These constants speed up token retransmission on a lossy network. A node normally retransmits the token after
-// the interval Config.TokenRetransmit. That interval is longer than the maximum hold time, so a node does not
-// retransmit a token that another node is merely holding.
+// These constants speed up token retransmission on a lossy network. A node normally
+// retransmits the token after Config.TokenRetransmit. That interval is longer than the time
+// for which an idle ring may hold the token, so a held token is not mistaken for a lost one.
 //
-// The normal retransmission interval is too long for a lossy network. Only a few retransmissions fit into one
-// token timeout, and a network that has lost one packet is likely to lose more. With the normal interval, three
-// nodes with 30% packet loss would form a new ring six times a minute. With 50% loss, they would hardly ever have
-// a ring.
+// On a lossy network, however, too few retransmissions fit into one token timeout. With the
+// normal interval, three nodes with 30% packet loss would form a new ring six times a minute.
+// With 50% loss, they would hardly ever have a ring.
 //
-// After a node has had to retransmit the token, it therefore divides its retransmission interval by
-// lossyRetransmitFactor. The node returns to the normal interval after lossyVisits token visits without a
-// retransmission. The shorter interval can expire while another node is merely holding the token. If that might be
-// the case, the retransmission does not restart the count of visits. A ring without packet loss always uses the
-// normal interval.
+// A network that has lost one packet is likely to lose more. After a retransmission, a node
+// therefore divides its interval by lossyRetransmitFactor. It returns to the normal interval
+// after lossyVisits token visits without a retransmission. The short interval can also expire
+// while another node is merely holding the token, so retransmissions that might have this
+// cause are not counted. A ring without packet loss always uses the normal interval.
 const (
 	lossyRetransmitFactor = 8
 	lossyVisits           = 32
@@ -409,9 +412,10 @@ func (c *Core) releaseHold(stay bool) {
 		c.deliverContiguous()
 		return
 	}
-	// Record whether another node might hold the token after this node forwards it. That is possible if no message
-	// has been sent on the ring yet, or if the ring has just become idle. In both cases, this node has to request
-	// the token when it has a message to send.
+	// Record whether another node might hold the token after this node forwards it. If so,
+	// this node has to request the token when it has a message to send. Another node might
+	// hold the token if no message has been sent on the ring yet, or if the ring has just
+	// become idle.
 	c.held = c.storedSeq == 0 || c.unchanged == c.cfg.SeqnoUnchanged
 	c.sendStored()
 	c.awaitTokenArrival()
@@ -431,10 +435,10 @@ func (c *Core) cancelHold() {
 		return
 	}
 	if c.lastMine > 0 && c.lastMine == c.storedSeq {
-		// This node sent the last message, so it would normally hold the token at the next visit. It must not hold
-		// the token this time. After the other nodes receive the HoldCancel packet below, they assume that no node
-		// holds the token. They would therefore not request the token when they need it, and would have to wait
-		// until the hold expires.
+		// This node sent the last message, so it would normally hold the token at the next
+		// visit. Prevent that. The HoldCancel packet below makes the other nodes assume that
+		// nobody holds the token. If this node held it anyway, they would not request the
+		// token when they need it, and would have to wait until the hold expires.
 		c.wanted = true
 	}
 	c.stats.HoldCancels++

@@ -14,12 +14,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The system calls in this file never block. When a socket is empty or full, package net waits for the socket to
-// become ready.
+// The system calls in this file never block. When a socket is empty or full, package net waits
+// for the socket to become ready.
 //
-// This file notifies Go's scheduler only of system calls that are expected to take long, so that other goroutines
-// can run meanwhile. Short system calls bypass the scheduler. If they did not, the scheduler would wake another
-// thread for each packet on a ring with little traffic. Waking a thread costs more than handling the packet.
+// Short calls are made as raw system calls, which bypass Go's scheduler. On a ring with little
+// traffic, the scheduler would otherwise wake another thread for each packet, which costs more
+// than handling the packet. Calls that are expected to take long do notify the scheduler, so
+// that other goroutines can run meanwhile.
 
 // A send call counts as long if it has more than maxShortSendPackets packets. A receive
 // call counts as long if the previous call returned more than maxShortReceiveBytes bytes.

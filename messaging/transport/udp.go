@@ -77,10 +77,10 @@ type socket struct {
 	addrs   map[netip.AddrPort]socketName
 	rejoin  func() error
 	closed  chan struct{}
-	// drainMu is held while a goroutine drains the socket's error queue. Senders wait for this mutex, because
-	// sending cannot succeed until the error queue is empty. The reason is that the kernel sets the socket's
-	// pending error again whenever one error is read and another remains in the queue. While an error is pending,
-	// the next send fails, even if it goes to a different destination.
+	// drainMu is held while a goroutine drains the socket's error queue. Senders wait for this
+	// mutex, because sends keep failing until the queue is empty. Each time an error is read
+	// from the queue, the kernel makes the next queued error the socket's pending error. A
+	// pending error fails the next send, whatever its destination.
 	drainMu sync.Mutex
 }
 

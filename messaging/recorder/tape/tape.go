@@ -128,9 +128,9 @@ func (t *Tape) Groups(c *cpg.Core) *Groups {
 	return &Groups{c, t}
 }
 
-// Deliver calls [cpg.Core.Deliver] and invalidates the cached snapshot of the process groups. As an exception, the
-// snapshot stays valid if the message is a client's multicast and no synchronization is in progress, because such
-// a message does not change the state of the groups.
+// Deliver calls [cpg.Core.Deliver] and invalidates the cached snapshot of the process groups.
+// An ordinary multicast from a client does not change the groups, so it leaves the snapshot
+// valid, unless it arrives during a synchronization.
 func (g *Groups) Deliver(from messaging.NodeID, body []byte) []cpg.Action {
 	if cpg.KindOf(body) != cpg.KindMcast || g.Syncing() {
 		g.t.groups = nil

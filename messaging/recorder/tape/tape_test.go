@@ -219,9 +219,10 @@ func TestOnlyNewestSegmentsAreKept(t *testing.T) {
 	}
 }
 
-// This test checks that every call that changes a state machine is recorded. Each entry of the package variable
-// "methods" must appear in a recording under the correct name. The test has a list of read-only methods, and all
-// remaining methods of the state machines must be on that list.
+// This test checks that every call that changes a state machine is recorded. Each method of a
+// state machine must be either in the table of recorded methods or on the test's list of
+// read-only methods. Each method in the table must appear in a recording under the correct
+// name.
 func TestAllMutatingCallsAreRecorded(t *testing.T) {
 	texts := map[string]bool{}
 	for _, r := range parse(t, dump(makeRecording(t, 0, 1))).Segments[0].Records {
