@@ -252,9 +252,9 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 	case a.Kind == graph.RscOp && r != nil && a.Attr("CRM_meta_interval") == "":
 		w.applyOperation(a, r, bad)
 	case a.Kind == graph.RscOp && r != nil:
-		// While a guest node restarts, the graph might still monitor a resource on that node even though the
-		// resource has moved to another node. Pacemaker's graphs do the same. The resource's state on the guest
-		// node is then uncertain.
+		// While a guest node restarts, the graph might start a monitor on that node for a
+		// resource that has moved to another node. Pacemaker's graphs do the same. Mark the
+		// resource's state on the guest node as uncertain.
 		if _, here := w.roles[placement{historyName(r), a.OnNode}]; !here {
 			w.unsure[placement{historyName(r), a.OnNode}] = true
 		}

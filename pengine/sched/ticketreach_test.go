@@ -53,7 +53,7 @@ func TestRevocationIgnoresDependentBehindLostNode(t *testing.T) {
 	}
 }
 
-// This test checks that revoking a ticket does not cause a second copy of an unrelated
+// This test checks that revoking a ticket does not cause a second copy of another
 // resource. Resource "c" loses its ticket, and stops without waiting for resource "b", which
 // is active on an unreachable node. Skipping that wait must not allow "b" to be started or
 // promoted on another node.

@@ -17,9 +17,9 @@ import (
 // executor. Such a resource is normally probed again. A resource that has been removed from the
 // configuration cannot be probed, so it is assumed to be active and is stopped.
 
-// unpackActiveList reads a node's list of active resources. It must be called before any history is unpacked.
-// Unpacking a history creates resources that are no longer configured, and this function would mistake them for
-// configured resources.
+// unpackActiveList reads a node's list of active resources. It must be called before any
+// history is unpacked. Unpacking a history creates Resource objects for resources that are no
+// longer configured, and this function would mistake those for configured resources.
 func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
 		switch {
@@ -59,7 +59,8 @@ func (c *Cluster) unpackActiveListOfRemovedGuest(n *Node, state *etree.Element) 
 	}
 }
 
-// hasResult reports whether a resource has a history on a node, and none of its operations there is pending.
+// hasResult reports whether a node's history has at least one entry for a resource, and none
+// of these entries is pending. Notifications are ignored.
 func (c *Cluster) hasResult(n *Node, id string) bool {
 	ops := withoutNotifications(c.History(n.Name, id))
 	return len(ops) > 0 && !slices.ContainsFunc(ops, isPendingEntry)
@@ -99,13 +100,14 @@ func (c *Cluster) isProbedOn(historyID string, n *Node) bool {
 	return c.IsConfigured(historyID, r != nil && r.InBundle() && r.Top(true).Bundle.HasNode(n))
 }
 
-// withAssumedHistories returns a node_state in which each resource in n.removedUnprobed has a simulated start in
-// its history. The simulated start causes the scheduler to stop the resource. The node has reported these
-// resources as active, but they cannot be probed, because they are no longer configured. If a resource's real
-// history already shows whether the resource is running, that history is kept.
+// withAssumedHistories makes the scheduler stop the resources in n.removedUnprobed. The node
+// has reported these resources as active, but they cannot be probed, because they are no
+// longer configured. The function therefore adds a simulated start to the history of each one.
+// It skips a resource whose real history already shows whether it is running, and it adds
+// nothing if the node is known to be down.
 //
-// The state argument is the node's node_state element. It is never modified; the additions are made in a copy.
-// Nothing is added if the node is known to be down.
+// The state argument is the node's node_state element. It is never modified; the function
+// returns a copy with the additions.
 func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Element {
 	if len(n.removedUnprobed) == 0 || !n.Online && !n.Unclean || document.At(state, "lrm", "lrm_resources") == nil {
 		return state
@@ -128,12 +130,13 @@ func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Ele
 	return state
 }
 
-// assumedHistory builds an lrm_resource element that shows a resource as started or promoted. If the resource is
-// the connection to a remote node, the result is nil, because the state of a remote node is tracked separately.
+// assumedHistory builds an lrm_resource element that shows a resource as started or promoted.
+// If the resource is the connection to a remote node, the result is nil, because the state of
+// a remote node is tracked separately.
 //
-// If the resource is the connection to a guest node, the function also adds a failed monitor, which causes the
-// guest to be fenced. The connection can be assumed to be broken: if it were working, a refresh would not have
-// erased its history.
+// If the resource is the connection to a guest node, the function also adds a failed monitor,
+// which causes the guest to be fenced. That connection must be broken, because a refresh does
+// not erase the history of a working connection.
 func assumedHistory(e activelist.Entry, n *Node) *etree.Element {
 	history := document.New("lrm_resource", "id", e.ID, "class", e.Class, "type", e.Type)
 	if e.Provider != "" {

@@ -89,10 +89,11 @@ func (n *Node) HasFailCounts() bool {
 	return false
 }
 
-// FailCount returns how often the resource has failed on the node, and the time of the last failure.
+// FailCount returns how often the resource has failed on the node, and the time of the last
+// failure.
 //
-// The resource's failures never expire if an operation with on-fail=block has failed. If the argument op is not
-// nil, FailCount checks only that history entry for such a failure. Otherwise, it checks all of the resource's
+// The failure timeout is ignored if an operation with on-fail=block has failed. FailCount
+// looks for such a failure in the history entry op or, if op is nil, in all of the resource's
 // history entries.
 func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element) (count Score, last time.Time) {
 	name, unique := r.failName(), r.Is(Unique)

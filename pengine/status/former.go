@@ -12,16 +12,19 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This file postpones a configuration change that gives the name of a running remote or guest node to the guest in
-// a different container. The history under that name describes the old machine, and the state of the new container
-// says nothing about the resources on the old machine. The name therefore keeps referring to the old machine until
-// no resources run there.
+// This file postpones two kinds of configuration change that affect the identity of a remote
+// or guest node.
 //
-// A change that renames the guest node of a container is postponed too, because a guest accepts only one
-// connection at a time. The new name takes effect once the connection with the old name has stopped.
+// The first kind assigns the name of a running remote or guest node to the guest of a
+// different container. The history under that name still describes the old machine, and the
+// state of the new container says nothing about the resources there. The name therefore keeps
+// referring to the old machine until that machine runs no resources.
 //
-// Pacemaker applies a change of a guest's name or container at once. For compatibility, this scheduler does the same
-// for a CIB that comes from Pacemaker.
+// The second kind renames the guest node of a container. A guest accepts only one connection
+// at a time, so the new name takes effect once the connection with the old name has stopped.
+//
+// Pacemaker applies both kinds of change at once. For compatibility, this scheduler does the
+// same for a CIB that comes from Pacemaker.
 
 // isFormerMachineInUse reports whether another machine still uses the name that is configured for a container's
 // guest node. The other machine can be a remote node or the guest of another container. If the result is true, the
@@ -91,8 +94,9 @@ func (c *Cluster) keepFormerContainer(r *Resource) {
 		return
 	}
 	former, isInUse := c.machineInUse(r.ID)
-	// A node that runs an older Quorate release might have connected to the new container without updating the
-	// guest's node_state.
+	// Check the connection's history too, because the guest's node_state may be out of date. A
+	// node that runs an older Quorate release can connect to the new container without
+	// updating that node_state.
 	isAdopted := func(h *etree.Element) bool { return document.Get(h, "container") == configured && showsActive(h) }
 	if !isInUse || former == configured || slices.ContainsFunc(c.historiesOf(r.ID), isAdopted) {
 		return
@@ -136,8 +140,10 @@ func (c *Cluster) connectedGuests() map[string][]string {
 // node_state.
 func mayHoldResources(state *etree.Element) bool { return mayHold(state, showsActive) }
 
-// mayHoldGuestResources is like [mayHoldResources] for a guest node. A failed stop in the guest is disregarded if the
-// container is recorded as stopped, because the guest's history is not updated after the guest was disconnected.
+// mayHoldGuestResources is like [mayHoldResources] for a guest node. If the guest's container
+// has stopped, it ignores resources that failed to stop in the guest. They went down with the
+// container, but the guest's history does not show that, because it is not updated after the
+// guest is disconnected.
 func (c *Cluster) mayHoldGuestResources(state *etree.Element, container string) bool {
 	if histories := c.historiesOf(container); len(histories) > 0 && !slices.ContainsFunc(histories, showsActive) {
 		return mayHold(state, showsActiveAfterStop)
@@ -200,7 +206,8 @@ func showsActive(history *etree.Element) bool {
 	return slices.ContainsFunc(ops[max(stop, 0):], mayHaveRun)
 }
 
-// showsActiveAfterStop is like [showsActive], but takes a stop whose agent has reported an error for a success.
+// showsActiveAfterStop is like [showsActive], but treats a stop as successful even if the
+// agent reported an error.
 func showsActiveAfterStop(history *etree.Element) bool {
 	ops, _, stop := SortedHistory(history)
 	return slices.ContainsFunc(ops[stop+1:], mayHaveRun)

@@ -143,8 +143,9 @@ func (c *Cluster) isAwaitingStartDelay(r *Resource, n *Node, op *etree.Element, 
 	return c.Now.Before(late)
 }
 
-// shutdownLock applies the shutdown lock in a resource's history on a node. It ignores the lock if the resource may
-// be active on that node, because clearing a lock deletes the history that says so.
+// shutdownLock applies the shutdown lock that is recorded in a resource's history on a node.
+// It ignores the lock if the resource may be active on that node. Clearing the lock later
+// would delete the history, and the cluster would forget that the resource may be active.
 func (c *Cluster) shutdownLock(e *etree.Element, r *Resource, n *Node) {
 	at, ok := unixAttr(e, "shutdown-lock")
 	if !ok || at.Unix() == 0 || slices.Contains(r.ActiveOn, n) {
@@ -248,17 +249,18 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 			}
 		}
 	}
-	// After a migration, the resource is no longer active on the source node, but still has to be stopped there to
-	// clean up. If the source is a lost remote node, fence it. Otherwise, the remote node would count as idle and
-	// would not be fenced, and the stop could never run. A lost cluster node needs no such handling, because it is
-	// always fenced.
+	// A lost remote node must also be fenced if it is the source of a migration that still
+	// needs its cleanup stop. The resource no longer counts as active there, so the node would
+	// otherwise look idle, and the stop could never run. A lost cluster node needs no such
+	// check, because it is always fenced.
 	needsStop := active || n.IsRemote() && slices.Contains(r.DanglingMigrations, n) && c.IsRunByQuorate()
 	if needsStop && !n.Online && !n.Maintenance && r.Is(Managed) {
 		c.fenceLostNode(r, n)
 	}
 	if active && n.Maintenance && c.IsRunByQuorate() {
-		// Mark the resource as unmanaged. If a managed resource has failed, the scheduler stops it, and a stop on
-		// an offline node would cause that node to be fenced.
+		// The node is in maintenance, so mark the resource as unmanaged now. Otherwise, a
+		// failure of the resource would lead to a stop, and if the node is offline, that stop
+		// would cause the node to be fenced.
 		r.Clear(Managed)
 	}
 	seen := onFail
@@ -307,10 +309,11 @@ func (c *Cluster) fenceLostNode(r *Resource, n *Node) {
 	c.FenceNode(n, reason, false)
 }
 
-// mayRevokeFencing reports whether n is an unclean remote node that the cluster might reconnect instead of
-// fencing. The failed resources on such a node still need to be recovered, because the fencing might never happen.
-// Pacemaker ignores the failures on every unclean node, so the result is always false for a CIB that comes from
-// Pacemaker.
+// mayRevokeFencing reports whether n is an unclean remote node that the cluster might
+// reconnect to instead of fencing it. Failures on an unclean node can normally be ignored,
+// because fencing recovers the resources. On this node, they must still be recovered, because
+// the fencing might never happen. For compatibility, the result is always false for a CIB that
+// comes from Pacemaker.
 func (c *Cluster) mayRevokeFencing(n *Node) bool {
 	return n.IsRemote() && !n.Seen && c.IsRunByQuorate()
 }
@@ -341,7 +344,10 @@ func (c *Cluster) applyOnFail(r *Resource, n *Node, onFail OnFail, active bool) 
 		r.Set(Failed | StopIfFailed)
 		switch {
 		case r.Launcher != nil && (r.InBundle() || r.Is(Removed) && c.IsRunByQuorate()):
-			// A replica's container can run on another node than its connection, also after the replica was removed.
+			// Postpone the container's stop until the container's own node is known. The
+			// container of a bundle replica does not necessarily run on the same node as its
+			// connection. The same is true of a replica that was removed from the
+			// configuration.
 			c.stopNeeded = append([]*Resource{r.Launcher}, c.stopNeeded...)
 		case r.Launcher != nil:
 			c.requestStop(r.Launcher, n)

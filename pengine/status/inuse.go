@@ -25,11 +25,12 @@ const InUseAttr = "remote-in-use"
 // IsMarkedInUse reports whether the node with the given ID has [InUseAttr] in a CIB. The value does not matter.
 func IsMarkedInUse(root *etree.Element, id string) bool { return InUseMark(root, id) != nil }
 
-// InUseValue returns the value of [InUseAttr] for a [ConnectionAddress]. The value is a digest of the address, or
-// "true" if the address is unknown and therefore empty.
+// InUseValue returns the value of [InUseAttr] for a [ConnectionAddress]. The value is a digest
+// of the address, or "true" if the address is empty (unknown).
 //
-// The value is not the address itself, because an administrator might edit a saved configuration and replace every
-// occurrence of the address. That edit must not change the attribute.
+// The attribute has to keep identifying the old machine when the address changes. If it held
+// the address itself, an administrator's search and replace in a saved configuration would
+// change the attribute too.
 func InUseValue(address string) string {
 	if address == "" {
 		return "true"

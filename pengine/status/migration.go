@@ -100,12 +100,15 @@ func (h *entry) handleMigrateToSuccess() {
 		}
 		return
 	}
-	// A connection needs no probe on the target, because it is not established there before migrate_from.
+	// Do not wait for a probe on the target if a connection resource is half migrated. The
+	// target does not connect until migrate_from runs, so the connection cannot be active
+	// there yet.
 	isHandover := r.Is(IsConnection) && from == nil && !sourceNewer && h.isRecordedByQuorate()
 	if t != nil && t.Online && h.isUnknownOn(target) && !isHandover {
-		// The resource has left the source node, and its state on the target node is unknown, so schedule a
-		// recovery. If the resource has in fact arrived safely, the recovery does not affect it. The probe on the
-		// target then finds the resource running, which aborts the transition before the resource is stopped.
+		// The resource has left the source node, and its state on the target node is unknown,
+		// so schedule a recovery. The recovery is harmless if the resource has in fact
+		// arrived. In that case, the probe on the target finds the resource running, which
+		// aborts the transition before the resource is stopped.
 		if from == nil && !sourceNewer && h.isRecordedByQuorate() {
 			r.Set(Failed | StopIfFailed)
 			r.Clear(Migratable)
@@ -133,18 +136,19 @@ func (c *Cluster) isOnlyMigrating(r *Resource) bool {
 	return !slices.ContainsFunc(r.ActiveOn, isThird) && c.IsRunByQuorate()
 }
 
-// wasLostAfterMigration reports whether the resource had already migrated away from the unclean node n when n was
-// lost. If so, the resource no longer runs on n. The function detects only the case in which n was lost during the
-// cleanup stop that follows a successful migration. The last entry in the sorted history of n is then that pending
-// stop.
+// wasLostAfterMigration reports whether the resource had already migrated away from the
+// unclean node n when n was lost, so that the resource no longer runs on n. It detects only
+// the case in which n was lost during the cleanup stop after a successful migration. That
+// pending stop is then the last entry in the sorted history of n.
 //
-// A pending stop overwrites the entry of any earlier start. The history therefore does not show whether the
-// resource returned to n after the migration. The function rules out a return in two cases. In the first case, the
-// stop, the migrate_to and the migrate_from all belong to one transition. In the second case, the resource has
-// been running on the target ever since the migration.
+// The pending stop alone proves nothing. The resource might have returned to n after the
+// migration, and the stop's entry would have overwritten the entry of that start. One of the
+// following must therefore also hold:
 //
-// The second case does not apply to a clone, because the clone's instances share one history. Nor does it apply to
-// a resource that is allowed to start without waiting for fencing.
+//   - The stop, the migrate_to and the migrate_from all belong to one transition.
+//   - The resource has been running on the target ever since the migration. This
+//     does not count for a clone, whose instances share one history, or for a
+//     resource that may start without waiting for fencing.
 func (c *Cluster) wasLostAfterMigration(r *Resource, n *Node, ops []*etree.Element) bool {
 	if !n.Unclean || len(ops) == 0 {
 		return false

@@ -82,9 +82,10 @@ func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Ele
 	if sameTransition(from, h.xml) || !h.changedAfter(target, from) {
 		return from
 	}
-	// The migrate_from entry belongs to an earlier migration, because the resource left the target after that
-	// migrate_from, and the source has run no newer start, stop or migration. Treat the current migration as
-	// unfinished. At worst, this causes one extra stop.
+	// The resource left the target after this migrate_from, and the migrate_to is the source's
+	// latest start, stop or migration. The migrate_from therefore probably belongs to an
+	// earlier migration. Treat the current migration as unfinished. At worst, this causes one
+	// extra stop.
 	return nil
 }
 
@@ -108,10 +109,10 @@ func (h *entry) followsMigration(target string, from *etree.Element) bool {
 // active there.
 func (h *entry) hasTargetActed(source, target string, from *etree.Element) bool {
 	if from == nil && !h.changedAfter(source, h.xml) && h.isRecordedByQuorate() {
-		// Compare the entries by their transitions, because their timestamps come from the clocks of two different
-		// nodes. If the transitions do not reveal the order, assume that the target has run no newer operation. A
-		// wrong assumption costs only an extra stop on the target, because the resource has to be stopped on the
-		// source in any case.
+		// Compare the entries by their transitions, not by their timestamps, which come from
+		// the clocks of two different nodes. If the transitions do not reveal the order,
+		// assume that the target has run no newer operation. At worst, that causes an extra
+		// stop on the target. The resource has to be stopped on the source in any case.
 		for op := range document.Children(h.c.History(target, h.historyID()), "lrm_rsc_op") {
 			if order, known := compareTransitions(op, h.xml); known && order > 0 && changesState(op) {
 				return true

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This file deals with the target of an unfinished migration. The resource may be active there although that node's
-// history does not show it.
+// This file handles the target node of an unfinished migration. The resource may be active on
+// the target even though the target's history does not show the resource as active.
 
 // MigrationsTo returns the IDs of the resources that might have migrated live to a target node, or that might
 // still arrive there. The arguments are the status section and the target's node_state element.
@@ -161,12 +161,12 @@ func (c *Cluster) secureAbsentTarget(r *Resource, target *Node) {
 	}
 }
 
-// secureUnprobedTargets calls [Cluster.secureAbsentTarget] for the target node of each interrupted migration. The
-// source node's history no longer shows these migrations, so the function reads the targets from
-// [UnprobedMigrationsAttr].
+// secureUnprobedTargets calls [Cluster.secureAbsentTarget] for the target node of each
+// interrupted migration that is listed in [UnprobedMigrationsAttr]. That attribute is the only
+// record of these migrations, because they no longer appear in the source node's history.
 //
-// The function also marks the resources in the heldMigrations field as active. For that reason, it must be called
-// after all histories have been read.
+// The function also marks the resources in the heldMigrations field as active, so it must be
+// called after all histories have been read.
 func (c *Cluster) secureUnprobedTargets() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		for pair := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {

@@ -14,10 +14,11 @@ import (
 // seen the resource active, has never tried to start it, and was unable to probe it.
 const KnownActive = "known-active"
 
-// isStopOfNeverActive reports whether the history entry is a failed stop of a resource that has
-// never been seen running on any node. For example, the stop of a bundle fails if the container
-// runtime is missing. Pacemaker fences every node on which such a stop fails, so it may fence the
-// whole cluster.
+// isStopOfNeverActive reports whether the history entry is a failed stop of a resource that
+// has never been seen running on any node. For example, the stop of a bundle fails if the
+// container runtime is missing. Quorate normally blocks such a resource instead of fencing the
+// node. Pacemaker fences every node on which the stop fails, so it may fence the whole
+// cluster.
 func (h *entry) isStopOfNeverActive() bool {
 	if h.task != "stop" || document.Get(h.xml, KnownActive) != "false" {
 		return false
@@ -34,15 +35,17 @@ func (h *entry) isStopOfNeverActive() bool {
 	return true
 }
 
-// isFaultOfFewNodes reports whether the resource's agent fails on only a few nodes, which means that the resource
-// can be recovered on other nodes. A node counts as working if the agent has confirmed that the resource is
-// stopped there. A node counts as broken if the resource's last operation there has any other result. The function
-// returns true if there are more working nodes than broken nodes, or if there is exactly one of each kind.
+// isFaultOfFewNodes reports whether the resource's agent fails on only a few nodes, so that
+// the resource can be recovered on the other nodes. A node is "working" if the agent has
+// confirmed that the resource is stopped there, and "broken" if the last operation there had
+// any other result. The result is true if more nodes are working than broken, or if there is
+// exactly one of each.
 //
-// This check matters after a reboot or a cold start, when the history does not show that the resource has ever
-// run. In that situation, a failed stop normally blocks the resource, and the node is not fenced (see
-// [entry.isStopOfNeverActive]). One broken node could then keep the service down even though the other nodes can
-// run it. If this function returns true, the broken node is therefore fenced as usual.
+// A true result causes the broken node to be fenced after a failed stop. Normally, a node is
+// not fenced if the resource has never been seen running, and the resource is blocked instead
+// (see [entry.isStopOfNeverActive]). After a reboot or a cold start, however, no resource has
+// been seen running. Without this check, one broken node could then keep the service down
+// although other nodes can run it.
 func (h *entry) isFaultOfFewNodes() bool {
 	id := document.ID(h.xml.Parent())
 	working, broken := 0, 0

@@ -72,9 +72,9 @@ type Node struct {
 	// targets of failed migrations that might yet complete. If this node is unclean, the targets of pending
 	// migrations are listed too.
 	MigratingTo []*Node
-	// MigrationPending is set while a migrate_to operation is moving a resource to this node. The scheduler also
-	// sets the field if this node is shutting down and the source of an unfinished migration to this node is about
-	// to be fenced.
+	// MigrationPending is set while a migrate_to operation is moving a resource to this node.
+	// The scheduler also sets the field to delay this node's shutdown if the source of an
+	// unfinished migration to this node is about to be fenced.
 	MigrationPending   bool
 	FeatureSet         string
 	Member, Controller int64 // when the node joined the membership and the controller group

@@ -244,9 +244,9 @@ func (c *Cluster) checkOnFail(r *Resource, task string, op *etree.Element, meta 
 	}
 }
 
-// isInheritedByDemote reports whether the given on-fail value of the promoted role's monitor is also the default
-// on-fail value for the demote operation. Unlike in Pacemaker, the result is false for "ignore". If the cluster
-// ignored a failed demotion, it could promote a second instance.
+// isInheritedByDemote reports whether the demote operation inherits the given on-fail value
+// from the promoted role's monitor. Unlike in Pacemaker, "ignore" is not inherited, because
+// the cluster could promote a second instance if it ignored a failed demotion.
 func isInheritedByDemote(onFail string) bool {
 	switch strings.ToLower(onFail) {
 	case "demote", "ignore", "nothing":

@@ -12,18 +12,17 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// migrateToAttr is an attribute of a migrate_from entry that identifies the migrate_to of the same migration. The
-// value has the form CHECKSUM;KEY. KEY is the transition key of the migrate_to, and CHECKSUM is a checksum of the
-// migrate_from's own transition key.
+// migrateToAttr is an attribute of a migrate_from entry that identifies the migrate_to of the
+// same migration. The value has the form CHECKSUM;KEY. KEY is the transition key of the
+// migrate_to, and CHECKSUM is a checksum of the migrate_from's own transition key.
 //
-// KEY may be followed by the keys of earlier migrations to the same node, separated by spaces. These keys are
-// needed because each migrate_from entry overwrites the previous one, whereas the migrate_to entries remain in the
-// histories of the former source nodes.
+// KEY may be followed by the keys of earlier migrations to the same node, separated by spaces.
+// Each migrate_from entry overwrites the previous one, but the old migrate_to entries remain
+// on their source nodes. The extra keys show that those old migrations have finished.
 //
-// The checksum lets readers detect a value that is left over from an earlier migration. The checksum in [runAttr]
-// is not enough for that, because some older Quorate releases know runAttr but not migrateToAttr. When such a
-// release merges a new entry into the previous entry, it updates runAttr and leaves the stale migrateToAttr in
-// place.
+// The checksum reveals a value that is left over from an earlier migration. [runAttr] does the
+// same job for other attributes, but cannot be used here. Some older Quorate releases update
+// runAttr when they overwrite an entry, but leave a stale migrateToAttr in place.
 const migrateToAttr = "op-migrate-to"
 
 // SetMigrateToKey links a migrate_from entry to the migrate_to that began the migration. The argument "key" is the
@@ -33,9 +32,10 @@ func SetMigrateToKey(from *etree.Element, key string) {
 	document.Set(from, migrateToAttr, runChecksum(from)+";"+key)
 }
 
-// BelongsToMigration reports whether a migrate_from entry belongs to the migrate_to with the given transition key.
-// It does not matter whether the migrate_from succeeded. Both results are false if the entry is nil or does not
-// record the key of any migrate_to. Pacemaker and older Quorate releases never record that key.
+// BelongsToMigration reports whether a migrate_from entry, successful or not, belongs to the
+// migrate_to with the given transition key. The second result is false if that cannot be
+// determined, because the entry is nil or records no migrate_to key. Pacemaker and older
+// Quorate releases never record that key.
 func BelongsToMigration(from *etree.Element, toKey string) (belongs, known bool) {
 	keys := migrateToKeys(from)
 	if len(keys) == 0 {

@@ -12,19 +12,24 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This file lets the cluster remember the order of resources that are deleted while they run. Their groups
-// and constraints leave the configuration with them, so a file system could otherwise be unmounted under its database.
+// This file lets the cluster remember the stop order of resources that are deleted from the
+// configuration while they run. Deleting resources also deletes their groups and constraints.
+// Without a record of the order, the cluster could, for example, unmount a file system while a
+// database is still using it.
 //
-// The scheduler adds a resource's prerequisites as a parameter to each non-recurring operation, and the controller
-// stores that list in the resource's history.
+// The scheduler adds a resource's prerequisites as a parameter to each non-recurring
+// operation, and the controller stores that list in the resource's history.
 
-// PrerequisitesParam is the parameter of an operation that lists the actions that have to wait for the operation's
-// resource. The entries are separated by spaces, and have the form TASK/ID/TASK. For example, "stop/drbd/demote" means
-// that the resource stops before the primitive drbd is demoted. The ID has no instance number.
+// PrerequisitesParam is the name of an operation parameter that lists which actions of other
+// resources must wait for this resource to stop or be demoted. The entries are separated by
+// spaces, and have the form TASK/ID/TASK. For example, "stop/drbd/demote" means that this
+// resource stops before the primitive drbd is demoted. The ID has no instance number.
 const PrerequisitesParam = "CRM_meta_prerequisites"
 
-// prerequisitesAttr is the attribute of a history entry that holds the value of [PrerequisitesParam], in the form
-// CHECKSUM;VALUE. A new entry is merged into the previous one, so the checksum is needed to recognize a leftover value.
+// prerequisitesAttr is the attribute of a history entry that holds the value of
+// [PrerequisitesParam], in the form CHECKSUM;VALUE. The CIB merges each new entry into the
+// previous one, so the attribute can be left over from an earlier operation. The checksum of
+// the operation's transition key reveals such a stale value.
 const prerequisitesAttr = "op-prerequisites"
 
 // SetPrerequisites stores the value of [PrerequisitesParam] in a history entry, unless the value is empty. The entry
@@ -35,7 +40,8 @@ func SetPrerequisites(op *etree.Element, list string) {
 	}
 }
 
-// Prerequisites returns the entries of the list that [SetPrerequisites] has stored. The history entry may be nil.
+// Prerequisites returns the list that [SetPrerequisites] has stored in a history entry, split
+// into its elements. The history entry may be nil.
 func Prerequisites(op *etree.Element) []string {
 	checksum, list, ok := strings.Cut(document.Get(op, prerequisitesAttr), ";")
 	if !ok || checksum != runChecksum(op) {

@@ -113,12 +113,12 @@ func (c *Cluster) keepsResourcesUnconnected(n *Node) bool {
 	return n.RemoteTracked && !n.RemoteAbsent
 }
 
-// markReconnecting sets the Reconnecting flag of each remote node that still runs resources although its
-// connection is stopped. This state occurs, for example, while a connection restarts. The flag is not set if the
-// connection has already failed to start.
+// markReconnecting sets the Reconnecting flag of each remote node that still runs resources
+// although its connection is stopped. This state occurs, for example, while a connection
+// restarts. The flag is not set if the connection has already failed to start.
 //
-// The function does nothing if fencing is enabled. If fencing is disabled, the scheduler ignores the history of a
-// disconnected node. Without the flag, it would therefore start a second copy of the node's resources.
+// The flag is set only if fencing is disabled. In that case, the scheduler normally ignores
+// the history of a disconnected node, and would start a second copy of the node's resources.
 func (c *Cluster) markReconnecting() {
 	if c.Options.FencingEnabled {
 		return
@@ -149,16 +149,19 @@ func (c *Cluster) hasFailed(r *Resource) bool {
 	return false
 }
 
-// isPastConnectionFailure reports whether the entry is an obsolete failure of a remote connection. A failure is
-// obsolete if the connection has been restarted on some node after the failure. If reconnect_interval is set, an
-// obsolete failure must be ignored, because it would otherwise cause the remote node to be fenced.
+// isPastConnectionFailure reports whether the entry is an obsolete failure of a remote
+// connection, meaning that the connection has since been restarted on some node. If
+// reconnect_interval is set, such a failure must be ignored, or it would cause the remote node
+// to be fenced.
 //
-// An obsolete connection failure can remain in the history in three cases. First, reconnect_interval might have
-// been configured only after the failure. Second, a cluster node might be running Quorate's first release. Third,
-// the cluster node might have recorded the failure while it was isolated from the cluster.
+// An obsolete failure can remain in the history for three reasons:
 //
-// The result is false for a failed start or probe. Such a failure can be left to expire, because its only effect
-// is to ban the connection from the cluster node on which it failed.
+//   - reconnect_interval was configured only after the failure.
+//   - A cluster node runs Quorate's first release.
+//   - The cluster node recorded the failure while it was isolated from the cluster.
+//
+// The result is false for a failed start or probe. Such a failure only bans the connection
+// from one cluster node, so it can be left to expire.
 func (h *entry) isPastConnectionFailure() bool {
 	c, r := h.c, h.r
 	if r.ReconnectMS == 0 || h.task == "start" || IsProbe(h.task, h.intervalMS) {

@@ -30,10 +30,10 @@ const ContainerAttr = "container"
 // connection has failed since the guest was last connected. Unlike the failure in the resource's history, it does not expire.
 const StartFailedAttr = "start_failed"
 
-// unpackRecordedRemotes creates the remote nodes that appear in the status section but are no longer configured.
-// Deleting a node from the configuration does not stop the node's resources, so the cluster keeps tracking the
-// node. The tracking ends when both of two conditions are met. First, the node must have stopped its resources or
-// must have been fenced. Second, the history of the node's connection must have been deleted.
+// unpackRecordedRemotes creates the remote nodes that appear in the status section but are no
+// longer configured. Deleting a node from the configuration does not stop the node's
+// resources, so the cluster keeps tracking the node. It forgets the node once the node has
+// stopped its resources or been fenced, and the history of its connection has been deleted.
 func (c *Cluster) unpackRecordedRemotes() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(state, "uname")
@@ -66,14 +66,15 @@ func (c *Cluster) unpackRecordedGuests() {
 	c.linkRemovedGuests()
 }
 
-// unprobedOn returns the resources that are listed in a node's [UnprobedAttr] and still need a probe. It omits
-// each resource that already has a result in the node's history. This check is needed because the attribute can be
-// out of date: a cluster node that runs an older Quorate release does not update the attribute while it hosts the
-// connection.
+// unprobedOn returns the resources that are listed in a node's [UnprobedAttr] and still need a
+// probe. The attribute can be out of date in two ways, and the function corrects both:
 //
-// UnprobedAttr is also out of date if the connection was stopped while the remote node was unreachable. The
-// function therefore adds the resources in [activelist.Attr] if the node is disconnected and is not known to be
-// idle.
+//   - It can list resources that have since been probed, because older Quorate
+//     releases do not update it while they host the connection. Resources that have
+//     a result in the node's history are therefore omitted.
+//   - It can lack resources if the connection was stopped while the remote node was
+//     unreachable. The resources in [activelist.Attr] are therefore added if the
+//     node is disconnected and is not known to be idle.
 func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
 	ids := strings.Fields(document.Get(state, UnprobedAttr))
 	if document.Get(state, "in_ccm") == "false" && document.Get(state, "absent") == "false" {
@@ -111,21 +112,22 @@ func (c *Cluster) IsUntracked(n *Node) bool {
 }
 
 // AwaitsConnection reports whether a remote or guest node must be connected before it can be
-// assigned resources. If the result is false, the scheduler assigns resources right away,
-// and their starts wait for the connection.
+// assigned resources. If the result is false, the scheduler assigns resources right away, and
+// their starts wait for the connection.
 //
-// The result is normally false for a new remote node, but only during the first attempt to connect. Later attempts
-// are treated differently because the node might be powered off. If the scheduler assigned resources to such a
-// node, they would stay stopped for as long as the cluster kept trying to connect.
+// A new remote node normally gets resources right away during the first attempt to connect.
+// After a failed attempt, it has to be connected first. The node might be powered off, and its
+// resources would stay stopped for as long as the cluster kept trying to connect.
 //
-// A guest node is expected to answer as soon as its container starts. The result is therefore true for a guest
-// only if two conditions are met. First, a start of the guest's container or connection has failed. Second, the
-// guest is known to be idle or is about to be fenced. Without the second condition, a resource could start on
-// another node before it had been probed in the guest.
+// A guest node normally gets resources right away, because it should answer as soon as its
+// container starts. It has to be connected first only after a start of its container or
+// connection has failed. Even then, the guest must be known to be idle or be about to be
+// fenced. Otherwise, a resource could start on another node before it had been probed in the
+// guest.
 //
-// The result is always false for a node that already runs resources, because a true result would make the
-// scheduler move those resources away. A resource that is unmanaged and has not failed is ignored here, because it
-// never moves.
+// The result is always false for a node that already runs resources, because the scheduler
+// would move those resources away. Healthy unmanaged resources do not count here, because they
+// never move.
 func (n *Node) AwaitsConnection() bool {
 	needsNode := func(r *Resource) bool { return r.Any(Managed | Failed) }
 	return n.Connection != nil && n.awaitsConnection(n.Connection) && !slices.ContainsFunc(n.Running, needsNode)

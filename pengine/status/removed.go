@@ -51,8 +51,10 @@ func (c *Cluster) createRemovedResource(e *etree.Element, n *Node) *Resource {
 	return r
 }
 
-// inheritFromFormerBundle makes the container, connection or address of a removed replica unmanaged while its bundle is
-// unmanaged or in maintenance. The instance in the container still belongs to the bundle, and would otherwise be killed.
+// inheritFromFormerBundle handles the container, connection or IP address of a replica that
+// was removed from a bundle. It marks that resource as unmanaged while the bundle is unmanaged
+// or in maintenance. Otherwise, the cluster would stop the container and so kill the unmanaged
+// clone instance inside it.
 func (c *Cluster) inheritFromFormerBundle(r *Resource) {
 	for _, b := range c.Resources {
 		if b.Variant != BundleVariant || b.Is(Managed) || !isReplicaPart(b.ID, r.ID, document.Get(r.XML, "type")) || !c.IsRunByQuorate() {
@@ -81,11 +83,15 @@ func isReplicaPart(bundle, id, agent string) bool {
 	return ok && rest != "" && strings.Trim(rest, characters) == "" && (agent != "IPaddr2" || strings.Contains(rest, "."))
 }
 
-// removedUniqueInstance adds the instance with the given ID to a globally unique clone whose clone-max has been lowered.
-// The argument zero is the same primitive in the clone's first instance. As a part of its clone, the removed instance
-// obeys the clone's orders while it stops. Pacemaker treats it as a separate resource, which has no orders.
+// removedUniqueInstance recreates an instance of a globally unique clone that exceeds
+// clone-max, because clone-max has been lowered. The argument id is the ID from the history,
+// such as "db:3", and "zero" is the corresponding primitive of the first instance, such as
+// "db:0".
 //
-// The result is nil if the ID has no instance number, or if removed resources are left running.
+// The instance is added to its clone, so the clone's order constraints apply when it stops.
+// Pacemaker instead treats it as a separate resource without constraints.
+//
+// The result is nil if the ID has no instance number, or if stop-removed-resources is false.
 func (c *Cluster) removedUniqueInstance(zero *Resource, id string) *Resource {
 	clone := zero.Top(false)
 	number, err := strconv.Atoi(strings.TrimPrefix(id, StripInstance(id)+":"))

@@ -55,7 +55,8 @@ const (
 	ConnectFailed // a connection whose start has failed on some node
 	DemoteFailed  // the instance could not be demoted, so it may be promoted until it has stopped
 	ProbePending  // a probe or reload of the active resource is running
-	// PromotionHidden means that a promotion is running, but that the history shows the state before it. See [PromotingAttr].
+	// PromotionHidden means that a promotion is running, although the history in the
+	// scheduler's input does not show it. See [PromotingAttr].
 	PromotionHidden
 )
 

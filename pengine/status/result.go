@@ -56,8 +56,9 @@ func (c *Cluster) newEntry(r *Resource, n *Node, op *etree.Element) (h entry, ok
 	switch h.task {
 	case "monitor", "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "asyncmon":
 	default:
-		// Treat every recurring action like a monitor, whatever its name is. Pacemaker 3 instead ignores all
-		// actions other than those in the previous case.
+		// Ignore other actions unless they are recurring. A recurring action is treated like a
+		// monitor, whatever its name is. For a CIB that comes from Pacemaker, ignore recurring
+		// actions too, as Pacemaker 3 does.
 		if h.intervalMS == 0 || !c.IsRunByQuorate() {
 			return h, false
 		}
@@ -144,12 +145,12 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	}
 }
 
-// inheritsPromotedRole reports whether the instance was already promoted when this entry's operation began, and is
-// still promoted afterward.
-//
-// A last_failure entry stays in the history even if the instance is demoted later. The role in a last_failure
-// entry is therefore trusted only if the history has no other result. The function returns false for a stop, which
+// inheritsPromotedRole reports whether this entry shows that the instance was already promoted
+// when the operation began, and is still promoted now. It returns false for a stop, which
 // [showsFailedDemotion] handles.
+//
+// The role in a last_failure entry can be out of date, because that entry stays in the history
+// after a later demotion. It is therefore trusted only if the history has no other result.
 func (h *entry) inheritsPromotedRole() bool {
 	if Annotation(h.xml, RoleAttr) != RolePromoted.String() || h.task == "stop" || !h.r.Top(false).Is(Promotable) {
 		return false
@@ -161,12 +162,14 @@ func (h *entry) inheritsPromotedRole() bool {
 	return last == nil || isPendingEntry(last) && isProbeEntry(last)
 }
 
-// beganUnpromoted reports whether this entry proves that the instance was not promoted when the entry's operation
-// began. Such a proof overrides older entries that show the promoted role. For example, the entry of a monitor for
-// the promoted role stays in the history, whereas the entries of a later demotion and stop can be overwritten.
+// beganUnpromoted reports whether this entry proves that the instance was not promoted when
+// the entry's operation began. The entry of a start, stop, reload or simulated failure proves
+// that if it has no [RoleAttr]. Entries from Pacemaker or from older Quorate releases prove
+// nothing, because they never have that attribute.
 //
-// The entry of a start, stop, reload or simulated failure proves that the instance was not promoted if the entry
-// has no [RoleAttr]. This rule does not apply to an entry that Pacemaker or an older Quorate release has written.
+// The proof is needed to override older entries that still show the promoted role. For
+// example, the entry of a monitor for the promoted role stays in the history even after the
+// entries of a later demotion and stop have been overwritten.
 func (h *entry) beganUnpromoted() bool {
 	if h.intervalMS > 0 || Annotation(h.xml, SequenceAttr) == "" || Annotation(h.xml, RoleAttr) != "" {
 		return false
@@ -446,8 +449,8 @@ func (h *entry) handlePending(lastFailure *etree.Element) {
 	r := h.r
 	switch h.task {
 	case "monitor":
-		// The history records a pending reload as a probe whose expected result is success. That entry overwrites
-		// the entry of the start, so it implies that the resource is active.
+		// A pending reload is recorded as a probe that expects to find the resource running.
+		// Its entry has overwritten the entry of the start, so treat the resource as active.
 		if h.intervalMS == 0 && h.target == ExitOK && h.c.IsRunByQuorate() {
 			r.Set(ProbePending)
 			if r.Role < RoleStarted {
@@ -489,11 +492,12 @@ func (h *entry) handlePending(lastFailure *etree.Element) {
 	}
 }
 
-// IsRunning reports whether the operation in the history entry op has yet to return its first result. The history
-// argument is the lrm_resource element that contains op.
+// IsRunning reports whether the operation in the history entry op has yet to return its first
+// result. The history argument is the lrm_resource element that contains op.
 //
-// A pending entry is not enough for a true result. If the first run of a recurring operation fails, the failure
-// gets a separate entry, and the pending entry stays in the history.
+// An entry can look pending although its operation has returned. If the first run of a
+// recurring operation fails, the failure gets a separate entry, and the pending entry stays in
+// the history. IsRunning returns false in that case.
 func IsRunning(history, op *etree.Element) bool {
 	failure := document.ChildWith(history, "lrm_rsc_op", "id", document.ID(history)+"_last_failure_0")
 	hasFailed := failure != nil && HistoryInterval(op) > 0 &&

@@ -46,8 +46,9 @@ const (
 	runAttr = "op-run"
 )
 
-// PromotingAttr marks the lrm_resource element of an instance whose running promotion was removed from the scheduler's
-// input. The attribute never appears in the live CIB.
+// PromotingAttr marks the lrm_resource element of an instance whose promotion is in progress.
+// Replanning hides running promotions from the scheduler's input, and sets this attribute in
+// their place. The attribute never appears in the live CIB.
 const PromotingAttr = "promoting"
 
 // IsRunByQuorate reports whether the CIB comes from a Quorate cluster rather than from Pacemaker. The

@@ -3,13 +3,13 @@
 
 package status
 
-// MergeSort is a stable merge sort that makes the same comparisons as GLib's list sort,
-// which Pacemaker's scheduler uses.
+// MergeSort is a stable merge sort that makes the same comparisons as GLib's list sort, which
+// Pacemaker's scheduler uses.
 //
-// The choice of algorithm matters because the comparison of history entries by age is not always transitive. A
-// pending entry is compared by transition number with the entries that the same DC initiated, but always counts as
-// newer than the entries from other DCs. These comparisons can form a cycle, and different stable sorts can then
-// produce different orders.
+// The algorithm has to match because the comparison of history entries by age is not always
+// transitive, so different stable sorts can produce different orders. The cause is the rule
+// for a pending entry. It is compared by transition number with entries from the same DC, but
+// always counts as newer than entries from other DCs.
 func MergeSort[T any](list []T, cmp func(a, b T) int) {
 	if len(list) < 2 {
 		return

@@ -70,13 +70,14 @@ func (c *Cluster) unpackStatus() {
 	c.secureUnprobedTargets()
 }
 
-// isUnknownButUnused reports whether a remote node's state is unknown only because the node has never been connected.
-// Such a node is exempt from startup fencing, even if its connection is disabled or banned.
+// isUnknownButUnused reports whether a remote node is exempt from startup fencing because it
+// has never been connected. The exemption applies even if the node's connection is disabled or
+// banned.
 //
-// The node is always exempt once an attempt to connect has failed. Until then, the node is exempt only if its
-// connection is managed. An unmanaged connection is treated differently because the cluster might have lost its
-// records of the node while resources were still running there. For a CIB that comes from Pacemaker, the node is
-// exempt only after a failed attempt to connect.
+// If the connection is unmanaged, the node is exempt only after an attempt to connect has
+// failed. Until then, the node might be running resources of which the cluster has lost all
+// records. For a CIB that comes from Pacemaker, a managed connection is treated in the same
+// way.
 func (c *Cluster) isUnknownButUnused(n *Node) bool {
 	if !n.IsRemote() || !c.wasNeverUsed(n) {
 		return false
@@ -315,8 +316,10 @@ func (n *Node) isFencingRequested() bool {
 // TerminateAttr is the transient node attribute with which an administrator requests the fencing of a node.
 const TerminateAttr = "terminate"
 
-// TerminatePending is the value that the DC gives [TerminateAttr] when the node is lost. It still requests fencing.
-// Older releases ignore this value, whereas they take a lost node with a true value for one that has been fenced.
+// TerminatePending is the value to which the DC changes [TerminateAttr] when the node is lost.
+// Like "true", the value requests fencing. The DC does not keep "true", because older releases
+// assume that a lost node with that value has already been fenced. Those releases ignore
+// TerminatePending.
 const TerminatePending = "pending"
 
 // IsFencingRequest reports whether a value of the attribute [TerminateAttr] requests fencing.
