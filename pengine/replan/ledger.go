@@ -197,7 +197,7 @@ func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 	}
 }
 
-// markPromotion tells the scheduler that a promotion is in progress, although [Ledger.Show]
+// markPromotion shows the scheduler that a promotion is in progress, although [Ledger.Show]
 // hides the promote action itself. It sets an attribute in the resource's history. The
 // scheduler needs this information if the promoted role depends on a ticket with
 // loss-policy=fence. If that ticket is lost, the node must be fenced without waiting for the

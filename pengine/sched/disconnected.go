@@ -54,7 +54,7 @@ func (a *action) keepsRoleUnattended() bool {
 
 // mayLoseUnmanaged reports whether the unmanaged resources on node n might be down by the time
 // a dependent starts. That is the case if n is disconnected, or if n is a guest node whose
-// container stops. A clean disconnection is no exception, because a node that crashes or shuts
+// container stops. A clean disconnection counts as well, because a node that crashes or shuts
 // down during maintenance is also recorded as cleanly disconnected.
 func (s *scheduler) mayLoseUnmanaged(n *node) bool { return s.lacksConnection(n) || s.endsGuest(n) }
 

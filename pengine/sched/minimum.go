@@ -103,7 +103,7 @@ func (a *action) delayMigrations() {
 
 // keepsRole reports whether at least one instance of the resource keeps its role throughout
 // the transition. The role is Started if the task is a stop, and Promoted if the task is a
-// demotion. All primitives of the instance must keep the role. An instance does not count if
+// demotion. All primitives of the instance must keep the role. An instance is ignored if
 // its start or promotion is still pending.
 func (r *rsc) keepsRole(task string) bool {
 	isPending := func(p *rsc) bool {

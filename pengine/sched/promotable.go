@@ -428,7 +428,7 @@ func (c *colocation) applyToPromotionPriority(dependent, primary *rsc) score {
 }
 
 // adjustPromotionPriority applies a colocation to the promotion priority of the dependent
-// instance, and returns the score that it applied. The argument hasPartner says whether a
+// instance, and returns the score that it applied. The argument hasPartner is true if a
 // matching instance of the primary resource exists. If so, the colocation's score is added to
 // the priority. If not, a mandatory colocation sets the priority to -INFINITY.
 func (c *colocation) adjustPromotionPriority(dependent *rsc, hasPartner bool) score {

@@ -12,7 +12,7 @@ import (
 
 // This test checks that the orderings recorded in the operation history never stall a
 // transition. Each case generates a random configuration, deletes or renames some resources,
-// and gives the remaining resources new order and location constraints. The recorded orderings
+// and adds new order and location constraints for the remaining ones. The recorded orderings
 // must not add a cycle to the graph, or make an action wait for an action that is missing from
 // the graph.
 func TestRecordedOrdersStallNoAction(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 
 // followsTicketLoss reports whether the action is a stop or demotion that is required because
 // the resource lacks a ticket. If only the promoted role needs the ticket, the stop of an
-// unpromoted instance does not count.
+// unpromoted instance is ignored.
 func (a *action) followsTicketLoss() bool {
 	r := a.rsc
 	return endsRole(a.task) && !a.is(optional) && r.isVariant(status.Primitive) &&

@@ -126,7 +126,7 @@ func (c *Cluster) IsUntracked(n *Node) bool {
 // guest.
 //
 // The result is always false for a node that already runs resources, because the scheduler
-// would move those resources away. Healthy unmanaged resources do not count here, because they
+// would move those resources away. Healthy unmanaged resources are ignored here, because they
 // never move.
 func (n *Node) AwaitsConnection() bool {
 	needsNode := func(r *Resource) bool { return r.Any(Managed | Failed) }
