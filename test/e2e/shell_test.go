@@ -245,8 +245,9 @@ func (p shellSession) failWebServer() {
 	p.typeLine("op monitor interval=1s timeout=20s", "changes pending")
 	p.typeLine("c", `\+ primitive webserver lsb:httpd op monitor`)
 	lab.Until(p.t, settleTimeout, "the restart", func() error { return p.try(n, "/etc/init.d/httpd", "status").Err() })
-	// Make httpd appear stopped while its port stays in use. Renaming the PID file has that effect, because the
-	// running server then belongs to a second init script, which is named "squatter".
+	// Make httpd appear stopped while its port stays in use. To do so, give its PID file to a
+	// second init script, which is named "squatter". The running server then appears to belong
+	// to that script.
 	p.run(n, "mv", "/run/httpd.pid", "/run/squatter.pid")
 	p.runOn("node2", "webip", "webserver")
 	p.typeLine("status", "Failed Resource Actions", "webserver.start.* on node1")

@@ -7,9 +7,11 @@ import (
 	"testing"
 )
 
-// This test checks that the failed stop command of a late worker is noticed if a probe has found the service. The
-// service already runs when it becomes a resource. It later starts a worker that holds the floating IP address, and
-// crashes before its next monitor. In the control, the cluster has started the service.
+// This test checks that the cluster notices the failed stop command of a worker unit, even if
+// the cluster did not start the worker's service itself. The service is already running when
+// it is configured as a resource, so a probe finds it. The service later starts the worker,
+// which holds the floating IP address and has BindsTo= on the service. The service then
+// crashes before its next monitor. In the control case, the cluster starts the service.
 func TestFailedStopOfLateWorkerOfAdoptedServiceIsNoticed(t *testing.T) {
 	for _, title := range []string{"control", "adopted"} {
 		t.Run(title, func(t *testing.T) {
@@ -33,8 +35,10 @@ func TestFailedStopOfLateWorkerOfAdoptedServiceIsNoticed(t *testing.T) {
 	}
 }
 
-// This test checks that a mount that was once a Filesystem resource stops with its unit after it has lost its file. The
-// administrator hands the mount over to the unit in maintenance mode. In the control, the mount was never a resource.
+// This test checks that a mount stops together with a service even if the mount used to be a
+// Filesystem resource. In maintenance mode, an administrator deletes the Filesystem resource,
+// and adds a mount unit that is tied to the service with PartOf=. The mount's unit file is
+// later removed, and the service moves. In the control case, the mount was never a resource.
 func TestMountOfDeletedFilesystemResourceStopsWithItsUnit(t *testing.T) {
 	const mountFile = "/etc/systemd/system/srv-data.mount"
 	for _, title := range []string{"control", "former resource"} {

@@ -5,9 +5,10 @@ package e2e
 
 import "testing"
 
-// This test checks that the failed stop command of a worker is noticed after the start of the resource has failed.
-// The worker starts first and holds the floating IP address. Because of BindsTo=, systemd stops the worker as soon as
-// the start of the resource's unit fails, which is before lrmd looks at the unit again.
+// This test checks that the cluster notices the failed stop command of a worker unit after the
+// resource's own start has failed. The worker starts before the resource's unit, and holds the
+// floating IP address. The worker has BindsTo= on the resource's unit, so systemd stops the
+// worker as soon as that unit fails to start. This happens before lrmd checks the unit again.
 func TestFailedStopOfBoundWorkerIsNoticedAfterFailedStart(t *testing.T) {
 	for _, tc := range []struct{ name, tie, stop string }{
 		{"control with a working command", "BindsTo", deleteAddressCommand},
@@ -26,9 +27,11 @@ func TestFailedStopOfBoundWorkerIsNoticedAfterFailedStart(t *testing.T) {
 	}
 }
 
-// This test checks that an earlier, successful stop of a part does not get a node fenced. systemd has killed a leftover
-// process in that stop, and so still marks the part as failed. The next start of the resource times out while the
-// part's start job is waiting, so the part has never run again. In between, systemd re-executes itself.
+// This test checks that a node is not fenced because of an outdated "failed" state of a worker
+// unit. The worker is tied to the resource's unit with PartOf=. It has stopped successfully,
+// but systemd marks it as failed because systemd had to kill a leftover process. systemd then
+// re-executes itself. The next start of the resource times out while the worker's start job is
+// still queued, so the worker never runs again and keeps its old state.
 func TestPartThatNeverStartedAgainCausesNoFencing(t *testing.T) {
 	const leftover = "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep 1000 &'\nTimeoutStopSec=2\n"
 	for _, tc := range []struct{ name, command string }{

@@ -13,7 +13,8 @@ import (
 
 const dataMount = "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n"
 
-// startWithBusyMount starts app.target on node1 with the given stop operation, and makes /srv/data busy there.
+// startWithBusyMount starts the resource app.target on node1, and keeps /srv/data busy on that
+// node. The argument stop holds the options of the resource's stop operation.
 func (c *cluster) startWithBusyMount(stop string) {
 	c.t.Helper()
 	node := c.Node(1)
@@ -35,8 +36,10 @@ func (c *cluster) checkMountedOnce() {
 	})
 }
 
-// This test checks that a probe finds the busy mount that has made the stop of a target fail. The resource has
-// on-fail=block, and the administrator runs a cleanup while the file system is still mounted.
+// This test checks that a probe does not report a systemd target as stopped while one of its
+// file systems is still mounted. The stop of the target fails because the file system is busy.
+// The resource has on-fail=block, and an administrator runs a cleanup while the file system is
+// still mounted.
 func TestProbeFindsBusyMountAfterFailedStop(t *testing.T) {
 	for _, tc := range []struct {
 		name, tie   string

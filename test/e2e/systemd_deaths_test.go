@@ -42,8 +42,9 @@ func (c *cluster) checkDaemonsAreRestarted(t *testing.T, signal string, agents .
 	}
 }
 
-// This test checks that the cluster restarts a dead daemon that runs as a part of an umbrella unit (see
-// umbrellaService). It covers the resource classes systemd, service and lsb. The init scripts pass every action on
+// This test checks that the cluster restarts a dead daemon if the resource is an umbrella
+// unit, which does nothing itself and only starts the daemon's unit (see umbrellaService). It
+// covers the resource classes systemd, service and lsb. The init scripts pass every action on
 // to systemd.
 func TestDeadDaemonOfUmbrellaUnitIsRestarted(t *testing.T) {
 	files := map[string]string{}
@@ -56,9 +57,10 @@ func TestDeadDaemonOfUmbrellaUnitIsRestarted(t *testing.T) {
 	clusterWithUnits(t, files).checkDaemonsAreRestarted(t, "KILL", "systemd:dbunit", "service:dbservice", "lsb:dblsb")
 }
 
-// This test checks that the cluster restarts Debian's PostgreSQL after the server is killed. The package has both
-// an umbrella unit (see umbrellaService) and an init script. The resource class "service", which the test uses,
-// prefers the script.
+// This test checks that the cluster restarts Debian's PostgreSQL after the server is killed.
+// The package has both an init script and an umbrella unit, which only starts the units of the
+// actual servers (see umbrellaService). The test uses the resource class "service", which
+// prefers the init script.
 func TestDebianPostgreSQLIsRestartedAfterCrash(t *testing.T) {
 	c := clusterWithUnits(t, nil)
 	node := c.Node(1)

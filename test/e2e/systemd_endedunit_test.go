@@ -43,8 +43,10 @@ func (c *cluster) checkUnitRunsOnlyOnNode2(unit string) {
 	}
 }
 
-// This test checks that the parts of an ended unit are stopped even if they are not active services. One part is a
-// timer, and the other is a long job, which systemd shows as "activating" while it runs.
+// This test checks that the units that are tied to a service with PartOf= are stopped after
+// the service's daemon has exited, even if they are not active services. In one case, the tied
+// unit is a timer. In the other case, it is a long-running oneshot job, which systemd shows as
+// "activating" while it runs.
 func TestEndedUnitLeavesNoTimerOrJobRunning(t *testing.T) {
 	for part, text := range map[string]string{
 		"job.timer":    "[Timer]\nOnActiveSec=1\nOnUnitActiveSec=1\nAccuracySec=100ms\n",
@@ -69,7 +71,8 @@ func TestEndedUnitLeavesNoTimerOrJobRunning(t *testing.T) {
 	}
 }
 
-// This test checks that a part that is named in PropagatesStopTo= is stopped after the file that named it is gone.
+// This test checks that a worker unit stops together with a service that lists the worker in
+// PropagatesStopTo=, even after the service's unit file has been removed.
 func TestPropagatedStopOutlastsUnitFile(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", standbyOfNode1},
@@ -86,8 +89,10 @@ func TestPropagatedStopOutlastsUnitFile(t *testing.T) {
 	}
 }
 
-// This test checks that a failed stop command is still noticed after the administrator's next systemctl command. In
-// a restart, the start fails because the address is still there.
+// This test checks that a later systemctl command does not hide the failure of a unit's stop
+// command. In maintenance mode, an administrator either stops and masks the unit, or restarts
+// it. In the restart case, the failed stop leaves the IP address in place, so the start fails
+// too.
 func TestLaterCommandDoesNotHideFailedStopCommand(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", "systemctl stop vip"},
@@ -109,7 +114,9 @@ func TestLaterCommandDoesNotHideFailedStopCommand(t *testing.T) {
 	}
 }
 
-// This test checks that the parts of an ended unit stop in the order that After= gives them.
+// This test checks that the units that are tied to a service with PartOf= stop in the order
+// that their After= settings require. This must hold even if the service's unit file has
+// become invalid and its daemon has exited.
 func TestPartsOfUnloadableUnitStopInOrder(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", invalidateApp + crashApp},

@@ -8,16 +8,19 @@ import (
 	"testing"
 )
 
-// awaitMonitors waits until the cluster has no action left. That includes the first run of every monitor that
-// maintenance mode has canceled.
+// awaitMonitors waits until the cluster has no pending actions. Tests call it after
+// maintenance mode has ended, to wait until every monitor that the maintenance canceled has
+// run again.
 func (c *cluster) awaitMonitors() {
 	c.t.Helper()
 	c.run(c.Node(1), "crm_resource", "--wait", "--timeout=60s")
 	c.awaitIdle()
 }
 
-// handOverToApp makes a running unit a part of the resource r0, in maintenance mode. If isResource is set, the unit is
-// first a resource of its own, which is deleted without a stop. The file /root/part replaces the unit's file.
+// handOverToApp returns a cluster in which an already running unit has been tied to
+// app.service, which is the resource r0. The change is made in maintenance mode, by replacing
+// the unit's file with /root/part. If isResource is true, the unit begins as a separate
+// resource, and that resource is deleted without being stopped.
 func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]string) *cluster {
 	t.Helper()
 	files["app.service"] = idleService
@@ -45,7 +48,9 @@ func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]
 	return c
 }
 
-// This test checks that a busy mount fails the stop of its unit, even if the mount was once a systemd resource.
+// This test checks that the stop of a service fails if a mount that is tied to the service
+// with PartOf= is busy. This must hold even if the mount used to be a separate systemd
+// resource.
 func TestBusyMountOfDeletedSystemdResourceFailsStop(t *testing.T) {
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {
@@ -64,7 +69,9 @@ func TestBusyMountOfDeletedSystemdResourceFailsStop(t *testing.T) {
 	}
 }
 
-// This test checks that the failed stop command of a oneshot part is noticed, even if the part was once a resource.
+// This test checks that the cluster notices the failed stop command of a oneshot unit that is
+// tied to a resource with PartOf=. This must hold even if that unit used to be a separate
+// resource.
 func TestFailedStopOfDeletedSystemdResourceIsNoticed(t *testing.T) {
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {
@@ -78,8 +85,11 @@ func TestFailedStopOfDeletedSystemdResourceIsNoticed(t *testing.T) {
 	}
 }
 
-// This test checks that the failed stop command of a oneshot part is noticed however the part ceased to be a resource.
-// The resource "old" is deleted in maintenance mode, and its unit then becomes a part of the resource r0.
+// This test checks that the cluster notices the failed stop command of a oneshot unit that
+// used to be a separate resource. In maintenance mode, an administrator deletes the resource
+// "old", and ties its unit to the resource r0 with PartOf=. The cases vary the circumstances
+// of the deletion. For example, the unit is first stopped by hand, or the resource's ID is
+// reused.
 func TestFailedStopOfFormerResourceIsNoticedAfterHandover(t *testing.T) {
 	const (
 		remove  = "crm -F configure delete old; crm_resource --refresh"
@@ -125,8 +135,9 @@ func TestFailedStopOfFormerResourceIsNoticedAfterHandover(t *testing.T) {
 	}
 }
 
-// This test checks that a probe notices the running part of a crashed service, even if the part was once a resource
-// that an administrator stopped by hand.
+// This test checks that a probe does not report a crashed service as stopped while a worker
+// unit is still running. The worker is tied to the service with PartOf=. It used to be a
+// separate resource, which an administrator stopped by hand and then deleted.
 func TestProbeNoticesLeftoverPartThatWasOnceResource(t *testing.T) {
 	worker := addressUnit("oneshot", deleteAddressCommand)
 	c := startAppOnNode1(t, "2s", map[string]string{

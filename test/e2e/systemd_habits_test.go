@@ -65,9 +65,10 @@ func TestProbeDetectsRunningPartOfCrashedUnit(t *testing.T) {
 	}
 }
 
-// This test checks that the start of an umbrella unit completes only when its parts have started. The resource
-// app.service is ordered after suite.service, so it must not start before db.service, which is a part of
-// suite.service.
+// This test checks that the start of an umbrella unit completes only when the units that do
+// its work have started (see umbrellaService). The umbrella unit suite.service starts
+// db.service. The resource app.service is ordered after suite.service, so it must not start
+// before db.service.
 func TestStartWaitsForPartsOfUnit(t *testing.T) {
 	for _, order := range []string{"Before", "After"} {
 		t.Run(order, func(t *testing.T) {
@@ -83,8 +84,9 @@ func TestStartWaitsForPartsOfUnit(t *testing.T) {
 	}
 }
 
-// This test checks that the status shows a failure when the only daemon of a resource is killed. The daemon runs
-// either in the resource's own unit or in a part of that unit.
+// This test checks that the status shows a failure when the only daemon of a resource is
+// killed. The daemon runs either in the resource's own unit or in a second unit that is tied
+// to it.
 func TestKilledDaemonIsReportedAsResourceFailure(t *testing.T) {
 	files := map[string]string{
 		"plain.service": idleService,

@@ -18,8 +18,9 @@ func (c *cluster) checkAddressMovesToNode2() {
 	}
 }
 
-// This test checks that the stop of a crashed service also stops its parts if systemd can no longer load the
-// service's unit file. The part holds the floating IP address.
+// This test checks that stopping a crashed service also stops a worker unit that is tied to
+// the service with PartOf=. This must hold even if systemd can no longer load the service's
+// unit file. The worker holds the floating IP address.
 func TestStopOfUnloadableUnitStopsItsParts(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control with only a crash", crashApp},

@@ -11,8 +11,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// unitsWithIdlePart returns a target whose part spare.service is skipped because of a condition, and an unrelated
-// service whose PID file is /run/other.pid. The argument is the PID file of the skipped part.
+// unitsWithIdlePart returns the files of a systemd target and of an unrelated service, whose
+// PID file is /run/other.pid. The unit spare.service is tied to the target with PartOf=, but
+// never starts, because its start condition is not met. The argument is the PID file of
+// spare.service.
 func unitsWithIdlePart(pidFile string) map[string]string {
 	return map[string]string{
 		"/usr/local/bin/otherctl": "#!/bin/sh\nsleep infinity &\necho $! >/run/other.pid\n",
@@ -24,8 +26,9 @@ func unitsWithIdlePart(pidFile string) map[string]string {
 	}
 }
 
-// This test checks that the stop of a target does not terminate the daemon of another resource. That daemon uses
-// the same PID file as a part of the target that has never started. In the control case, the files differ.
+// This test checks that the stop of a systemd target does not kill the daemon of another
+// resource. A unit that is tied to the target has never started, but names the same PID file
+// as that daemon. In the control case, the two PID files differ.
 func TestStopOfTargetSparesDaemonInPIDFileOfIdlePart(t *testing.T) {
 	for _, tc := range []struct{ name, pidFile string }{{"control", "/run/spare.pid"}, {"same file", "/run/other.pid"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -43,8 +46,9 @@ func TestStopOfTargetSparesDaemonInPIDFileOfIdlePart(t *testing.T) {
 	}
 }
 
-// This test checks that an unreadable PID file of a part that has never started does not block the actions of
-// other resources. A named pipe stands for a file on a hung network file system. The control case has no pipe.
+// This test checks that a PID file on a hung file system does not block the actions of other
+// resources. The file belongs to a unit that is tied to a systemd target but has never
+// started. A named pipe simulates the hang. The control case has no pipe.
 func TestBlockedPIDFileOfIdlePartDoesNotBlockOtherResources(t *testing.T) {
 	for _, tc := range []struct{ name, fault string }{{"control", "true"}, {"blocked", "mkfifo /run/spare.pid"}} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -13,7 +13,9 @@ const (
 	maskApp    = "ln -sf /dev/null " + appFile + "; systemctl daemon-reload; "
 )
 
-// This test checks that a running part stops with its unit after the part's own file, which holds PartOf=, is gone.
+// This test checks that a running worker unit still stops together with its service after the
+// worker's unit file has been removed or masked. That file contained the PartOf= line that
+// tied the worker to the service.
 func TestPartThatLostItsFileStopsWithItsUnit(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
@@ -31,8 +33,9 @@ func TestPartThatLostItsFileStopsWithItsUnit(t *testing.T) {
 	}
 }
 
-// This test checks that the stop of a masked or removed unit succeeds if systemd is already stopping its part. The
-// part takes two seconds to stop, and may be stopped only through its unit.
+// This test checks that the stop of a masked service succeeds if systemd is already stopping a
+// worker unit that is tied to the service with PartOf=. The worker takes two seconds to stop.
+// It has RefuseManualStop=yes, so it cannot be stopped directly.
 func TestStopOfMaskedUnitWaitsForPartThatRefusesManualStop(t *testing.T) {
 	for _, tc := range []struct{ name, setting, command string }{
 		{"control with an intact file", "RefuseManualStop=yes\n", ""},
@@ -50,8 +53,10 @@ func TestStopOfMaskedUnitWaitsForPartThatRefusesManualStop(t *testing.T) {
 	}
 }
 
-// This test checks that a probe does not restart a healthy resource because of an idle timer on a node where the
-// unit has stopped earlier. The daemon's exit status leaves the unit in the state "failed".
+// This test checks that a probe on one node does not cause the restart of a healthy resource
+// on another node. The resource has moved from node1 to node2. On node1, the daemon's exit
+// status has left the unit in the state "failed", and an idle timer that is tied to the unit
+// with PartOf= is active. A refresh must not restart the resource on node2.
 func TestProbeOfFailedUnitWithIdleTimerSparesHealthyResource(t *testing.T) {
 	const move = "crm -w resource move r0 node2; "
 	for _, tc := range []struct{ name, command string }{
@@ -82,8 +87,10 @@ func TestProbeOfFailedUnitWithIdleTimerSparesHealthyResource(t *testing.T) {
 	}
 }
 
-// This test checks that a part that starts on demand is stopped after the file that named it is gone. In one case,
-// the part starts after the removal. In the other, its path unit starts it again whenever it has stopped.
+// This test checks that a worker unit that starts on demand is stopped together with its
+// service, even after the service's unit file has been removed. That file listed the worker in
+// PropagatesStopTo=. In one case, the worker first starts after the removal. In the other
+// case, a path unit starts the worker again whenever the worker has stopped.
 func TestPartThatStartsOnDemandStopsAfterRemovalOfUnitFile(t *testing.T) {
 	const demand = "touch /run/demand; until systemctl -q is-active worker; do sleep 0.1; done; "
 	const probe = "crm -w resource refresh r0; "

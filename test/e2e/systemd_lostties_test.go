@@ -5,8 +5,10 @@ package e2e
 
 import "testing"
 
-// This test checks that a healthy node is not fenced at poweroff after the unit that names a socket in
-// PropagatesStopTo= has been masked. systemd orders the stop of every socket after the stop of the cluster.
+// This test checks that a healthy node is not fenced at poweroff after a resource's unit has
+// been masked. The unit listed a socket in PropagatesStopTo=. At poweroff, systemd stops
+// sockets only after the cluster has stopped, so the resource's stop must not wait for that
+// socket.
 func TestPoweroffWithForgottenSocketCausesNoFencing(t *testing.T) {
 	for _, tc := range []struct{ name, change, command string }{
 		{"control with an intact file", "true", "systemctl poweroff"},
@@ -26,8 +28,10 @@ func TestPoweroffWithForgottenSocketCausesNoFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a mount is unmounted with its unit after the mount's file, which holds PartOf=, is gone.
-// systemd still reports such a mount as loaded, because it finds the mount in the kernel's table.
+// This test checks that a mount is still unmounted together with its service after the mount's
+// unit file has been removed. That file contained the PartOf= line that tied the mount to the
+// service. systemd still reports the mount unit as loaded, because it finds the mount in the
+// kernel's mount table.
 func TestMountThatLostItsFileStopsWithItsUnit(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
@@ -44,7 +48,9 @@ func TestMountThatLostItsFileStopsWithItsUnit(t *testing.T) {
 	}
 }
 
-// This test checks that a part stops with its unit after the file of the target between the two is gone.
+// This test checks that a worker unit stops together with a service if the two are tied only
+// through a systemd target. The worker has PartOf= on the target, and the target has PartOf=
+// on the service. The test removes or masks the target's unit file before the service stops.
 func TestPartBehindLostTargetStopsWithItsUnit(t *testing.T) {
 	const targetFile = "/etc/systemd/system/workers.target"
 	for _, tc := range []struct{ name, command string }{
@@ -64,7 +70,9 @@ func TestPartBehindLostTargetStopsWithItsUnit(t *testing.T) {
 	}
 }
 
-// This test checks that the stop of a retired unit spares a former part that has become a resource of its own.
+// This test checks that stopping a service does not stop a worker unit that has since become a
+// separate resource. The service's unit file used to list the worker in PropagatesStopTo=, but
+// that file has been removed.
 func TestStopOfRetiredUnitSparesFormerPartThatIsResource(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", "sed -i /PropagatesStopTo/d " + appFile + "; systemctl daemon-reload"},
@@ -88,7 +96,9 @@ func TestStopOfRetiredUnitSparesFormerPartThatIsResource(t *testing.T) {
 	}
 }
 
-// This test checks that a part that has lost its file does not get the node fenced when the node leaves.
+// This test checks that a node leaves the cluster without being fenced after the file of a
+// running worker unit has been removed. That file tied the worker to a resource's unit with
+// PartOf=.
 func TestLeavingWithPartThatLostItsFileCausesNoFencing(t *testing.T) {
 	for _, command := range []string{"poweroff", "stop pacemaker"} {
 		t.Run(command, func(t *testing.T) {
@@ -103,7 +113,9 @@ func TestLeavingWithPartThatLostItsFileCausesNoFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a mount that has lost its file is not unmounted until the part that uses it has stopped.
+// This test checks that a mount is not unmounted until the worker unit that uses it has
+// stopped, even after the mount's unit file has been removed. Both the mount and the worker
+// are tied to the resource's unit with PartOf=.
 func TestLostMountWaitsForItsUser(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
@@ -121,8 +133,10 @@ func TestLostMountWaitsForItsUser(t *testing.T) {
 	}
 }
 
-// This test checks that a probe finds a job that an ended unit has left behind. The job is the unit's only part, and
-// began after the last monitor. systemd had not loaded it before that.
+// This test checks that a probe does not report a crashed service as stopped while one of its
+// jobs is still running. The job is a oneshot unit, and is the only unit that is tied to the
+// service with PartOf=. It started after the last monitor, and systemd had not loaded it
+// before then, so no monitor has seen it.
 func TestProbeFindsJobThatBeganAfterLastMonitor(t *testing.T) {
 	const begin = "systemctl start --no-block job@1; "
 	for _, tc := range []struct{ name, command string }{
@@ -141,7 +155,8 @@ func TestProbeFindsJobThatBeganAfterLastMonitor(t *testing.T) {
 	}
 }
 
-// This test checks that a mount can be detached from its unit in the way that agents.md describes.
+// This test checks the procedure in agents.md for removing the PartOf= dependency between a
+// mount and a service. Afterward, the mount must remain when the service stops.
 func TestDetachedMountOutlastsItsFormerUnit(t *testing.T) {
 	const mountFile = "/etc/systemd/system/srv-data.mount"
 	c := startAppOnNode1(t, "2s", map[string]string{
@@ -156,7 +171,9 @@ func TestDetachedMountOutlastsItsFormerUnit(t *testing.T) {
 	}
 }
 
-// This test checks that the stop of a unit spares a former part that has lost its file and is now a Filesystem resource.
+// This test checks that stopping a service does not unmount a file system that has since
+// become a Filesystem resource. The file system used to be a mount unit that was tied to the
+// service with PartOf=, but that unit's file has been removed.
 func TestMountHandedToFilesystemResourceOutlastsItsFormerUnit(t *testing.T) {
 	const mountFile = "/etc/systemd/system/srv-data.mount"
 	for _, tc := range []struct {

@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// This test checks that a mount resource does not fail the stop of another unit if the mount starts during that stop.
-// The mount names the unit in PartOf=. In the control, the mount starts after the stop has ended.
+// This test checks that the stop of a service does not fail if a mount starts during that
+// stop. The mount is tied to the service with PartOf=, but is also a separate resource. In the
+// control case, the mount starts after the stop has finished.
 func TestMountResourceThatStartsDuringStopCausesNoFencing(t *testing.T) {
 	const (
 		stopApp    = "primitive r0 systemd:app op monitor interval=2s meta target-role=Stopped\n"
@@ -45,7 +46,9 @@ func TestMountResourceThatStartsDuringStopCausesNoFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a target stays healthy while an administrator works on its part, which is an unmanaged resource.
+// This test checks that a systemd target does not count as failed while an administrator has
+// stopped its only worker unit by hand. The worker is tied to the target with PartOf=, but is
+// also a separate resource, which is in maintenance.
 func TestRefreshOfStoppedUnmanagedResourceDoesNotFailItsTarget(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"refresh", "crm_resource --refresh -r worker"},

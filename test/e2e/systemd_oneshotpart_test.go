@@ -7,8 +7,9 @@ import "testing"
 
 const partOfApp = "[Unit]\nPartOf=app.service\n"
 
-// This test checks that the stop commands of a oneshot part count as much as those of the resource's own unit. The
-// part holds the floating IP address, so the node has to be fenced exactly if the address might remain.
+// This test checks that the stop of a resource fails if a oneshot unit that is tied to the
+// resource's unit fails to stop. The tied unit holds the floating IP address. The node must be
+// fenced if that address might still be configured, and must not be fenced otherwise.
 func TestStopFailsIfOneshotPartMayRemain(t *testing.T) {
 	const (
 		worker   = "[Unit]\nBindsTo=app.service\nAfter=app.service\n"
@@ -44,8 +45,9 @@ func TestStopFailsIfOneshotPartMayRemain(t *testing.T) {
 	}
 }
 
-// This test checks that a probe notices the failed stop command of a part after the administrator has stopped the
-// resource's unit during maintenance.
+// This test checks that a probe notices the failed stop command of a worker unit that is tied
+// to a resource's unit with PartOf=. The command fails when an administrator stops the
+// resource's unit by hand in maintenance mode.
 func TestProbeNoticesFailedStopCommandOfPart(t *testing.T) {
 	c := startAppOnNode1(t, "2s", map[string]string{
 		"app.service":    "[Unit]\nWants=worker.service\n" + idleService,
@@ -56,8 +58,9 @@ func TestProbeNoticesFailedStopCommandOfPart(t *testing.T) {
 	c.checkAddressMovesToNode2()
 }
 
-// This test checks that the failed stop command of a part is noticed after the start of the resource has failed. The
-// part itself has started successfully, and holds the floating IP address.
+// This test checks that the cluster notices the failed stop command of a worker unit after the
+// resource's own start has failed. The worker is tied to the resource's unit with PartOf=. It
+// has started successfully, and holds the floating IP address.
 func TestFailedStopOfPartIsNoticedAfterFailedStart(t *testing.T) {
 	for _, tc := range []struct{ name, stop string }{
 		{"control", deleteAddressCommand},
@@ -75,8 +78,10 @@ func TestFailedStopOfPartIsNoticedAfterFailedStart(t *testing.T) {
 	}
 }
 
-// This test checks that the failed stop command of a worker is noticed if the daemon crashes before a monitor has seen
-// the worker active. The worker starts after the daemon, and takes three seconds to do so.
+// This test checks that the cluster notices the failed stop command of a worker unit that no
+// monitor has seen running. The worker starts after the resource's daemon, and its start takes
+// three seconds. The daemon then crashes before the next monitor, which makes systemd stop the
+// worker.
 func TestFailedStopOfUnseenWorkerIsNoticed(t *testing.T) {
 	const await = "until systemctl -q is-active worker; do sleep 0.2; done; "
 	for _, tc := range []struct{ name, command string }{
@@ -96,8 +101,10 @@ func TestFailedStopOfUnseenWorkerIsNoticed(t *testing.T) {
 	}
 }
 
-// This test checks that lrmd remembers that a part has stopped successfully. systemd has killed a leftover process of
-// the part, and has therefore marked it as failed. systemd re-executes itself only after that stop and several monitors.
+// This test checks that lrmd remembers the successful stop of a worker unit when systemd
+// re-executes itself. The worker is tied to the resource's unit with PartOf=. systemd had to
+// kill a leftover process during that stop, and therefore marks the worker as failed. Several
+// monitors run before the re-execution. The resource must then move without fencing.
 func TestEarlierStopOfPartIsRemembered(t *testing.T) {
 	const leftover = "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep 1000 &'\nTimeoutStopSec=2\n"
 	for _, tc := range []struct{ name, command string }{

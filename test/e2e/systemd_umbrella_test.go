@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that the cluster reports a failure if the only part of an umbrella unit cannot start. That must
-// hold even if the cause is a failed dependency or assertion, for which systemd does not mark the part as failed.
+// This test checks that the cluster reports a failure if an umbrella unit (see
+// umbrellaService) cannot start the only unit that does its work. That must hold even if the
+// cause is a failed dependency or assertion, in which case systemd does not mark that unit as
+// failed.
 func TestUmbrellaUnitFailsIfDaemonCannotStart(t *testing.T) {
 	for name, obstacle := range map[string]string{
 		"failed command":    "[Service]\nExecStartPre=/bin/false\n",
@@ -34,9 +36,10 @@ func TestUmbrellaUnitFailsIfDaemonCannotStart(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster reports a failure when the only part of an umbrella unit is killed, even
-// though a prerequisite (logger.service) is still running. The prerequisite does not do the umbrella unit's work,
-// so it must not make the resource appear healthy.
+// This test checks that the cluster reports a failure when the only daemon of an umbrella unit
+// (see umbrellaService) is killed, even though a prerequisite (logger.service) is still
+// running. The prerequisite does not do the umbrella unit's work, so it must not make the
+// resource appear healthy.
 func TestRunningPrerequisiteDoesNotHideDeadDaemon(t *testing.T) {
 	for name, relation := range map[string]string{
 		"control":      "After=logger.service",

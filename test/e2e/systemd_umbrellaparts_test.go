@@ -16,7 +16,8 @@ func (c *cluster) startUmbrellaAndApp() string {
 	return c.run(c.Node(1), "crm_mon", "-1")
 }
 
-// The only part of an umbrella unit is a mount that cannot start, so the cluster must report a failure.
+// This test checks that the cluster reports a failure if an umbrella unit (see
+// umbrellaService) consists only of a mount, and that mount cannot start.
 func TestUmbrellaUnitFailsIfMountCannotStart(t *testing.T) {
 	const part = "[Unit]\nPartOf=suite.service\nBefore=suite.service\n"
 	for name, mount := range map[string]string{
@@ -49,8 +50,9 @@ func TestHealthyUmbrellaUnitStarts(t *testing.T) {
 			"backup.service":   part + "Requires=snapshot.service\nAfter=snapshot.service\n[Service]\nType=oneshot\nExecStart=/bin/true\n",
 			"snapshot.service": part + "[Service]\nType=oneshot\nExecStart=/bin/true\n",
 		},
-		// The daemon in web.service stops together with the umbrella unit, because it is bound to web.socket,
-		// which is a part of the umbrella unit.
+		// The daemon in web.service stops together with the umbrella unit, although the two
+		// are not tied directly. The daemon is bound to web.socket, and web.socket is tied to
+		// the umbrella unit.
 		"daemon bound to a part": {
 			"suite.service":  "[Unit]\nWants=web.service helper.service\n" + umbrellaService,
 			"web.socket":     part + "[Socket]\nListenStream=/run/web.sock\n",

@@ -28,8 +28,10 @@ func (c *cluster) awaitSuccessOn(n *lab.Node, command string) {
 	lab.Until(c.t, formTimeout, command+" succeeds on "+n.Name, func() error { return c.try(n, "sh", "-c", command).Err() })
 }
 
-// An ordinary service requires a mount that has StopWhenUnneeded=yes. The mount is busy when the cluster stops the service.
-// The service must not start on another node while the mount remains. In the control, the resource is a target.
+// This test checks that a service does not start on another node while its file system is
+// still mounted on the old node. The service requires a mount unit with StopWhenUnneeded=yes,
+// and the file system is busy when the cluster stops the service. In the control case, the
+// resource is a systemd target instead of a service.
 func TestServiceDoesNotMoveWhileItsUnneededMountRemains(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app.target"}, {"service", "app.service"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -50,8 +52,10 @@ func TestServiceDoesNotMoveWhileItsUnneededMountRemains(t *testing.T) {
 	}
 }
 
-// The start of a service does not succeed on node1, and a mount that is a part of the service is busy. The service must
-// not start on node2 while the mount remains. The start fails in the control, and times out in the other case.
+// This test checks that a service does not start on node2 while its file system is still
+// mounted on node1. The service's start times out on node1. The mount is tied to the service
+// with PartOf=, but is busy and cannot be unmounted. In the control case, the start fails
+// instead of timing out.
 func TestServiceDoesNotMoveWhileItsMountRemainsAfterAStartTimeout(t *testing.T) {
 	for _, tc := range []struct{ name, trouble string }{{"control", "exit 1"}, {"timeout", "exec sleep 1000"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -72,9 +76,11 @@ func TestServiceDoesNotMoveWhileItsMountRemainsAfterAStartTimeout(t *testing.T) 
 	}
 }
 
-// A target and a service outside the cluster share a local mount that has StopWhenUnneeded=yes. Before the cluster starts
-// the target, one attempt to unmount it has failed. When the cluster stops the target, the mount is not busy, and stays only
-// because the other service wants it. The node must not be fenced. In the control, no unmount has failed.
+// This test checks that an old unmount failure does not make a later stop fail. A systemd
+// target shares a local mount with a service that the cluster does not manage. The mount has
+// StopWhenUnneeded=yes. One attempt to unmount it fails before the cluster starts the target.
+// When the cluster stops the target, the mount is no longer busy, and remains only because the
+// other service needs it. The node must not be fenced. The control case has no failed unmount.
 func TestEarlierFailedUnmountDoesNotFailALaterStop(t *testing.T) {
 	for _, tc := range []struct{ name, earlier string }{{"control", "true"}, {"earlier failure", "! systemctl stop srv-data.mount"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -98,8 +104,11 @@ func TestEarlierFailedUnmountDoesNotFailALaterStop(t *testing.T) {
 	}
 }
 
-// The administrator disables an active unit, which removes its alias. Later the unit's daemon exits cleanly, and its part
-// keeps running. That part must be stopped before the resource starts elsewhere. The control uses the primary name.
+// This test checks that a worker unit does not run twice after its service has lost the alias
+// by which the resource refers to it. An administrator disables the running service, which
+// removes the alias. The service's daemon later exits cleanly, but the worker, which is tied
+// to the service with PartOf=, keeps running. The worker must be stopped before the resource
+// starts elsewhere. In the control case, the resource uses the service's real name.
 func TestPartRunsOnceIfItsUnitEndsAfterLosingItsAlias(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app"}, {"alias", "shop"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -120,9 +129,13 @@ func TestPartRunsOnceIfItsUnitEndsAfterLosingItsAlias(t *testing.T) {
 	}
 }
 
-// A forking part launches its daemon in another control group, and the daemon writes its PID file. On node1, the part's
-// start then fails. The daemon must be gone when the resource has moved. In the control, the resource is a target, whose
-// start waits for the part. The start of a service does not wait.
+// This test checks that the failed start of a worker unit leaves no daemon behind. The worker
+// has Type=forking, and is tied to the resource's unit with PartOf=. It launches a daemon in
+// another cgroup, the daemon writes its PID file, and the worker's start then fails on node1.
+// The daemon must be gone once the resource has moved.
+//
+// The resource is a service, whose start does not wait for the worker. In the control case,
+// the resource is a systemd target, whose start does wait.
 func TestDaemonOfServicePartRunsOnceIfItsStartFails(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app.target"}, {"service", "app.service"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -146,9 +159,11 @@ func TestDaemonOfServicePartRunsOnceIfItsStartFails(t *testing.T) {
 	}
 }
 
-// A database is a part of a service, and starts successfully. The start of the service itself then times out on node1.
-// systemd supervises the database, so the cluster must not signal it while its stop command is still saving its data. In
-// the control, the start of the service fails instead.
+// This test checks that the cluster does not signal a database while the database's stop
+// command is still saving its data. The database is a unit that is tied to a service with
+// PartOf=. The database starts successfully on node1, but the start of the service then times
+// out. systemd supervises the database, so the cluster must leave the stop to systemd. In the
+// control case, the start of the service fails instead of timing out.
 func TestSupervisedPartIsNotSignaledDuringItsStopCommand(t *testing.T) {
 	for _, tc := range []struct{ name, trouble string }{{"control", "exit 1"}, {"timeout", "exec sleep 1000"}} {
 		t.Run(tc.name, func(t *testing.T) {

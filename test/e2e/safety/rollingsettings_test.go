@@ -38,9 +38,11 @@ func (c *cluster) restartNode1AndAwaitService() {
 	c.awaitWatchdogRecords(1, 2, 3)
 }
 
-// This test checks that the service runs once if last_man_standing is added, applied on node1, and then removed from the
-// files again. Node3 and node2 are stopped one after the other, and then started while they cannot reach node1. In the
-// control case, the option stays in the files.
+// This test checks that the service does not run twice if an administrator abandons the
+// rollout of last_man_standing halfway. The administrator adds the option to corosync.conf on
+// all nodes, restarts only node1, and removes the option from the files again. Node1 therefore
+// still uses the option. Node3 and node2 are then stopped one after the other, and started
+// again while they cannot reach node1. In the control case, the option stays in the files.
 func TestAbandonedLastManStandingKeepsOneInstance(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, reverts bool) {
@@ -63,9 +65,10 @@ func TestAbandonedLastManStandingKeepsOneInstance(t *testing.T) {
 	})
 }
 
-// This test checks that the service runs once while last_man_standing is being added by a rolling restart. Node1 has
-// restarted with the option when node3 is cut off. Node2 restarts next, and can then reach only node3. In the control
-// case, all nodes have the option from the start.
+// This test checks that the service does not run twice while a rolling restart is enabling
+// last_man_standing. Node1 restarts with the option first, and node3 is then isolated. Node2
+// restarts next, and afterward can reach only node3. In the control case, all nodes have the
+// option from the beginning.
 func TestRollingAdditionOfLastManStandingKeepsOneInstance(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, adds bool) {
@@ -91,8 +94,9 @@ func TestRollingAdditionOfLastManStandingKeepsOneInstance(t *testing.T) {
 	})
 }
 
-// This test checks that no node is fenced when a setting that is read only at startup is applied as the reload
-// advises: by restarting one node at a time, or by stopping all nodes.
+// This test changes a setting of corosync.conf that takes effect only at startup, and checks
+// that no node is fenced. The test follows the advice that the reload command prints:
+// depending on the setting, it either restarts one node at a time or stops all nodes first.
 func TestRestartWithNewNetworkSettingFencesNoNode(t *testing.T) {
 	t.Parallel()
 	const port = "interface {\nlinknumber: 0\nmcastport: %d\n}"

@@ -46,10 +46,12 @@ func (c *sbdCluster) shutDown(node int) {
 	c.powerOff(node)
 }
 
-// This test checks that a node does not trust a poison pill because of a no-quorum-policy that the cluster has since
-// changed. Node1 is shut down while the policy is "ignore", and the other nodes then set it to "stop". They lose the
-// SBD disk and their link to node1, and keep running because they have quorum. When node1 boots, it must not start the
-// service. In the control case, the policy is changed before node1 is shut down.
+// This test checks that a node does not rely on an outdated no-quorum-policy=ignore when it
+// fences with SBD. Node1 is shut down while the policy is "ignore", and the other nodes then
+// set it to "stop". Those nodes lose the SBD disk and their link to node1, but keep running
+// because they have quorum. When node1 boots, it must not assume that its poison pills have
+// reset them, and must not start the service. In the control case, the policy is changed
+// before node1 is shut down.
 func TestPillFromNodeThatMissedEndOfIgnorePolicy(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, missesChange bool) {
@@ -71,8 +73,10 @@ func TestPillFromNodeThatMissedEndOfIgnorePolicy(t *testing.T) {
 	})
 }
 
-// This test checks that a partition without quorum can fence one of its own members by SBD. The member reads the pill
-// and is reset, so it is no longer in the ring when the fence agent returns. The three absent nodes could have quorum.
+// This test checks that a partition without quorum can fence one of its own members with SBD.
+// The partition has two of five nodes, so it cannot rule out that the other three have quorum.
+// The target reads the poison pill and is reset, so it has already left the ring when the
+// fence agent returns.
 func TestPillForMemberOfPartitionWithoutQuorum(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 5, []string{"a"})
 	for n := 3; n <= 5; n++ {

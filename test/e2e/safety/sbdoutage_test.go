@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that a single further fault or a routine command resets no node while the only SBD disk is
-// unreachable from all nodes.
+// This test makes the only SBD disk unreachable from all nodes. It then checks that no node is
+// reset by one additional fault or by a routine administrative command.
 func TestRoutineEventsDuringSBDDiskOutage(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, event := range map[string]func(c *sbdCluster){
@@ -71,8 +71,9 @@ func TestNodeRejoinsWhileSBDFencingKeepsFailing(t *testing.T) {
 	})
 }
 
-// This test checks that the service does not run twice if a daemon of the sender fails while a poison pill is on the
-// disk, and the target can neither read that disk nor reach its peer.
+// This test checks that the service does not run twice if SBD fencing is interrupted. Node2
+// can reach neither the SBD disk nor node1. Node1 writes a poison pill for node2, and lrmd or
+// crmd on node1 then crashes while the pill is still unread.
 func TestSenderFailsWhileTargetCannotReadPill(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for _, daemon := range []string{"lrmd", "crmd"} {

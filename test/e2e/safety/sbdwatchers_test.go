@@ -23,9 +23,9 @@ type sbdCluster struct {
 	disks []string
 }
 
-// shortFencingTimeout is the stonith-timeout of an sbdCluster. For that long after a node has joined, the node
-// resets itself if it loses its SBD disks. A short value reduces the time that the tests have to wait for this
-// period to end.
+// shortFencingTimeout is the stonith-timeout of an sbdCluster. During the first
+// stonith-timeout after joining the cluster, a node resets itself if it loses its SBD disks.
+// Tests have to wait for that period to end, so the value is short.
 const shortFencingTimeout = 15 * time.Second
 
 // newSBDCluster starts a cluster that fences with fence_quorate_sbd, and runs the service on the node with the

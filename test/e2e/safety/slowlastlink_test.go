@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// checkRemovalOfLink1 breaks the network of a cluster with two links, and tries to remove link 1 in a reload. No node
-// may be fenced. The controls have either no fault or no reload.
+// checkRemovalOfLink1 starts a cluster with two links, and calls breakNetwork to inject a
+// network fault. It then tries to remove link 1 with a reload of corosync.conf, and checks
+// that no node is fenced. One control case omits the fault, and another omits the reload.
 func checkRemovalOfLink1(t *testing.T, breakNetwork func(*cluster)) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -37,8 +38,9 @@ func checkRemovalOfLink1(t *testing.T, breakNetwork func(*cluster)) {
 	}
 }
 
-// This test checks that no node is fenced if a reload removes link 1 while link 0 delays the packets from node3 by
-// 2.5 s. Link 0 loses no packets, but the cluster tolerates its delay only because it uses link 1.
+// This test checks that no node is fenced if an administrator tries to remove link 1 while
+// link 0 is slow. Link 0 loses no packets, but delays the packets from node3 by 2.5 s. The
+// cluster tolerates that delay only as long as it also has link 1.
 func TestRemovingLastPromptLinkFencesNoNode(t *testing.T) {
 	checkRemovalOfLink1(t, func(c *cluster) { c.delayNode3(2500) })
 }

@@ -77,8 +77,10 @@ func (c *cluster) checkStopWithoutMigration(node string) {
 	}
 }
 
-// This test checks that a node is not unfenced under the old copy of a renamed service if only selected resources
-// require unfencing. The resource has requires=unfencing both before and after it is renamed.
+// This test checks that a fenced node is not unfenced while it still runs the old copy of a
+// service that has since been renamed. In this configuration, resources do not require
+// unfencing by default. Only the service has requires=unfencing, both before and after it is
+// renamed.
 func TestUnfencingWaitsForOldCopyDespiteDefaultOfRequires(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, func(c *cluster) {

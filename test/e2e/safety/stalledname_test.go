@@ -11,9 +11,10 @@ import (
 	"time"
 )
 
-// restartCIBDaemonDuringStall restarts the cibd of node3 cleanly, and stalls that node's messagingd just after cibd
-// has joined its process group. The stall lasts 2.5 s, or 0.5 s if long is false. The other pauses only arrange that
-// timing. The token timeout must be long enough for the ring to survive.
+// restartCIBDaemonDuringStall restarts cibd on node3 cleanly, and suspends that node's
+// messagingd just after cibd has joined its CPG group. This stall lasts 2.5 s if long is true,
+// and 0.5 s otherwise. The function's other pauses serve only to make the stall begin at the
+// right moment. The token timeout must be long enough that node3 stays in the ring.
 func (c *cluster) restartCIBDaemonDuringStall(long bool) {
 	c.signal(3, "cibd", syscall.SIGTERM)
 	c.signalProcesses(3, "messagingd", syscall.SIGSTOP) // The request to join the group waits in the socket.

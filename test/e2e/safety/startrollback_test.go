@@ -164,9 +164,10 @@ func TestNoRollbackOnRemoteNodeInMaintenance(t *testing.T) {
 	}
 }
 
-// This test checks that the DC waits for the stop that undoes the interrupted start of a clone instance. The clone
-// does not use notifications. The interrupted transition therefore has no remaining action that would be queued
-// behind the stop and thereby make the DC wait.
+// This test checks that the DC waits for the stop that undoes the interrupted start of a clone
+// instance. With notifications, a notify action would be queued behind that stop, and the DC
+// would wait for that action anyway. The clone in this test has no notifications, so the DC
+// must wait for the stop itself.
 func TestDCWaitsForRollbackOfCloneWithoutNotifications(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"old", "new"} {

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// secretShell replaces ssh for cibsecret. It waits while the file "slow-shell" exists.
+// secretShell is a script that cibsecret runs in place of ssh. The script blocks as long as
+// the file "slow-shell" exists.
 const secretShell = `#!/bin/sh
 cd @DIR@
 while [ -e slow-shell ]; do sleep 0.1; done

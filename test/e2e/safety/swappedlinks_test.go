@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// This test checks that no node is fenced if a reload exchanges the networks of two links while one network is down.
-// The reload must be rejected. In the control, both networks work.
+// This test checks that no node is fenced if an administrator tries to swap the addresses of
+// two links while the network of one link is down. The cluster must reject that reload of
+// corosync.conf. In the control case, both networks work.
 func TestExchangingLinksFencesNoNode(t *testing.T) {
 	for title, failure := range map[string]string{"control": "", "failed port": failedPortOfNode3, "failed switch": "ip daddr 127.0.0.0/24"} {
 		t.Run(title, func(t *testing.T) {

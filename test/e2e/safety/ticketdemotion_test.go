@@ -5,9 +5,10 @@ package safety
 
 import "testing"
 
-// This test revokes a ticket with loss-policy=fence while the instance on node3 is still promoted. In the control,
-// the demotion is still running. In the other case, the demotion has failed and a slow stop is running. The node
-// must be fenced in both cases.
+// This test checks that revoking a ticket with loss-policy=fence gets node3 fenced if its
+// instance is still promoted, even after a failed demotion. When the ticket is revoked, the
+// demotion has failed and a slow stop is running. In the control case, the demotion is still
+// running. Node3 must be fenced in both cases.
 func TestRevokedTicketFencesAfterFailedDemotion(t *testing.T) {
 	script := func(fault, moment string) string {
 		return tracedService + "|crm_ticket -t site --grant --force|load " +

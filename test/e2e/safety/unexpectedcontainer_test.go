@@ -14,7 +14,8 @@ func TestStoppingContainerOnWrongNodeDoesNotFenceGuest(t *testing.T) {
 		probe   = "|sh touch fail.monitor.vm.node1|stop 1|start 1"
 		settle  = "|event stop vm node1|sleep 6|never fencing node"
 		service = tracedGuest + tracedService + "location far svc 200: g"
-		// The guest may be recorded as down only if its container has stopped on its host.
+		// If any node has logged that the guest is down, check that the container has really
+		// stopped on its host, node3.
 		record = service + probe + settle + "|sh if grep 'a guest node is down' node?.log; then grep 'stop vm node3' events.log; fi"
 		move   = service + "|sh echo 3 >slow.stop.vm" + probe + "|event stop vm node1 begins|crm resource move svc node2|sleep 5" + settle
 		// In this script, the probe of a replica's container fails on node1. The promoted role then moves from
@@ -22,7 +23,8 @@ func TestStoppingContainerOnWrongNodeDoesNotFenceGuest(t *testing.T) {
 		bundle = tracedDatabase + databaseBundle + "location away box -inf: node1" +
 			"|sh echo 3 >slow.stop.box-podman-0; touch fail.monitor.box-podman-0.node1|stop 1|start 1|event stop box-podman-0 node1 begins" +
 			"|load location lead box role=Promoted 100: node2|file top.db.*@node2|idle"
-		// The service moves back to node1, which it prefers and on which the container's probe fails.
+		// In this script, node1 returns and the service moves back to it, because the service
+		// prefers node1. At the same time, the container's probe fails on node1.
 		failback = service + "\nlocation home svc 300: node1|stop 1|file up.svc.vm@node3|idle" +
 			"|sh touch fail.monitor.vm.node1; echo 1 >slow.monitor.svc|start 1" + settle
 	)

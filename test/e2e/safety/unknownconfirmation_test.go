@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that a confirmation does not succeed silently if its argument is not the name of a node. Node3
-// is lost, and its fencing fails. In the control case, the administrator gives the node's real name.
+// This test checks that "stonith_admin --confirm" prints a warning if its argument is not the
+// name of a node. Node3 is lost and its fencing fails, so an administrator confirms the
+// fencing by hand, but uses a wrong name. In the control case, the administrator uses the
+// correct name.
 func TestConfirmationOfUnknownNodeIsReported(t *testing.T) {
 	for title, target := range map[string]string{"control": "node3", "unknown name": "node3.example.com"} {
 		t.Run(title, func(t *testing.T) {

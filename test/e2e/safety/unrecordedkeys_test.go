@@ -37,7 +37,8 @@ func positionalCluster(t *testing.T, holder int) *cluster {
 		"\nlocation spare svc 50: node1\nlocation device disk 100: node1")
 	c.awaitService(3)
 	c.awaitIdle(1)
-	// The first node to be unfenced gets the reservation, so any node can be the holder.
+	// The first node to be unfenced gets the reservation, and that could be any node. Assign
+	// the reservation to the node that the caller has chosen.
 	c.check(os.Remove(c.path("disks/shared/holder")))
 	c.check(os.Symlink(name(holder), c.path("disks/shared/holder")))
 	return c

@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// checkRollbackAfterEdit makes the order of the group "a d" optional in a commit that is never confirmed, and tries to
-// commit an edit before the rollback. Afterward, d must wait for c again.
+// checkRollbackAfterEdit checks that a rollback restores a mandatory order despite the given
+// edit. A group with the members a and d is ordered after resource c. An unconfirmed commit
+// makes that order optional. Before the commit is rolled back, the function tries to commit
+// the edit. After the rollback, d must wait for c again.
 func checkRollbackAfterEdit(t *testing.T, edit string) {
 	c := editableChain(t, "group g a d\norder o Mandatory: c g symmetrical=false")
 	c.run(1, "crm resource stop c")
@@ -21,23 +23,28 @@ func checkRollbackAfterEdit(t *testing.T, edit string) {
 	c.checkDStaysStoppedWithoutC()
 }
 
-// This test checks that a rollback restores a mandatory order if one commit has deleted the group and its first
-// member. The control deletes only the member.
+// This test checks that a rollback restores a group's mandatory order for the remaining
+// member, even if a later commit has deleted both the group and its first member. In the
+// control case, the later commit deletes only the member.
 func TestRollbackReachesCopyOfVanishedConstraint(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		checkRollbackAfterEdit(t, map[bool]string{false: "delete a", true: "delete g\ndelete a"}[faulty])
 	})
 }
 
-// This test checks that a rollback restores a mandatory order that has been renamed. The control renames the group.
+// This test checks that a rollback makes an order constraint mandatory again, even if a later
+// commit has renamed the constraint. In the control case, the later commit renames the
+// constraint's group instead.
 func TestRollbackReachesRenamedConstraint(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		checkRollbackAfterEdit(t, map[bool]string{false: "rename g web", true: "rename o c-first"}[faulty])
 	})
 }
 
-// This test checks that a committed order takes effect. A session changes "x then d" to "c then d". Before it commits,
-// another administrator changes the constraint to "x then a". The commit must either be refused or make d wait for c.
+// This test checks that concurrent edits to the two resources of an order constraint are not
+// merged into an order that nobody asked for. A "crm configure" session changes the constraint
+// "x then d" to "c then d". Before the session commits, another administrator changes the
+// constraint to "x then a". The commit must either be refused or make d wait for c.
 func TestRedirectedOrderConflictsWithChangeOfOtherEnd(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := editableChain(t, "order o Mandatory: x d")
@@ -50,8 +57,10 @@ func TestRedirectedOrderConflictsWithChangeOfOtherEnd(t *testing.T) {
 	})
 }
 
-// This test checks that a group can be renamed while a commit that changed its constraint awaits confirmation. The
-// faulty case also adds an unrelated order in the same commit, which copies nothing.
+// This test checks that a group can be renamed while an unconfirmed commit that changed the
+// group's order constraint is pending. The commit that renames the group also adds an
+// unrelated order constraint. The cluster must not mistake the new constraint for a copy of
+// the changed one and refuse the commit. The control case only renames the group.
 func TestRenameOfGroupIsNotMistakenForCopy(t *testing.T) {
 	withControl(t, func(t *testing.T, addsOrder bool) {
 		c := editableChain(t, "group g a d\norder o Mandatory: c g")

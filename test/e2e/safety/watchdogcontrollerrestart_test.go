@@ -9,10 +9,11 @@ import (
 	"time"
 )
 
-// This test checks that a clean restart of crmd does not end a watchdog timeout that the peers still rely on. Node1
-// and node2 run only their messaging daemons, so they do not see that an administrator changes an option on node3.
-// Node3 restarts crmd, and is then isolated. It must be reset before another node takes over the service. In the
-// control cases, crmd is not restarted.
+// This test checks that a node keeps its old watchdog timeout across a clean restart of crmd,
+// as long as its peers still rely on that timeout. Node1 and node2 run only their messaging
+// daemons, so they do not see that an administrator on node3 raises the timeout or sets
+// no-quorum-policy=ignore. Node3 restarts crmd, and is then isolated. It must be reset before
+// another node takes over the service. In the control cases, crmd is not restarted.
 func TestOldWatchdogTimeoutSurvivesControllerRestart(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, change := range map[string]string{
@@ -54,10 +55,13 @@ func TestOldWatchdogTimeoutSurvivesControllerRestart(t *testing.T) {
 	}
 }
 
-// This test checks that a node does not arm a longer watchdog timeout than a majority of the nodes relies on. Three of
-// five nodes run only their messaging daemons while an administrator raises the timeout. Node5 then restarts its
-// Pacemaker daemons, while node4 stays the DC. The network splits between the two groups, and the three nodes start their
-// remaining daemons. Node5 must be reset before they take over the service. In the control case, node5 does not restart.
+// This test checks that a node does not switch to a longer watchdog timeout while a majority
+// of the nodes still relies on the old one. Node1, node2 and node3 run only their messaging
+// daemons, so they do not see that an administrator raises the timeout. Node5, which runs the
+// service, then restarts its Pacemaker daemons while node4 stays the DC. The network separates
+// node4 and node5 from the other three nodes, which then start their remaining daemons. Node5
+// must be reset before those nodes take over the service. In the control case, node5 does not
+// restart.
 func TestOldWatchdogTimeoutSurvivesStackRestartBesideDC(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {

@@ -8,10 +8,11 @@ import (
 	"time"
 )
 
-// This test checks that the cluster does not rely on a watchdog that was disarmed by "crm cluster stop --all". The
-// DC runs a service that the scheduler treats as unmanaged, and that therefore stays active when the cluster stops.
-// Only the other two nodes start again, and an administrator has the service managed again. It must not run on two
-// nodes, whatever made it unmanaged.
+// This test checks that the cluster does not rely on a watchdog that was disarmed by "crm
+// cluster stop --all". The DC runs an unmanaged service, which stays active when the cluster
+// stops. Each case makes the service unmanaged in a different way. Only the other two nodes
+// start again, and an administrator then makes the service managed. The service must not run
+// on two nodes.
 func TestDisarmedWatchdogIsNotTrustedForAnyUnmanagedService(t *testing.T) {
 	const manage = "crm resource manage svc"
 	bin := programsWithHostTools(t)

@@ -12,9 +12,10 @@ import (
 	"time"
 )
 
-// This test checks that the acknowledged writes of three tools survive crashes of cibd and a power failure on all
-// nodes. Node1 fails first and misses the last writes. It then starts first, is written to without quorum, and
-// forms a majority with node3.
+// This test checks that acknowledged CIB writes survive crashes of cibd followed by a power
+// failure on all nodes. Three different commands make the writes. Node1 loses power first, so
+// it misses the last writes. It also boots first, and accepts a write while it has no quorum.
+// Node3 then joins, and the resulting CIB must contain every acknowledged write.
 func TestWritesOfAllToolsSurviveCrashesAndColdStart(t *testing.T) {
 	c := startedCluster(t, noFencing)
 	commands := []string{
