@@ -8,8 +8,8 @@
 package pattern
 
 import (
+	"cmp"
 	"regexp"
-	"strings"
 )
 
 // Compile compiles a regular expression. The result prefers the longest match, as POSIX
@@ -33,9 +33,15 @@ func CompileFold(expr string) (*regexp.Regexp, error) {
 	return regexp.Compile("(?i)" + translate(expr))
 }
 
-// translate rewrites GNU extensions in Go's syntax. It replaces the GNU anchors with Go's. Go
-// does not distinguish the start of a word from its end, so both \< and \> become \b. It also
-// adds the missing minimum to an interval, so that {,2} becomes {0,2}.
+// element matches a bracket expression, an escaped character or the beginning of an interval without a minimum.
+var element = regexp.MustCompile(`\[\^?]?(?:\[:[a-z]+:]|[^]])*]|\\.|\{,`)
+
+// goForms maps the GNU extensions to Go's syntax. Go does not distinguish the start of a word from its end, so both \<
+// and \> become \b. An interval gets its missing minimum, so that {,2} becomes {0,2}.
+var goForms = map[string]string{`\<`: `\b`, `\>`: `\b`, "\\`": `^`, `\'`: `$`, `{,`: `{0,`}
+
+// translate rewrites GNU extensions in Go's syntax. It leaves bracket expressions unchanged, because the same
+// characters have no special meaning inside brackets.
 func translate(expr string) string {
-	return strings.NewReplacer(`\\`, `\\`, `\<`, `\b`, `\>`, `\b`, "\\`", `^`, `\'`, `$`, `\{`, `\{`, `{,`, `{0,`).Replace(expr)
+	return element.ReplaceAllStringFunc(expr, func(form string) string { return cmp.Or(goForms[form], form) })
 }

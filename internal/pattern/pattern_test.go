@@ -18,6 +18,9 @@ func TestCompileFindsLongestMatch(t *testing.T) {
 		{`a\\<`, `a\<`, `a\<`},
 		{`db[0-9]{,2}`, "db123", "db12"},
 		{`db\{,2}`, "db{,2}", "db{,2}"},
+		{`db[^{,]`, "db0", "db0"},
+		{`[]{,][[:alpha:]{,]x{,1}`, "00x]ax", "]ax"},
+		{`\[a{,1}]`, "[]", "[]"},
 		{`DB`, "db", ""},
 	} {
 		re, err := Compile(c.expr)
