@@ -77,7 +77,7 @@ func TestOrderingHoldsWhenResourceDefinitionChanges(t *testing.T) {
 // from a globally unique clone. Clone "b" is ordered after resource "a". The test lowers the
 // clone-max of "b" and disables "a" at the same time. The removed instances must stop before
 // "a" stops, and their operation histories must be deleted afterward.
-func TestRemovedUniqueInstanceKeepsItsOrders(t *testing.T) {
+func TestOrderingStillAppliesToRemovedInstanceOfUniqueClone(t *testing.T) {
 	for name, child := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
 		for _, cloneMax := range []string{"0", "1", "2"} {
 			t.Run(name+"/"+cloneMax, func(t *testing.T) {

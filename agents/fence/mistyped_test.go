@@ -25,7 +25,7 @@ func TestDelaysSeparatedByCommasAreNotDroppedSilently(t *testing.T) {
 // pcmk_host_check=status. A status query cannot replace the host list, because a
 // device that controls a single machine answers for that machine, whichever node the query
 // names.
-func TestUnreadableHostListExcludesEveryNode(t *testing.T) {
+func TestMalformedHostListExcludesAllNodesEvenWithStatusCheck(t *testing.T) {
 	for _, check := range []string{"", "status", "static-list"} {
 		o, err := ParseOptions(map[string]string{"pcmk_host_list": "[node1]", "pcmk_host_check": check})
 		if err == nil || !o.Excludes("node3") {

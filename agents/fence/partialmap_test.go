@@ -8,7 +8,7 @@ import "testing"
 // This test checks the handling of a host map in which a stray space or semicolon splits a node's list of outlets.
 // The map must be reported as invalid, and the device must not be used to fence that node. If the device switched
 // off only the outlets before the stray separator, the node would keep running but count as fenced.
-func TestNodeIsExcludedIfListOfOutletsIsSplit(t *testing.T) {
+func TestDeviceCannotFenceNodeIfStraySeparatorSplitsItsOutlets(t *testing.T) {
 	for name, hostMap := range map[string]string{
 		"control":       "node1:1,2;node2:3,4",
 		"named outlets": "node1:AA1, AA2",

@@ -37,7 +37,7 @@ func TestFencingWaitsForOldTimeoutAfterReformat(t *testing.T) {
 // This test checks that a sender overwrites a poison pill that is addressed to a former owner
 // of the target's slot. The target ignores a pill that is addressed to another node, so the
 // sender must not count that pill as delivered.
-func TestSenderReplacesMisdirectedPill(t *testing.T) {
+func TestSenderOverwritesPoisonPillAddressedToAnotherNode(t *testing.T) {
 	diskOf := func(node string) ([]byte, func() Reading) {
 		disk := image(DefaultTimeouts())
 		read := func() Reading {

@@ -78,7 +78,7 @@ func TestPoisonPillNeedsMajorityOfDisks(t *testing.T) {
 // to fence it. The sender can reach only a minority of the SBD disks, which is not enough to
 // complete the fencing. The sender must not write a poison pill to those disks, because the
 // pill would reset the target or keep it from starting.
-func TestFailingFencingDoesNotKeepNodeFromStarting(t *testing.T) {
+func TestNodeCanStartWhileSenderReachesTooFewDisksToFenceIt(t *testing.T) {
 	for disks := 2; disks <= 3; disks++ {
 		w := newSimCluster(1, disks)
 		for i := 1; i < disks; i++ {

@@ -82,7 +82,7 @@ func TestStopFindsUnitAfterRemovalOfAlias(t *testing.T) {
 // This test checks that a resource does not count as stopped while its main process is still running. First, a
 // monitor sees the main process. systemd then unloads the unit and discards the PID. A further monitor and a stop
 // must both fail. After the process has been terminated, a stop must succeed.
-func TestMainProcessOutlivesUnloadedUnit(t *testing.T) {
+func TestUnloadedUnitDoesNotCountAsStoppedWhileMainProcessRuns(t *testing.T) {
 	dir, daemon := t.TempDir(), startDaemon(t)
 	units := map[string]unit{"web.service": {load: "loaded", active: "active", service: service{main: daemon}}}
 	runInNewProcess(t, dir, units, "monitor")

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestDetectionOfExitAndPIDReuseForMainProcess(t *testing.T) {
+func TestMainProcessIsNotRunningAfterExitOrPIDReuse(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "sleep", "60")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

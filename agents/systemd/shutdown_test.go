@@ -86,7 +86,7 @@ func connectToFakeUnits(t *testing.T, units map[string]relations) *connection {
 	return conn
 }
 
-func TestUnitsOrderedAfterControllerAreNotHeld(t *testing.T) {
+func TestHoldUnitOmitsUnitsThatStartAfterController(t *testing.T) {
 	conn := connectToFakeUnits(t, map[string]relations{
 		"pacemaker.service":    {"Before": {"multi-user.target"}},
 		"quorate-crmd.service": {"Before": {"client"}},

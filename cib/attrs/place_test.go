@@ -12,7 +12,7 @@ import (
 
 // This test checks that deleting an attribute affects only the given node. Both node1 and node2 have an nvpair
 // with the same ID. Deleting the nvpair of node2 must not remove the nvpair of node1.
-func TestDeletionWithSameAttributeIDOnTwoNodes(t *testing.T) {
+func TestDeletingAttributeKeepsOtherNodesAttributeWithSameID(t *testing.T) {
 	for _, name := range []string{"link", "it's", `'both" kinds'`} {
 		root := document.Empty("")
 		first := Place{Scope: ScopeStatus, NodeID: "1", NodeName: "node1", Set: "net", ID: "same", Name: name}

@@ -156,7 +156,7 @@ func TestBulkChangesAreFast(t *testing.T) {
 	}
 }
 
-func TestNodeAttributeSizeLimits(t *testing.T) {
+func TestOversizedNodeAttributeIsRefused(t *testing.T) {
 	c, _ := serve(t)
 	put(t, c, "nodes", `<node id="1" uname="node1"/>`)
 	set := func(name, value int) error {

@@ -31,7 +31,7 @@ func enforceFileModes(t *testing.T) {
 // This test checks that Load reports a problem if it cannot list the files of the change log.
 // In that case, the loaded document lacks the logged changes. If Load did not report the
 // problem, the engine would still count this node toward a majority of up-to-date replicas.
-func TestLoadReportsUnlistableChangeLog(t *testing.T) {
+func TestLoadReportsFailureToListChangeLogFiles(t *testing.T) {
 	for name, mode := range map[string]os.FileMode{"control": 0o700, "the directory cannot be listed": 0o300} {
 		t.Run(name, func(t *testing.T) {
 			enforceFileModes(t)

@@ -95,7 +95,7 @@ func TestLongTicketNamesDoNotCauseDataLoss(t *testing.T) {
 // of an acknowledged write. (Only voters count toward a majority of up-to-date replicas.)
 // Nodes 1 and 2 acknowledge some writes while node 3 is cut off, and then all nodes lose
 // power. The test damages one byte on node 2's disk, and starts only nodes 2 and 3.
-func TestNodeWithDamagedFileIsNoVoter(t *testing.T) {
+func TestNodeWithDamagedFileDoesNotCountTowardMajority(t *testing.T) {
 	for name, pattern := range map[string]string{"control": "cib.xml", "change log": "changes-*.log"} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -41,7 +41,7 @@ func (c *blackoutCluster) damageTrailer(node int, damage func(data []byte, line 
 // configuration in a merge. Node 3 is cut off, and accepts three writes without quorum, while
 // the majority acknowledges only one write. The test then damages the last line of node 3's
 // cib.xml, restarts node 3 and heals the split. The majority's write must survive.
-func TestNodeWithDamagedTrailerLosesMerge(t *testing.T) {
+func TestNodeWithDamagedDigestLineLosesMerge(t *testing.T) {
 	for name, damage := range trailerDamage {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -70,7 +70,7 @@ func TestNodeWithDamagedTrailerLosesMerge(t *testing.T) {
 // replicas.) Nodes 1 and 2 acknowledge two writes while node 3 is cut off, and then all nodes
 // lose power. The test damages the last line of node 2's cib.xml, and starts only nodes 2 and
 // 3.
-func TestNodeWithDamagedTrailerIsNoVoter(t *testing.T) {
+func TestNodeWithDamagedDigestLineDoesNotCountTowardMajority(t *testing.T) {
 	for name, damage := range trailerDamage {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -255,7 +255,7 @@ func TestUndoOfRenameFailsIfResourceWasDeleted(t *testing.T) {
 	}
 }
 
-func TestUndoOfRenameFailsIfTagHasTakenIDOfDeletedResource(t *testing.T) {
+func TestUndoDoesNotMistakeTagForDeletedResourceWithSameID(t *testing.T) {
 	now := parse(t, ip)
 	document.Add(document.Add(document.Child(now, "configuration"), "tags"), "tag", "id", "new")
 	renamed := strings.Replace(db, `"db"`, `"new"`, 1)

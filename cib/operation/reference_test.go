@@ -50,7 +50,7 @@ func TestModifyDistinguishesElementsByIDRef(t *testing.T) {
 	}
 }
 
-func TestWritingIDRefDoesNotOverwriteUnrelatedElement(t *testing.T) {
+func TestRequestWithIDRefDoesNotOverwriteUnrelatedElement(t *testing.T) {
 	const sets = `<meta_attributes id="own"/><meta_attributes id-ref="a"/><meta_attributes id-ref="b"/>`
 	for _, tc := range []struct {
 		req  cib.Request

@@ -159,7 +159,7 @@ func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 // This test checks that an attribute update does not add validate-with to the document while the group uses
 // protocol version 1. The first Quorate release changes nothing but the attribute, and newer releases must do the
 // same in a cluster that includes the first release.
-func TestOldProtocolDoesNotAddSchemaName(t *testing.T) {
+func TestAttributeUpdateDoesNotAddValidateWithUnderOldProtocol(t *testing.T) {
 	root := document.Empty("")
 	document.Unset(root, "validate-with")
 	r := newTestGroup(t)

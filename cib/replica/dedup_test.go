@@ -80,7 +80,7 @@ func TestOldProtocolIgnoresRequestIDs(t *testing.T) {
 	}
 }
 
-func TestRememberedResultsAreBounded(t *testing.T) {
+func TestCacheOfRequestResultsHasLimitedSize(t *testing.T) {
 	var as resultCache
 	for i := range 3 * maxAnswers {
 		as.put(cachedResult{Key: fmt.Sprint(i), Result: cib.Result{Output: make([]byte, i%2*2*maxOutput)}})

@@ -116,7 +116,7 @@ func TestWriteDuringDowngradeIsNotLost(t *testing.T) {
 // This test checks that an acknowledged write survives when all nodes are upgraded while the cluster is stopped.
 // Node 3 has missed the write. It starts first after the upgrade and accepts three writes without quorum, so its
 // document has the highest version. That document must still lose the merge.
-func TestWriteSurvivesColdUpgradeAlthoughOutdatedNodeWritesAlone(t *testing.T) {
+func TestWriteSurvivesOfflineUpgradeEvenIfOutdatedNodeStartsFirst(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true
 	outdated := w.nodes[2]

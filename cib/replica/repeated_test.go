@@ -46,7 +46,7 @@ func TestRepeatedWriteSurvivesBriefQuorumLoss(t *testing.T) {
 // later merge would undo. Node 1 is isolated, and misses the grant of the ticket. Node 2 reboots and joins node
 // 1's ring, which then has quorum although node 2's replica is not running yet. A client revokes the ticket on
 // node 1. Node 3, which has the grant, then merges with the other nodes.
-func TestTicketRevocationOnOutdatedNode(t *testing.T) {
+func TestTicketRevokedOnOutdatedNodeStaysRevokedAfterMerge(t *testing.T) {
 	modify := func(attrs string) cib.Request {
 		data := []byte(`<tickets><ticket_state id="main" ` + attrs + `/></tickets>`)
 		return cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data}

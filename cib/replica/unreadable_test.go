@@ -23,7 +23,7 @@ func (c *errorCounter) Fatalf(string, ...any) { c.count++ }
 // This test checks that an XML namespace prefix in a status write does not break a later synchronization. The
 // write declares the prefix on its <status> element and uses it in a child element. The declaration is not copied
 // into the document. Node 3, which is outdated, then joins and must be able to synchronize.
-func TestSynchronizationWithXMLNamespaceInStatus(t *testing.T) {
+func TestXMLNamespaceInStatusSectionDoesNotBreakSynchronization(t *testing.T) {
 	withControl(t, "prefixed attribute", func(t *testing.T, prefixed bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true
@@ -87,7 +87,7 @@ func TestSynchronizationStallsIfChosenDocumentIsUnparsable(t *testing.T) {
 	w.check(1, false)
 }
 
-func TestOlderReleaseNeverReceivesWriteThatBreaksXML(t *testing.T) {
+func TestWriteThatWouldCorruptXMLIsNotSentToOlderRelease(t *testing.T) {
 	w := newRunningCluster(t, 2, withoutTerms)
 	n := w.nodes[0]
 	for user, want := range map[string]bool{"alice": true, "alice\x1b": false} {

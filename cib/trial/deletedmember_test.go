@@ -16,7 +16,7 @@ import (
 
 // This test checks that a rollback succeeds even if a resource was deleted after the unconfirmed commit. The
 // deleted resource was a member of a resource set that the commit changed.
-func TestRollbackAfterDeletingMemberOfResourceSet(t *testing.T) {
+func TestRollbackSucceedsAfterMemberOfResourceSetWasDeleted(t *testing.T) {
 	// build returns a CIB with one order constraint. Each letter in the first argument is the ID of a resource.
 	// Each word in the second argument describes one resource set of the constraint, with one letter for each
 	// member.

@@ -29,7 +29,7 @@ func (w triggerWriter) Write(p []byte) (int, error) {
 // This test checks that "move --once" removes only its own, unmodified constraints. While the move is in progress,
 // a second administrator either adds a new constraint or changes the constraint that the move created. The second
 // administrator's constraint must still exist after the move has finished.
-func TestMoveWithOnceOptionKeepsConstraintsOfOtherClients(t *testing.T) {
+func TestOnceOptionDoesNotRemoveOtherClientsConstraints(t *testing.T) {
 	for _, tc := range []struct {
 		other []string
 		want  string

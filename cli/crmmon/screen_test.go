@@ -84,7 +84,7 @@ func TestScreenScrollsLineByLine(t *testing.T) {
 	}
 }
 
-func TestHelpListsEveryKey(t *testing.T) {
+func TestScreenHelpListsEveryKeyboardShortcut(t *testing.T) {
 	for k := range keyActions {
 		if !strings.Contains(helpText, k+"  ") {
 			t.Errorf("the help does not mention key %s", k)

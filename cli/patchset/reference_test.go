@@ -37,7 +37,7 @@ func TestPatchsetDistinguishesReferencesWithSamePath(t *testing.T) {
 	}
 }
 
-func TestDeletionOfReferencePreservesSiblings(t *testing.T) {
+func TestPatchsetDeletesIDRefElementButKeepsItsSiblings(t *testing.T) {
 	const own, a, b = `<nvpair id="own"/>`, `<nvpair id-ref="a"/>`, `<nvpair id-ref="b"/>`
 	for _, tc := range []struct{ have, attrs, want string }{
 		{have: own + a, want: own},

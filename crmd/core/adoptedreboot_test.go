@@ -18,7 +18,7 @@ import (
 // second supply is being switched on. The rebooted node has not seen the earlier steps, in
 // which the supplies were switched off. It therefore cannot tell whether the fencing is aimed
 // at its current boot or at an earlier boot.
-func TestFencedNodeBecomesDCAfterReboot(t *testing.T) {
+func TestRebootedNodeStaysInClusterAfterTakingOverItsOwnFencing(t *testing.T) {
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,
 		"<constraints/>", `<constraints/>

@@ -16,7 +16,7 @@ import (
 // administrator then injects a resource failure. The record of that failure must get a call ID
 // from the new sequence. With a high call ID from the old sequence, the failure would look
 // newer than the stop and start that recover the resource, and would be recovered again.
-func TestInjectedFailureAfterExecutorLosesJournal(t *testing.T) {
+func TestInjectedFailureIsRecoveredOnceAfterExecutorLosesJournal(t *testing.T) {
 	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
 	n := c.nodes[2]
 	n.lrm.begin(queue.Saved{LastCall: 100_000}) // The node has been up for a long time.

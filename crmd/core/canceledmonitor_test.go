@@ -77,7 +77,7 @@ func TestDegradedResultDoesNotTriggerRecoveryFromOldFailure(t *testing.T) {
 // administrator then causes monitor A to be restarted, either by changing its timeout or by turning maintenance
 // mode on and off. Next, monitor B, which has on-fail=ignore, fails. When r0 becomes managed again, node1 must be
 // fenced for the failure of monitor A.
-func TestRestartingFailedMonitorDoesNotPreventFencing(t *testing.T) {
+func TestMonitorFailureStillCausesFencingAfterMonitorIsRestarted(t *testing.T) {
 	replacements := map[string]func(c *twoMonitors){
 		"control without a replacement": func(*twoMonitors) {},
 		"timeout":                       func(c *twoMonitors) { c.editMonitor("r0a", `timeout="40s"`) },

@@ -13,7 +13,7 @@ import (
 // This test checks that a new DC is elected promptly after the crash of a DC that was the only voter in the last
 // election. In the first election, the votes of the two other members are lost, so a timeout decides the election
 // with only the DC's vote. The DC then crashes, and the two other members must vote again.
-func TestDCCrashAfterElectionTimeout(t *testing.T) {
+func TestNewDCIsElectedPromptlyIfOnlyVoterCrashes(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	old := c.dc()
 	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool { return m.Vote != nil && from != old }

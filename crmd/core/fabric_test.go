@@ -159,7 +159,7 @@ func (c *cluster) runRandomFabricFaults() {
 
 // This test checks that a fencing delay decides which node survives when a two-node cluster splits and each node
 // tries to fence the other. The delay comes from pcmk_delay_base or from priority-fencing-delay.
-func TestDelayDecidesFencingRaceBetweenTwoNodes(t *testing.T) {
+func TestFencingDelayDeterminesSurvivorOfTwoNodeSplit(t *testing.T) {
 	for seed := range uint64(8) {
 		c := newCluster(t, 2610+seed, 2, withOption(fencedConfig(), "no-quorum-policy", "ignore")).bootAndSettle()
 		winner := c.nodes[seed%2].name

@@ -60,7 +60,7 @@ func TestClearingTerminateAttributeDoesNotCancelManualFencing(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-func TestSettingTerminateAttributeAgainFencesMember(t *testing.T) {
+func TestNodeIsFencedIfTerminateAttributeIsClearedAndSetAgain(t *testing.T) {
 	c, n := withDelayedFencing(t)
 	c.terminate(n)
 	c.spare(n)

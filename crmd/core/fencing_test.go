@@ -118,7 +118,7 @@ func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 // fence-reaction option, the node must either stop its controller or reset itself. A fenced node can still be
 // running if the fence device only cuts off the node's storage or network, or if the device falsely reports
 // success.
-func TestFencedNodeStaysOutOfCluster(t *testing.T) {
+func TestFencedNodeThatStillRunsLeavesCluster(t *testing.T) {
 	for reaction, resets := range map[string]int{"stop": 0, "panic": 1} {
 		config := strings.Replace(fencedConfig(), `<nvpair id="o1"`, `<nvpair id="o9" name="fence-reaction" value="`+reaction+`"/><nvpair id="o1"`, 1)
 		c := formedCluster(t, 600, config)

@@ -48,7 +48,7 @@ func remoteBesideStorageFencing(t *testing.T, size int) (c *cluster, dc *simNode
 // The DC begins to fence the remote node, and is isolated while it waits for the slow power switch to answer. The
 // other nodes complete the fencing, reconnect to the rebooted remote node and start r0 there. The partition then
 // heals. Only after that does the power switch answer the DC's original request.
-func TestReturningDCDoesNotApplyOldFencingToRemoteNode(t *testing.T) {
+func TestDCIgnoresOutdatedFencingOfRemoteNodeAfterIsolation(t *testing.T) {
 	for name, size := range map[string]int{"three nodes": 3, "two_node": 2} {
 		t.Run(name, func(t *testing.T) {
 			c, dc := remoteBesideStorageFencing(t, size)

@@ -84,7 +84,7 @@ func TestOrderStaysInterleavedWithCloneMin(t *testing.T) {
 
 // This test checks that stopping a prerequisite leaves the dependent resource running if the order is
 // asymmetrical. Such an order only delays the start of the dependent resource.
-func TestAsymmetricalOrderWithCloneMin(t *testing.T) {
+func TestAsymmetricalOrderWithCloneMinDoesNotStopDependent(t *testing.T) {
 	forEachOrderForm(t, "app", `symmetrical="false"`, func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + plainXML("app"),

@@ -62,7 +62,7 @@ func TestMutantsStillApply(t *testing.T) {
 	}
 }
 
-func TestClustersCatchMutants(t *testing.T) {
+func TestClusterSimulationsDetectMutants(t *testing.T) {
 	if os.Getenv("QUORATE_SIM_MUTANTS") == "" {
 		t.Skip("QUORATE_SIM_MUTANTS is not set")
 	}

@@ -16,7 +16,7 @@ import (
 // timeout on which other nodes may rely) still has the old value. Node3 must apply the new
 // settings without being reset, and must run resources. It must not keep rewriting its
 // self-fencing attributes in the CIB.
-func TestOutdatedPromiseEndsAfterReturn(t *testing.T) {
+func TestReturningNodeAdoptsSelfFencingSettingsChangedDuringAbsence(t *testing.T) {
 	for _, absence := range []string{"stopped", "crashed", "controller", "stack"} {
 		for title, tc := range map[string]struct {
 			value      string

@@ -56,7 +56,7 @@ func TestGuestContainerDoesNotStartWithoutPrerequisite(t *testing.T) {
 	})
 }
 
-func TestOrderingRemoteConnectionDoesNotBlockStartup(t *testing.T) {
+func TestOrderConstraintOnRemoteConnectionDoesNotBlockStartup(t *testing.T) {
 	const prefersFar = `<rsc_location id="pref" rsc="r2" node="far" score="100"/>`
 	for name, constraints := range map[string]string{
 		"direct":   `<rsc_order id="ord" first="r2" then="far"/>` + prefersFar,
@@ -75,7 +75,7 @@ func TestOrderingRemoteConnectionDoesNotBlockStartup(t *testing.T) {
 	}
 }
 
-func TestWarningForResourceOrderedBeforeOwnContainer(t *testing.T) {
+func TestOrderingResourceBeforeItsGuestContainerCausesWarning(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.modify("constraints", `<rsc_order id="ord" first="r1" then="vm"/>`)
 	if c.runFor(time.Minute); !c.isPlacedOnRemotes() || c.countLogged("r1 runs on inner but is ordered before") == 0 {

@@ -56,7 +56,7 @@ func TestAddingReconnectIntervalCausesNoFencing(t *testing.T) {
 // This test checks that the cluster reconnects to a fenced remote node even if the cluster's state changes before
 // reconnect_interval has elapsed. In one subtest, the cluster node that hosted the connection shuts down. In the
 // other subtest, the status section of the CIB is lost.
-func TestClusterChangeDoesNotPreventReconnection(t *testing.T) {
+func TestFencedRemoteNodeReconnectsAfterHostShutdownOrStatusLoss(t *testing.T) {
 	for name, change := range map[string]func(c *cluster, holder int){
 		"the former holder shuts down": (*cluster).requestShutdown,
 		"the status section is lost":   func(c *cluster, _ int) { c.loseStatusSection() },

@@ -95,7 +95,7 @@ func formedWithBundle(t *testing.T, last string) *cluster {
 	return c
 }
 
-func TestBundleShrinksWhicheverReplicaConnectedLast(t *testing.T) {
+func TestBundleScalesDownRegardlessOfReplicaConnectionOrder(t *testing.T) {
 	withControl(t, "the removed replica connected first", func(t *testing.T, first bool) {
 		c := formedWithBundle(t, map[bool]string{false: "box-1", true: "box-0"}[first])
 		before := c.graphs

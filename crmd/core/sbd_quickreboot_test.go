@@ -18,7 +18,7 @@ import (
 // repeats the fencing. Here the DC must accept the first result, because a second fencing
 // could never succeed. A second poison pill would only keep the target's controller from
 // starting. The target would stay in the ring, so the second fencing would count as failed.
-func TestSBDFencingSucceedsIfOnlyPeerRebootsQuickly(t *testing.T) {
+func TestSBDFencingInTwoNodeClusterSucceedsIfTargetRebootsQuickly(t *testing.T) {
 	config := withOption(sbdPairConfig(), "stonith-timeout", "150s")
 	t.Run("quorum is ignored", func(t *testing.T) {
 		c := newCluster(t, 53, 2, withOption(config, "no-quorum-policy", "ignore"))

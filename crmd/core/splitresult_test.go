@@ -39,7 +39,7 @@ func TestTargetReactsToLateFencingSuccess(t *testing.T) {
 // The DC is isolated while it waits for a slow fence device to answer. The other nodes complete the fencing, and
 // the target reboots and runs r0 again. The partition then heals. Only after that does the fence device answer the
 // DC's original request.
-func TestReturningDCDoesNotApplyOldFencingToMember(t *testing.T) {
+func TestDCIgnoresOutdatedFencingOfMemberAfterIsolation(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)

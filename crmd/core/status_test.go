@@ -94,7 +94,7 @@ func TestTransientAttributesAreDeletedAfterAReboot(t *testing.T) {
 
 // This test checks that the DC's own transient attributes are deleted when its machine reboots quickly. The node
 // that takes over the DC role has to detect the reboot.
-func TestDCRebootDeletesTransientAttributes(t *testing.T) {
+func TestTransientAttributesOfDCAreDeletedAfterItReboots(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formedCluster(t, 911+seed, unfencedConfig())
 		dc := c.dc()

@@ -166,7 +166,7 @@ func TestIgnoredFailureCausesNoRestartDespiteEarlierFailure(t *testing.T) {
 // This test checks that an earlier failure with on-fail=block does not prevent the recovery from a new failure.
 // Monitor A, which has on-fail=block, fails once and then succeeds, so r0 is unblocked. Later, monitor B fails.
 // Monitor B has on-fail=restart, so r0 must restart.
-func TestNewFailureRestartsPreviouslyBlockedResource(t *testing.T) {
+func TestPreviouslyBlockedResourceIsRestartedAfterNewFailure(t *testing.T) {
 	for name, failsA := range map[string]bool{"control": false, "scenario": true} {
 		withTwoMonitors(t, name, "block", "restart", func(t *testing.T, c *twoMonitors) {
 			if failsA {

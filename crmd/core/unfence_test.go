@@ -92,7 +92,7 @@ func startedWithoutQuorum(t *testing.T) *cluster {
 	return c
 }
 
-func TestUnfencingResumesWithQuorum(t *testing.T) {
+func TestUnfencingProceedsOnceQuorumIsReached(t *testing.T) {
 	c := startedWithoutQuorum(t)
 	c.boot(1)
 	c.boot(2)

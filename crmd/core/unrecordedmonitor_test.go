@@ -28,7 +28,7 @@ func TestDelayedMonitorRunsDespiteFrequentTransitions(t *testing.T) {
 // changes while that monitor runs for the first time on node3. The new DC does not know about the monitor, and
 // starts r0 on node3. If node3 did not cancel the monitor, the monitor would report the running resource as
 // failed.
-func TestStartingResourceCancelsMonitorForStoppedRole(t *testing.T) {
+func TestMonitorForStoppedRoleIsCanceledWhenResourceStarts(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node2", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")
 	c.slow["r0 monitor"] = 15 * time.Second

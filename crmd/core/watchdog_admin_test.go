@@ -171,7 +171,7 @@ func forEachFencingWithoutCIB(t *testing.T, act func(c *cluster)) {
 
 // This test checks that the other nodes recover r0 if node3 stops r0 but cannot record the stop. Node3 has lost
 // its CIB daemon, and therefore withdraws from the cluster after the stop.
-func TestFailoverAfterUnrecordedStop(t *testing.T) {
+func TestResourceFailsOverIfNodeCannotRecordItsStop(t *testing.T) {
 	forEachFencingWithoutCIB(t, func(c *cluster) {
 		c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="-INFINITY"/>`)
 	})

@@ -12,7 +12,7 @@ import (
 // must not disarm its watchdog while the other nodes still expect the watchdog to reset it.
 // Each subtest uses a different way to keep the scheduler from stopping r0. The simulation
 // fails the test if r0 runs on two nodes.
-func TestLastNodeLeavesNoServiceBehindTrustedWatchdog(t *testing.T) {
+func TestLastNodeDoesNotDisarmWatchdogThatPeersStillRelyOn(t *testing.T) {
 	option := func(name, value string) func(*cluster) {
 		return func(c *cluster) { c.dc().changeOption(name, value) }
 	}

@@ -182,7 +182,7 @@ func TestIdleNodeSurvivesIsolationAfterAMaintenanceWindow(t *testing.T) {
 // down at the same time, and vm0 fails to stop on node3. Because of order constraints, the resources on node1 and
 // node2 cannot stop before vm0. Both nodes must complete their shutdown, even if node3 also runs an unmanaged
 // resource.
-func TestClusterShutdownWithFailedStopAndUnmanagedResource(t *testing.T) {
+func TestFailedStopOnOneNodeDoesNotBlockShutdownOfOtherNodes(t *testing.T) {
 	for name, managed := range map[string]string{"control": "true", "unmanaged resource": "false"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, watchdogConfig()).withSlowStops(3, 20*time.Second).bootAndSettle()

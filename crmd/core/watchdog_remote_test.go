@@ -73,7 +73,7 @@ func TestRemoteNodeHistoryIsDistrustedAfterQuorumReturns(t *testing.T) {
 // This test checks that a remote node that is down does not block the recovery of resources. Node1 loses the
 // quorum device's vote for a minute and then regains it. During that minute, another partition could have started
 // resources on the remote node. Node1 must therefore fence the remote node again.
-func TestDownRemoteNodeDoesNotBlockRecovery(t *testing.T) {
+func TestOfflineRemoteNodeDoesNotBlockRecovery(t *testing.T) {
 	c := pairWithRemote(t, false)
 	c.crashRemote(c.remote("far"))
 	c.runFor(5 * time.Minute)

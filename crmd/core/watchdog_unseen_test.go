@@ -78,7 +78,7 @@ func TestResourcesStartAfterAbsentNodeIsConfirmedDown(t *testing.T) {
 
 // This test checks that watchdog fencing succeeds against node3 if node3 was absent at a cold start in maintenance
 // mode, but joined the cluster before it crashed.
-func TestWatchdogFencingAfterLateJoinDuringMaintenance(t *testing.T) {
+func TestWatchdogFencingSucceedsIfTargetJoinedLateDuringMaintenance(t *testing.T) {
 	c := loseAllNodesInMaintenance(t)
 	c.boot(0)
 	c.boot(1)

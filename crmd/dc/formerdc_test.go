@@ -32,7 +32,7 @@ func cibOfDC(t *testing.T, uuid, stamp string) *etree.Element {
 	return root
 }
 
-func TestDelayedWriteDoesNotReplaceActiveDC(t *testing.T) {
+func TestLateWriteOfDCUUIDDoesNotDisplaceActiveDC(t *testing.T) {
 	for stamp, want := range map[string]string{"before": "1", "after": "2"} {
 		d := controllerWith(t, "")
 		d.Root = cibOfDC(t, "2", "before")
@@ -43,7 +43,7 @@ func TestDelayedWriteDoesNotReplaceActiveDC(t *testing.T) {
 	}
 }
 
-func TestElectionOrNewRingChangesDCStamp(t *testing.T) {
+func TestDCStampChangesAfterElectionOrNewRing(t *testing.T) {
 	first := controllerWith(t, "")
 	second := newController(first.Cluster)
 	elected := second.states.stamp()

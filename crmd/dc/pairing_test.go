@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-func TestKeyOfMigrationIsAttachedOnlyIfSourceSucceeded(t *testing.T) {
+func TestMigrateFromCarriesKeyOfMigrateToOnlyIfMigrateToSucceeded(t *testing.T) {
 	const source = `<node_state id="3" uname="node3"><lrm id="3"><lrm_resources><lrm_resource id="vm">` +
 		`<lrm_rsc_op id="vm_migrate_to_0" operation="migrate_to" transition-key="key" migrate_target=%q rc-code=%q/>` +
 		`</lrm_resource></lrm_resources></lrm></node_state>`
@@ -56,7 +56,7 @@ func TestMigrationFinishedByAnotherDCIsRecognizedByKey(t *testing.T) {
 	}
 }
 
-func TestOnlyKeysOfFinishedMigrationsArePreserved(t *testing.T) {
+func TestTransitionKeysArePreservedOnlyForFinishedMigrations(t *testing.T) {
 	state := func(id, record string) string {
 		return `<node_state id="` + id + `" uname="node` + id + `"><lrm><lrm_resources><lrm_resource id="vm">` +
 			`<lrm_rsc_op ` + record + `/></lrm_resource></lrm_resources></lrm></node_state>`

@@ -25,7 +25,7 @@ func TestQuorumLossMakesEarlierFencingsUnreliable(t *testing.T) {
 	}
 }
 
-func TestFencingIsReliableOnceAllDevicesAreRerun(t *testing.T) {
+func TestFencingIsTrustedAfterQuorumLossOnlyIfAllDevicesRanAgain(t *testing.T) {
 	for _, tt := range []struct {
 		name, before, after string // the devices that ran before and after the missed quorum
 		answered, want      bool

@@ -192,7 +192,7 @@ func randomOverlap(seed int) (s *outletModel) {
 	return s
 }
 
-func TestRandomOverlappingRequests(t *testing.T) {
+func TestRandomOverlappingFencingRequestsAreSafe(t *testing.T) {
 	shortest, count := map[string]*outletModel{}, map[string]int{}
 	for seed := range 4000 {
 		if s := randomOverlap(seed); s.violation != "" {

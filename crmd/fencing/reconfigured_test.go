@@ -12,7 +12,7 @@ import (
 
 // This test checks which devices run if the fencing levels are reconfigured while the first device is running. The
 // device named "broken" fails, and all other devices succeed.
-func TestTopologyChangeDuringFencing(t *testing.T) {
+func TestFencingInProgressAdaptsToTopologyChange(t *testing.T) {
 	parse := func(text string) (levels [][]Device) {
 		for level := range strings.FieldsSeq(text) {
 			var devices []Device

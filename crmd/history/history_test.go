@@ -149,7 +149,7 @@ func TestRestoreKeepsExistingDigests(t *testing.T) {
 	}
 }
 
-func TestMetadata(t *testing.T) {
+func TestParseMetadataFindsRestartAndPrivateParameters(t *testing.T) {
 	for _, tc := range []struct {
 		why, text string
 		want      Metadata

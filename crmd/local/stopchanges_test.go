@@ -89,7 +89,7 @@ func TestNodeStillAcceptsSafeStartsAfterQuorumLoss(t *testing.T) {
 // quorum and begins to stop the resource "slow". While that stop is running, quorum returns, the DC starts "app",
 // and quorum is lost again. The node must stop "app" before "fs", although the stop plan from the first loss of
 // quorum does not include "app".
-func TestOrderOfStopsAfterLosingQuorumTwice(t *testing.T) {
+func TestSecondQuorumLossStopsNewResourceInCorrectOrder(t *testing.T) {
 	config := strings.Replace(orderedConfig, "</resources><constraints>",
 		`<primitive id="slow" template="dummy"/></resources><constraints><rsc_order id="s" first="fs" then="slow"/>`, 1)
 	l := joinedNode(t, config, "fs", "slow")
@@ -111,7 +111,7 @@ func TestOrderOfStopsAfterLosingQuorumTwice(t *testing.T) {
 // and "fs" do not need quorum, so the stop plan that the node makes after the loss of quorum includes neither of
 // them. At the shutdown, the node must stop "app" before "fs". Stopping them in reverse start order would be
 // wrong, because the history shows "fs" as the last resource to start, which can happen after a probe.
-func TestOrderOfStopsInShutdownAfterQuorumLoss(t *testing.T) {
+func TestShutdownAfterQuorumLossObeysOrderingConstraints(t *testing.T) {
 	config := strings.Replace(withMeta(orderedConfig, "requires", "nothing"), `<primitive id="fs" template="dummy">`,
 		`<primitive id="fs" template="dummy"><meta_attributes id="f"><nvpair id="f1" name="requires" value="nothing"/></meta_attributes>`, 1)
 	for name, begin := range map[string]func(*Node){"quorum": (*Node).QuorumLost, "messaging": (*Node).onMessagingTimeout} {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-func TestMigrationRunsUntilResultOrTimeout(t *testing.T) {
+func TestMigrationCountsAsRunningUntilResultOrTimeout(t *testing.T) {
 	const (
 		record = `<lrm_resource id="svc"><lrm_rsc_op id="svc_migrate_to_0" operation="migrate_to" transition-key="key" ` +
 			`op-longest-timeout="60000" %s/></lrm_resource>`

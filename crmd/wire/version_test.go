@@ -127,7 +127,7 @@ func TestEveryMessageDecodesInEveryVersion(t *testing.T) {
 
 // The group uses the highest version that all members support. A member that has not announced its versions counts
 // as running the first release.
-func TestGroupUsesHighestCommonVersion(t *testing.T) {
+func TestControllersUseHighestCommonProtocolVersion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Speakers
 		var members []messaging.MemberID

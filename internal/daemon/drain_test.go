@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-func TestDaemonStopsOnlyAfterDrain(t *testing.T) {
+func TestDaemonKeepsRunningUntilNodeIsDrained(t *testing.T) {
 	waits := make(chan string, 1000)
 	env := &Env{
 		Paths: Paths{Root: t.TempDir()}, Log: slog.New(slog.DiscardHandler), Clock: clock.Boottime(),

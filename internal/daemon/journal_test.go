@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestJournalWriterOutlastsHungAndStoppedJournal(t *testing.T) {
+func TestLoggingContinuesIfJournaldHangsOrStops(t *testing.T) {
 	const line = "<6>msg=hello\n"
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

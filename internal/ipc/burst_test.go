@@ -24,7 +24,7 @@ func TestExpectBurstBatchesMessages(t *testing.T) {
 	}
 }
 
-func TestExpectBurstWithSingleMessage(t *testing.T) {
+func TestSingleMessageIsDeliveredAfterCallToExpectBurst(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	s, ok := open(t, path).(*DirectStream)
 	if !ok {

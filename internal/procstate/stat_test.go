@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-func TestReadStatOfOwnProcess(t *testing.T) {
+func TestReadStatDescribesCurrentProcess(t *testing.T) {
 	s, err := ReadStat(os.Getpid())
 	if err != nil || !s.IsAlive() || s.Parent != os.Getppid() || s.Group != syscall.Getpgrp() || s.Start == 0 {
 		t.Errorf("ReadStat() = %+v, %v; want a live child of process %d in group %d", s, err, os.Getppid(), syscall.Getpgrp())
 	}
 }
 
-func TestReadStatOfMissingProcess(t *testing.T) {
+func TestReadStatReportsThatMissingProcessIsGone(t *testing.T) {
 	if s, err := ReadStat(math.MaxInt32); !IsGone(err) {
 		t.Errorf("ReadStat() = %+v, %v; want an error that says that the process is gone", s, err)
 	}

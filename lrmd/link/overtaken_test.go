@@ -32,7 +32,7 @@ func openEarly(t *testing.T, d Dialer, to Target) *tls.Conn {
 
 // This test checks that a delayed request does not end a newer session. While the request is
 // delayed in the network, a cluster node claims the remote node and opens a session.
-func TestOvertakenRequestDoesNotEndSession(t *testing.T) {
+func TestStaleRequestDoesNotEndNewerSession(t *testing.T) {
 	for verb, host := range map[Verb]string{Release: "one", attach: "one", Claim: "two"} {
 		t.Run(string(verb), func(t *testing.T) {
 			m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
@@ -50,7 +50,7 @@ func TestOvertakenRequestDoesNotEndSession(t *testing.T) {
 	}
 }
 
-func TestOvertakenRequestIsRepeatedByWaitingSender(t *testing.T) {
+func TestSenderRetriesRequestThatWasDroppedAsStale(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	early, err := d.connect(t.Context(), m.from("one").Address)
 	if err != nil {

@@ -236,7 +236,7 @@ func TestUnlistedAddressIsRefused(t *testing.T) {
 	wantReason(t, err, UnknownNode)
 }
 
-func TestKeyChangesWhenLowerHalfOfCounterWraps(t *testing.T) {
+func TestSessionKeyChangesWhenPacketCounterExceeds32Bits(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	runHandshake(t, a, b)
 	a.counter = 1<<32 - 2

@@ -17,7 +17,7 @@ import (
 // 2 then reconnects to node 3 and applies the reload that it missed. Node 1 still uses the old
 // device. At most one side may have quorum. In the control case, nodes 2 and 3 are never
 // separated.
-func TestNoSplitBrainAfterCatchingUpWithReloadOfQuorumDevice(t *testing.T) {
+func TestNoSplitBrainWhenNodeAppliesChangeOfQuorumDeviceLate(t *testing.T) {
 	for _, c := range []struct{ name, before, after string }{
 		{"replace the server", serverSection("203.0.113.1"), serverSection("203.0.113.2")},
 		{"replace the disk", diskSection("/a"), diskSection("/b")},
@@ -96,7 +96,7 @@ func TestLastNodeGetsQuorumAfterUnregisteringUnreachableDevice(t *testing.T) {
 // three to one. The network separates the nodes just before node 3 approves the reload, so
 // only node 3 applies it. Node 2 then reconnects to node 3 and applies the reload too. At most
 // one side may have quorum. In the control case, nodes 2 and 3 are never separated.
-func TestNoSplitBrainAfterCatchingUpWithReloadOfNodeVotes(t *testing.T) {
+func TestNoSplitBrainWhenNodeAppliesChangeOfVotesLate(t *testing.T) {
 	withControl(t, func(t *testing.T, catchesUp bool) {
 		l := reweighedLab(t, []uint32{3, 1, 1}, []uint32{1, 1, 1})
 		gate := l.gate(3)

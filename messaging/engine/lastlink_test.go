@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-func TestLosesLastLink(t *testing.T) {
+func TestReloadThatRemovesLastWorkingLinkIsDetected(t *testing.T) {
 	type networks = map[int]byte // by link number
 	config := func(links networks) *Config {
 		c := &Config{Nodes: []Node{{ID: 2, Addrs: map[int]netip.Addr{}}}}

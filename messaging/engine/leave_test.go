@@ -16,7 +16,7 @@ import (
 // down. Node 1, the leader of the quorum disk, restarts, and the disk then needs several
 // seconds before it votes again. Node 2 must delay its shutdown until node 1 has that vote. In
 // the control case, node 1 already has the vote when node 2 begins to shut down.
-func TestLeavingNodeWaitsUntilPeerHasVoteOfDevice(t *testing.T) {
+func TestShutdownWaitsUntilQuorumDeviceHasVotedForPeer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		pause    time.Duration
 		wantWait bool

@@ -27,7 +27,7 @@ func TestAddingFourthNodeEnablesTieBreaker(t *testing.T) {
 	}
 }
 
-func TestOnlyHalfWithTieBreakerKeepsQuorum(t *testing.T) {
+func TestEvenSplitLeavesOnlyTieBreakerPartitionQuorate(t *testing.T) {
 	b, all := newTestCluster(), nodeIDs{1, 2, 3, 4}
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, AutoTieBreaker: true}, all...)
 	b.installView(all)

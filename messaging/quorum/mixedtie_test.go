@@ -12,7 +12,7 @@ import (
 // the joining node does not use auto_tie_breaker. Nodes 2 and 3 go down, and node 1 stays
 // quorate alone. Node 3 then restarts with last_man_standing but without auto_tie_breaker, and
 // joins node 1. Both nodes must be quorate. In the control case, node 3 keeps both options.
-func TestNodeThatDropsOnlyTheTieBreakerSharesQuorum(t *testing.T) {
+func TestNodeGetsQuorumAfterRestartWithoutAutoTieBreaker(t *testing.T) {
 	for _, removes := range []bool{false, true} {
 		t.Run(fmt.Sprint("removes the option: ", removes), func(t *testing.T) {
 			b, rest := newTestCluster(), nodeIDs{1, 3}

@@ -114,7 +114,7 @@ func TestNoSplitBrainWhileReloadChangesVotes(t *testing.T) {
 // This test checks that all nodes count votes in the same way even if one node reloads its configuration late.
 // Node 3 starts with an outdated nodelist, which assigns different votes than the nodelist of nodes 1 and 2. Node
 // 3 then reloads, and its quorum rule must contain the new votes.
-func TestQuorumRuleHasNewVotesAfterLateReload(t *testing.T) {
+func TestNodeThatReloadsLateAdoptsNewVotes(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, weighted(1, 3, 1, 1), 1)
 	b.start(t, weighted(2, 3, 1, 1), 2)

@@ -24,7 +24,7 @@ func (b *testCluster) requireAllQuorate(t *testing.T, ring nodeIDs) {
 // 2, 3 and 4 form a ring and cancel the wait for the other nodes. Node 1 then joins, and node
 // 2 restarts. After each step, all members must be quorate. Node 5 stays down. In the control
 // case, the cluster never had last_man_standing.
-func TestLateNodeSharesQuorumAfterCanceledWait(t *testing.T) {
+func TestJoiningNodeGetsQuorumAfterPeersCancelWaitForAll(t *testing.T) {
 	for _, hadOption := range []bool{false, true} {
 		t.Run(fmt.Sprint("had the option: ", hadOption), func(t *testing.T) {
 			b, first := newTestCluster(), nodeIDs{2, 3, 4}
@@ -46,7 +46,7 @@ func TestLateNodeSharesQuorumAfterCanceledWait(t *testing.T) {
 // and node 1 stays quorate alone. Node 3 restarts without the two options, and rejoins before
 // node 1 has lowered the expected votes again. Both nodes must be quorate. In the control
 // case, node 3 keeps the options.
-func TestRestartedNodeSharesQuorumOfTieBreaker(t *testing.T) {
+func TestNodeGetsQuorumAfterRestartWithoutLastManStanding(t *testing.T) {
 	for _, removes := range []bool{false, true} {
 		t.Run(fmt.Sprint("removes the options: ", removes), func(t *testing.T) {
 			b, rest := newTestCluster(), nodeIDs{1, 3}

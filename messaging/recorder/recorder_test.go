@@ -134,7 +134,7 @@ func TestUnknownRecordingVersionIsRejected(t *testing.T) {
 
 // A huge message must be recorded, and its memory must be freed when its segment is
 // dropped.
-func TestHugeEventIsEventuallyFreed(t *testing.T) {
+func TestRecorderEventuallyFreesMemoryOfHugeEvent(t *testing.T) {
 	r := New(MinSegment)
 	huge := make([]byte, 100*MinSegment)
 	add := func(now time.Duration, b []byte) {

@@ -11,7 +11,7 @@ import (
 )
 
 // This test checks that a msgSet does not confuse two sequence numbers that map to the same slot of its buffer.
-func TestSlotCollisionInMessageSet(t *testing.T) {
+func TestMessageSetDistinguishesSequenceNumbersThatShareSlot(t *testing.T) {
 	s := newMsgSet(messaging.RingID{})
 	s.put(1, []byte("first"), 1, false)
 	if !s.has(1) || s.has(1+firstSlots) {
@@ -22,7 +22,7 @@ func TestSlotCollisionInMessageSet(t *testing.T) {
 // This test checks that a node in the recovery state stores a message from the new ring separately from the
 // messages of the old ring. Such a message can arrive because another member might finish recovery first and start
 // sending.
-func TestMessageFromNewRingArrivesDuringRecovery(t *testing.T) {
+func TestMessageFromNewRingIsStoredSeparatelyDuringRecovery(t *testing.T) {
 	previous, next := messaging.RingID{Rep: 1, Seq: 4}, messaging.RingID{Rep: 1, Seq: 8}
 	c := &Core{state: Recovery, cur: newMsgSet(previous), next: newMsgSet(next)}
 	c.onMcast(&wire.Mcast{Ring: next, Seq: 1, Origin: 2}, []byte("packet"))

@@ -13,7 +13,7 @@ import (
 // This test checks that Save returns even if the disk hangs. To simulate the hang, the test
 // replaces the file that holds the next sequence number with a named pipe. Reading the pipe
 // blocks until the test writes to it.
-func TestSaveReturnsWhileDiskHangs(t *testing.T) {
+func TestSaveDoesNotBlockWhenDiskHangs(t *testing.T) {
 	a := open(t, t.TempDir())
 	defer a.Close()
 	pipe := a.lastFile(Warn)

@@ -43,7 +43,7 @@ func TestFencingOfRemoteNodeWaitsForItsReconnection(t *testing.T) {
 // running action of the previous transition is fencing the target or stopping the connection
 // to it, and the new graph does not contain that action. The migrate_from on the target has to
 // wait for another plan, so the migrate_to must wait too.
-func TestMigrationWaitsWhileItsTargetIsTakenDown(t *testing.T) {
+func TestMigrationDoesNotBeginWhileTargetIsGoingDown(t *testing.T) {
 	stopOf := func(connection string) *graph.Action {
 		return &graph.Action{
 			ID: 1, Kind: graph.RscOp, Operation: "stop", OperationKey: connection + "_stop_0", OnNode: "n1",

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestAttemptToConnectDoesNotCountAsLoad(t *testing.T) {
+func TestConnectingToRemoteNodeDoesNotCountAsNodeLoad(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p
 location fence f n2 100

@@ -96,7 +96,7 @@ func TestHalfMigratedResourceIsNotMultiplyActive(t *testing.T) {
 // This test checks that the final stop of a migrated remote connection does not affect the resources on the remote
 // node. The connection "far" has migrated from n1 to n2, but its cleanup stop on n1 has not run yet. Resource "a"
 // must still migrate away from the remote node, and resource "b" must keep running there.
-func TestFinalStopOfMigratedConnection(t *testing.T) {
+func TestCleanupStopOfMigratedConnectionDoesNotAffectRemoteResources(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.allow-migrate=true\nlocation l-far far n2 100\n"+
 		strings.Replace(runningRemote, `<lrm id="far"/>`, "", 1)+takenOver+remoteWork["migrate away"]+`
 primitive b

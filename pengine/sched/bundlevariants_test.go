@@ -69,7 +69,7 @@ func TestInterleavedDependentStopsBeforePrerequisiteRecovers(t *testing.T) {
 // This test checks that adding a colocation that is already satisfied causes no actions. The promoted role of the
 // bundle "top" is colocated with a clone that runs on all nodes. The bundle must keep running and stay promoted,
 // even if it is interleaved.
-func TestPromotedBundleColocatedWithClone(t *testing.T) {
+func TestAddingSatisfiedColocationLeavesPromotedBundleAlone(t *testing.T) {
 	for name, option := range map[string]string{"control: not interleaved": "", "interleaved": "meta.interleave=true"} {
 		t.Run(name, func(t *testing.T) {
 			_, root := stepsUntilStable(t, settledStack(t, twoInstances+topBundleOption+option+"\n  primitive drbd"+roleMonitors))
@@ -86,7 +86,7 @@ func TestPromotedBundleColocatedWithClone(t *testing.T) {
 // role of the clone "top" (primitive drbd) is colocated with the promoted role of the bundle "box" (primitive db).
 // Both are promoted on n1. The test then bans the promoted role of "top" from n1. The scheduler must not promote
 // drbd on n2 unless it also promotes db there.
-func TestPromotedCloneColocatedWithPromotedBundle(t *testing.T) {
+func TestColocatedCloneIsPromotedOnlyWhereBundleIsPromoted(t *testing.T) {
 	for name, primary := range map[string]string{
 		"control: clone": "clone box meta.promotable=true\n  primitive db" + roleMonitors,
 		"bundle":         dbBundle("podman.replicas=2 podman.promoted-max=1", "op.monitor=11s,role=Promoted"),

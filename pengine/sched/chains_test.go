@@ -62,7 +62,7 @@ func TestCloneMinHoldsWhileDependentCannotStop(t *testing.T) {
 	}
 }
 
-func TestBlockedDependentAllowsSurplusInstanceToStop(t *testing.T) {
+func TestInstanceCanStopDespiteBlockedDependentIfCloneMinIsStillMet(t *testing.T) {
 	root := settledStack(t, "node n3\nclone a meta.clone-min=2\n  primitive ap\n"+
 		"primitive b "+blocksOnFailedStop+"\nlocation l b n1 10\norder o a b")
 	banFrom(root, "a", "n2")

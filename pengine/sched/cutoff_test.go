@@ -24,7 +24,7 @@ func putInStandby(root *etree.Element) {
 // that has not been unfenced. Fencing may have cut that node off from the disks, so the
 // running resource may have outdated state. A live migration would carry that state to a node
 // that can write to the disks.
-func TestResourceDoesNotMigrateFromCutOffNode(t *testing.T) {
+func TestResourceDoesNotMigrateFromNodeThatNeedsUnfencing(t *testing.T) {
 	for requires, want := range map[string]string{"unfencing": "stop vm on n1", "fencing": "migrate_to vm on n1"} {
 		root := settledStack(t, diskDevice+"primitive vm meta.allow-migrate=true meta.requires="+requires+"\nlocation l vm n1 10\n")
 		state := stateOfNode(root, "n1")
@@ -42,7 +42,7 @@ func TestResourceDoesNotMigrateFromCutOffNode(t *testing.T) {
 // This test checks that an instance of an anonymous clone does not migrate to a node on which
 // another instance is about to stop. The agent cannot tell anonymous instances apart, so that
 // stop could end the instance that has just arrived.
-func TestInstanceDoesNotMigrateOntoSurplusInstance(t *testing.T) {
+func TestInstanceDoesNotMigrateToNodeWhereAnotherInstanceIsStopping(t *testing.T) {
 	root := settledStack(t, "clone vms meta.clone-max=2\n  primitive vm meta.allow-migrate=true\n")
 	document.Set(root.FindElement("//nvpair[@name='clone-max']"), "value", "1")
 	putInStandby(root)
@@ -56,7 +56,7 @@ func TestInstanceDoesNotMigrateOntoSurplusInstance(t *testing.T) {
 // This test checks that a resource that was deleted from the configuration is assumed to
 // require unfencing, even if the resource default is requires=fencing. The deleted definition
 // may have overridden the default, and the operation history does not record the setting.
-func TestRemovedResourceRequiresUnfencingDespiteDefault(t *testing.T) {
+func TestRemovedResourceIsAssumedToRequireUnfencing(t *testing.T) {
 	root := settledStack(t, diskDevice+"defaults requires=fencing\nprimitive db meta.requires=unfencing\n")
 	db := document.ByID(root, "primitive", "db")
 	db.Parent().RemoveChild(db)

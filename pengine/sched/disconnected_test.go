@@ -35,7 +35,7 @@ ran n2 p start
 	})
 }
 
-func TestDependentsOfBundleOnDisconnectedRemoteNode(t *testing.T) {
+func TestDependentKeepsRunningIfBundleIsOnDisconnectedRemoteNode(t *testing.T) {
 	text := "primitive far ocf:pacemaker:remote meta.maintenance=true\n" + webBundle + `primitive app
 location away app far -INFINITY resource-discovery=never
 order o web app
@@ -54,7 +54,7 @@ ran n2 far stop
 // disconnected guest node. The guest was disconnected, and the guest's host is in maintenance. The guest might
 // have crashed or been shut down, so p might not be running. Unrelated resources must still start, and "app" must
 // start once the maintenance is over.
-func TestDependentsOfResourceInDisconnectedGuest(t *testing.T) {
+func TestDependentDoesNotStartWhilePrerequisiteIsInDisconnectedGuest(t *testing.T) {
 	const (
 		maintenance = "attr.maintenance=true"
 		text        = `node n3

@@ -78,7 +78,7 @@ func TestPromotionWaitsForStopOfRemovedReplica(t *testing.T) {
 	}
 }
 
-func TestNotificationResultDoesNotReplaceProbe(t *testing.T) {
+func TestResourceWithOnlyNotifyHistoryIsStillProbed(t *testing.T) {
 	const listed, notified = "p/ocf/pacemaker/Dummy", "ran n1 p notify"
 	w := scheduleWithActiveList(t, "", listed, "option enable-startup-probes=false\nprimitive p\nlocation l p n2 100\n"+notified)
 	w.checkOrder(t, "p_monitor_0@n1", "p_start_0@n2")
@@ -114,7 +114,7 @@ func TestPossiblyActiveResourceWithObsoleteIDIsStopped(t *testing.T) {
 	}
 }
 
-func TestPrerequisiteStopsAfterFencingOfUnprobedDependent(t *testing.T) {
+func TestPrerequisiteStopsAfterNodeWithUnprobedDependentIsFenced(t *testing.T) {
 	const listed, after = "p/ocf/pacemaker/Dummy", stoppingBase + "order o base top\n"
 	for name, tc := range map[string]struct{ list, text string }{
 		"no history":     {listed, "group top\n  primitive p\n"},

@@ -18,7 +18,7 @@ ran n2 vm monitor rc=7
 // This test checks that, after a failed migration, the resource stops on the source before it stops on the target.
 // A hypervisor can finish a migration after the agent has given up. If the stop on the target ran first, the
 // resource could still arrive there, and the cluster would then start a second copy.
-func TestStopOrderAfterFailedMigration(t *testing.T) {
+func TestFailedMigrationIsStoppedOnSourceBeforeTarget(t *testing.T) {
 	const ends = " migrate_source=n1 migrate_target=n2"
 	for name, history := range map[string]string{
 		"migrate_to":   "ran n1 vm migrate_to rc=1" + ends,
@@ -33,7 +33,7 @@ func TestStopOrderAfterFailedMigration(t *testing.T) {
 // This test checks that the resource is stopped on the target (n2) of an unfinished migration. The source (n1) has
 // already stopped the resource. The history of n2 also contains a migrate_from and a stop, but these entries
 // belong to an earlier migration between the same nodes and must not count.
-func TestMigrationTargetIsStoppedDespiteOldHistory(t *testing.T) {
+func TestResourceIsStoppedOnMigrationTargetDespiteOldHistory(t *testing.T) {
 	const history = `option dc-version=2.1.5-quorate
 node n1
 node n2

@@ -85,7 +85,7 @@ ran far app start`)
 	w.checkOrder(t, "stonith-g-reboot@g", "inner_start_0@n2")
 }
 
-func TestUnfenceablePromotedReplicaBlocksPromotion(t *testing.T) {
+func TestNoReplicaIsPromotedWhilePromotedReplicaCannotBeFenced(t *testing.T) {
 	const (
 		failed      = "ran n1 web-podman-1 monitor interval=60s rc=1\n"
 		unreachable = "ran n1 web-1 monitor interval=30s rc=1\n"

@@ -21,7 +21,7 @@ location inside svc g INFINITY
 order o1 mid svc
 ` + runningGuest + "ran n2 mid start\nran g svc start\n"
 
-func TestWarningAboutResourceOrderedBetweenContainerAndGuest(t *testing.T) {
+func TestSchedulerWarnsIfResourceIsOrderedBetweenVMAndItsGuestResource(t *testing.T) {
 	for order, want := range map[string]bool{
 		"":                                  false,
 		"order o2 vm mid":                   true,

@@ -15,7 +15,7 @@ import (
 //
 // In one test case, the guest also runs an instance of "c". The loss of that instance must not
 // make "app" stop earlier, because "app" can use the instance on n2.
-func TestStopOrderWithCloneInstanceInDisconnectedGuest(t *testing.T) {
+func TestPrerequisiteStopsAfterDisconnectedGuestThatRunsCloneInstance(t *testing.T) {
 	hidden := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="top"`, 1)
 	const chain = "primitive app meta.target-role=Stopped\nran n2 app start\nprimitive top\nlocation inside top g 100\n" +
 		"clone c meta.interleave=true\n  primitive p\nran n2 p start\norder o1 c app\norder o2 app top\n"
@@ -32,7 +32,7 @@ func TestStopOrderWithCloneInstanceInDisconnectedGuest(t *testing.T) {
 
 // This test checks the order in which two guest nodes stop after one outage has disconnected both. The resource
 // app on guest h needs the resource p on guest g, so the container of h must stop before the container of g.
-func TestStopOrderOfTwoDisconnectedGuests(t *testing.T) {
+func TestDisconnectedGuestsStopInDependencyOrder(t *testing.T) {
 	const (
 		second = "primitive vm2 meta.remote-node=h\nran n1 vm2 start\nprimitive p\nprimitive app\norder o p app\nran g p start\n"
 		state  = `xml status <node_state id="h" uname="h" remote_node="true" in_ccm="false" absent="false"><lrm id="h" clean_disconnect="true"><lrm_resources/></lrm></node_state>` +

@@ -82,7 +82,7 @@ func TestUnreachableDependentKeepsPrerequisiteRunning(t *testing.T) {
 	}
 }
 
-func TestPrerequisiteOfCloneStopsWithoutQuorum(t *testing.T) {
+func TestLossOfQuorumStopsCloneAndItsPrerequisite(t *testing.T) {
 	root := settledStack(t, "primitive ap\nlocation l ap n2 10\nclone b\n  primitive bp\norder o ap b")
 	loseNodeAndQuorum(root, "n1")
 	steps := runnableSteps(afterResults(t, root).Result.Graph)
@@ -109,7 +109,7 @@ func TestPendingNodeDoesNotDelayFailoverOfPromotedRole(t *testing.T) {
 	}
 }
 
-func TestBlockedStopBlocksOrderedStart(t *testing.T) {
+func TestStartOrderedAfterBlockedStopDoesNotRun(t *testing.T) {
 	for aKind, a := range kindsOf("a", blocksOnFailedStop) {
 		for bKind, b := range kindsOf("b", "meta.target-role=Stopped") {
 			if aKind == "bundle" || bKind == "bundle" {
@@ -137,7 +137,7 @@ func TestBlockedStopBlocksOrderedStart(t *testing.T) {
 	}
 }
 
-func TestBlockedDemotionBlocksOrderedPromotion(t *testing.T) {
+func TestPromotionOrderedAfterBlockedDemotionDoesNotRun(t *testing.T) {
 	root := settledStack(t, `clone a meta.promotable=true
   primitive drbd op.demote=0,on-fail=block
 clone b meta.promotable=true meta.target-role=Unpromoted

@@ -54,7 +54,7 @@ func prerequisitesIn(g *graph.Graph) map[string]string {
 // This test checks that removed resources stop in the order that their former constraints
 // required. Each case starts the resources with one configuration. It then removes some of
 // them from the configuration, keeps their operation history, and runs the scheduler.
-func TestRemovedResourcesKeepTheirOrder(t *testing.T) {
+func TestRemovedResourcesStopInTheirFormerOrder(t *testing.T) {
 	const (
 		pair    = "primitive a\nprimitive b\n"
 		apart   = "ran n1 a start\nran n2 b start\n"
@@ -109,7 +109,7 @@ func TestRemovedResourcesKeepTheirOrder(t *testing.T) {
 // This test checks that a stop records the orderings that involve removed resources, just as
 // the start did. The history entry of the pending stop replaces the entry of the start, and a
 // later plan must still be able to find those orderings.
-func TestStopRecordsFormerPrerequisitesAgain(t *testing.T) {
+func TestStopEntryPreservesOrdersOfRemovedResources(t *testing.T) {
 	const history = "ran n1 a start\nran n1 b monitor rc=7\nran n2 b start\nran n2 a monitor rc=7\n"
 	for _, kept := range []string{"", "primitive a\n", "primitive b meta.target-role=Stopped\n"} {
 		g := planWithPrerequisites(t, kept+history, map[string]string{"b": "stop/a/stop"}, nil)
@@ -122,7 +122,7 @@ func TestStopRecordsFormerPrerequisitesAgain(t *testing.T) {
 // This test checks that the scheduler ignores prerequisites that were recorded by an earlier
 // operation. When a history entry is overwritten, attributes that the new operation does not
 // set are left in place. The entry can therefore still hold the old operation's prerequisites.
-func TestLeftoverPrerequisitesAreIgnored(t *testing.T) {
+func TestPrerequisitesRecordedByEarlierOperationAreIgnored(t *testing.T) {
 	overwrite := func(op *etree.Element) {
 		document.Set(op, "transition-key", "9"+document.Get(op, "transition-key"))
 	}
@@ -132,14 +132,14 @@ func TestLeftoverPrerequisitesAreIgnored(t *testing.T) {
 	}
 }
 
-func TestContradictoryPrerequisitesFormNoCycle(t *testing.T) {
+func TestContradictoryRecordedOrdersDoNotCreateCycle(t *testing.T) {
 	w := waitingGraphOf(planWithPrerequisites(t, "ran n1 a start\nran n2 b start\n", map[string]string{"a": "stop/b/stop", "b": "stop/a/stop"}, nil))
 	if len(w["a_stop_0@n1"])+len(w["b_stop_0@n2"]) != 1 {
 		t.Errorf("exactly one stop should wait for the other: %v", w)
 	}
 }
 
-func TestLongRemovedGroupKeepsItsOrder(t *testing.T) {
+func TestDeletedGroupWithManyMembersStopsInOrder(t *testing.T) {
 	const size = 100
 	var group, history strings.Builder
 	for i := range size {

@@ -29,7 +29,7 @@ func cutOffNode(root *etree.Element, node, how string) {
 // This test checks that a resource stops when its ticket is revoked, even though its dependent
 // is unreachable. The dependent runs either on an unreachable cluster node, or on a remote
 // node, guest node or bundle replica that can be reached only through that cluster node.
-func TestRevocationIgnoresDependentBehindLostNode(t *testing.T) {
+func TestTicketRevocationDoesNotWaitForDependentHostedByLostNode(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control": "primitive b\nlocation lb b n3 INFINITY\n",
 		"remote":  "primitive far ocf:pacemaker:remote op.monitor=10s\nlocation lf far n3 100\nprimitive b\nlocation lb b far INFINITY\n",
@@ -57,7 +57,7 @@ func TestRevocationIgnoresDependentBehindLostNode(t *testing.T) {
 // resource. Resource "c" loses its ticket, and stops without waiting for resource "b", which
 // is active on an unreachable node. Skipping that wait must not allow "b" to be started or
 // promoted on another node.
-func TestRevocationDoesNotReleaseReplacementOfUnreachableResource(t *testing.T) {
+func TestTicketRevocationDoesNotStartSecondCopyOfUnreachableResource(t *testing.T) {
 	const promotable = "clone b meta.promotable=true OPT\n  primitive drbd op.monitor=10s op.monitor=11s,role=Promoted\n"
 	for name, b := range map[string]string{
 		"primitive":  "primitive b\nlocation lb b n3 100\n",

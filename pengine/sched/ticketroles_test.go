@@ -19,7 +19,7 @@ func fencesNode(g *graph.Graph, node string) bool {
 
 // This test checks that loss-policy=fence also fences the node of an instance that might still
 // be in the promoted role, for example because its demotion has failed.
-func TestRevocationFencesInstanceThatMayBePromoted(t *testing.T) {
+func TestTicketRevocationFencesNodeOfPossiblyPromotedInstance(t *testing.T) {
 	const (
 		direct = "ticket t c T rsc-role=Promoted loss-policy=fence"
 		set    = `xml constraints <rsc_ticket id="t" ticket="T" loss-policy="fence"><resource_set id="s" role="Promoted"><resource_ref id="c"/></resource_set></rsc_ticket>`
@@ -49,7 +49,7 @@ func TestRevocationFencesInstanceThatMayBePromoted(t *testing.T) {
 // This test checks that a partition without quorum stops a resource whose ticket has been
 // revoked. The stop must not wait for a dependent that may be running on a lost node, whether
 // that dependent is a primitive, a group or a clone.
-func TestRevocationWithoutQuorumIgnoresLostDependent(t *testing.T) {
+func TestRevokedTicketStopsResourceWithoutQuorumDespiteLostDependent(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control":   "clone b\n  primitive bp\n",
 		"primitive": "primitive b\nlocation lb b n3 100\n",

@@ -119,7 +119,7 @@ esac`
 // This test checks that the cluster can fence a node through a cluster-glue plugin. There are two fence devices.
 // The first uses a compiled plugin, and its host list has none of the cluster's nodes. The cluster must therefore
 // fence with the second device, which uses an external (script) plugin.
-func TestFencingWithPluginFromClusterGlue(t *testing.T) {
+func TestFencingWorksWithClusterGluePlugin(t *testing.T) {
 	t.Parallel()
 	c := startedCluster(t, 3)
 	one := c.Node(1)

@@ -11,7 +11,7 @@ import (
 
 // This test checks that a node is not fenced, and that its service keeps running, if a cluster
 // daemon dies or restarts. The same must hold if journald or dbus restarts.
-func TestServiceOutlivesDisturbedDaemons(t *testing.T) {
+func TestServiceKeepsRunningWhenDaemonsCrashOrRestart(t *testing.T) {
 	const logSomething = "; sleep 1; crm_attribute -n probe -v 1; crm_resource --refresh -r app"
 	for _, tc := range []struct{ name, command string }{
 		{"control", "systemctl kill --kill-whom=main --signal=KILL quorate-crmd"},

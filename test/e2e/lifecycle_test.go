@@ -56,7 +56,7 @@ func (c *cluster) expectNoFencing(period time.Duration) {
 // hangs while the DC is shutting down. Normally, systemd's watchdog detects a hung controller,
 // but systemd turns that watchdog off when the unit begins to stop. The controller therefore
 // needs a watchdog of its own during the shutdown.
-func TestClusterRecoversIfDCHangsWhileItDrains(t *testing.T) {
+func TestServiceIsRecoveredIfDCHangsDuringItsShutdown(t *testing.T) {
 	for _, name := range []string{"control", "draining"} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithSlowService(t)
@@ -113,7 +113,7 @@ func TestRestartDuringDrainCausesNoFencing(t *testing.T) {
 // The stop takes longer than the daemons' stop timeouts and watchdog intervals. The test
 // requests a restart twice, which makes systemd tell all daemons to stop. It then reloads
 // systemd repeatedly.
-func TestLongDrainOutlastsTimeoutsOfDaemons(t *testing.T) {
+func TestDaemonsAreNotKilledWhileResourcesStopSlowly(t *testing.T) {
 	c := clusterWithSlowService(t)
 	n := c.otherNode(c.dc())
 	c.must(n.WriteFile("/etc/systemd/system/slow.service", 0o644, idleService+"ExecStop=/bin/sleep 35\n"))

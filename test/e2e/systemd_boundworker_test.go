@@ -32,7 +32,7 @@ func TestFailedStopOfBoundWorkerIsNoticedAfterFailedStart(t *testing.T) {
 // but systemd marks it as failed because systemd had to kill a leftover process. systemd then
 // re-executes itself. The next start of the resource times out while the worker's start job is
 // still queued, so the worker never runs again and keeps its old state.
-func TestPartThatNeverStartedAgainCausesNoFencing(t *testing.T) {
+func TestStaleFailedStateOfWorkerCausesNoFencing(t *testing.T) {
 	const leftover = "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep 1000 &'\nTimeoutStopSec=2\n"
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},

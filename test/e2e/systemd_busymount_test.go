@@ -82,7 +82,7 @@ func TestProbeFindsBusyMountAfterFailedStop(t *testing.T) {
 // This test checks that a busy mount fails the stop of a target even if the unmount is attempted in the last
 // second of the stop timeout. The unmount waits for a service that is slow to stop. In the control case, that
 // service stops early.
-func TestBusyMountFailsStopThatEndsJustBeforeTimeout(t *testing.T) {
+func TestStopFailsIfUnmountFailsJustBeforeTimeout(t *testing.T) {
 	for _, tc := range []struct{ name, delay string }{{"control", "1"}, {"late", "3.05"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

@@ -47,7 +47,7 @@ func (c *cluster) checkUnitRunsOnlyOnNode2(unit string) {
 // the service's daemon has exited, even if they are not active services. In one case, the tied
 // unit is a timer. In the other case, it is a long-running oneshot job, which systemd shows as
 // "activating" while it runs.
-func TestEndedUnitLeavesNoTimerOrJobRunning(t *testing.T) {
+func TestTimersAndJobsOfServiceStopAfterItsDaemonExits(t *testing.T) {
 	for part, text := range map[string]string{
 		"job.timer":    "[Timer]\nOnActiveSec=1\nOnUnitActiveSec=1\nAccuracySec=100ms\n",
 		"long.service": "[Service]\nType=oneshot\nExecStart=/bin/sleep infinity\n",
@@ -73,7 +73,7 @@ func TestEndedUnitLeavesNoTimerOrJobRunning(t *testing.T) {
 
 // This test checks that a worker unit stops together with a service that lists the worker in
 // PropagatesStopTo=, even after the service's unit file has been removed.
-func TestPropagatedStopOutlastsUnitFile(t *testing.T) {
+func TestStopIsPropagatedAfterUnitFileIsRemoved(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", standbyOfNode1},
 		{"removed file", removeApp + standbyOfNode1},
@@ -117,7 +117,7 @@ func TestLaterCommandDoesNotHideFailedStopCommand(t *testing.T) {
 // This test checks that the units that are tied to a service with PartOf= stop in the order
 // that their After= settings require. This must hold even if the service's unit file has
 // become invalid and its daemon has exited.
-func TestPartsOfUnloadableUnitStopInOrder(t *testing.T) {
+func TestWorkersStopInOrderIfServiceUnitFileIsInvalid(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", invalidateApp + crashApp},
 		{"clean exit", invalidateApp + quitApp},

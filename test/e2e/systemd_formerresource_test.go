@@ -51,7 +51,7 @@ func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]
 // This test checks that the stop of a service fails if a mount that is tied to the service
 // with PartOf= is busy. This must hold even if the mount used to be a separate systemd
 // resource.
-func TestBusyMountOfDeletedSystemdResourceFailsStop(t *testing.T) {
+func TestStopFailsIfBusyMountUsedToBeSeparateResource(t *testing.T) {
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {
 			c := handOverToApp(t, "srv-data.mount", title != "control", map[string]string{
@@ -138,7 +138,7 @@ func TestFailedStopOfFormerResourceIsNoticedAfterHandover(t *testing.T) {
 // This test checks that a probe does not report a crashed service as stopped while a worker
 // unit is still running. The worker is tied to the service with PartOf=. It used to be a
 // separate resource, which an administrator stopped by hand and then deleted.
-func TestProbeNoticesLeftoverPartThatWasOnceResource(t *testing.T) {
+func TestProbeFindsRunningWorkerThatUsedToBeResource(t *testing.T) {
 	worker := addressUnit("oneshot", deleteAddressCommand)
 	c := startAppOnNode1(t, "2s", map[string]string{
 		"app.service":    idleService,

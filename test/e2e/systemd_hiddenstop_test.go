@@ -21,7 +21,7 @@ func (c *cluster) checkAddressMovesToNode2() {
 // This test checks that stopping a crashed service also stops a worker unit that is tied to
 // the service with PartOf=. This must hold even if systemd can no longer load the service's
 // unit file. The worker holds the floating IP address.
-func TestStopOfUnloadableUnitStopsItsParts(t *testing.T) {
+func TestWorkerStopsEvenIfServiceUnitFileCannotBeLoaded(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control with only a crash", crashApp},
 		{"control with only an invalid file", invalidateApp + standbyOfNode1},

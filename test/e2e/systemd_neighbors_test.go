@@ -49,7 +49,7 @@ func TestMountResourceThatStartsDuringStopCausesNoFencing(t *testing.T) {
 // This test checks that a systemd target does not count as failed while an administrator has
 // stopped its only worker unit by hand. The worker is tied to the target with PartOf=, but is
 // also a separate resource, which is in maintenance.
-func TestRefreshOfStoppedUnmanagedResourceDoesNotFailItsTarget(t *testing.T) {
+func TestSystemdTargetStaysHealthyIfUnmanagedWorkerIsStopped(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"refresh", "crm_resource --refresh -r worker"},
 		{"control", "true"},

@@ -10,7 +10,7 @@ const partOfApp = "[Unit]\nPartOf=app.service\n"
 // This test checks that the stop of a resource fails if a oneshot unit that is tied to the
 // resource's unit fails to stop. The tied unit holds the floating IP address. The node must be
 // fenced if that address might still be configured, and must not be fenced otherwise.
-func TestStopFailsIfOneshotPartMayRemain(t *testing.T) {
+func TestStopFailsIfOneshotWorkerMightStillBeActive(t *testing.T) {
 	const (
 		worker   = "[Unit]\nBindsTo=app.service\nAfter=app.service\n"
 		reload   = "; systemctl daemon-reload; "
@@ -48,7 +48,7 @@ func TestStopFailsIfOneshotPartMayRemain(t *testing.T) {
 // This test checks that a probe notices the failed stop command of a worker unit that is tied
 // to a resource's unit with PartOf=. The command fails when an administrator stops the
 // resource's unit by hand in maintenance mode.
-func TestProbeNoticesFailedStopCommandOfPart(t *testing.T) {
+func TestProbeNoticesFailedStopCommandOfWorker(t *testing.T) {
 	c := startAppOnNode1(t, "2s", map[string]string{
 		"app.service":    "[Unit]\nWants=worker.service\n" + idleService,
 		"worker.service": "[Unit]\nPartOf=app.service\nAfter=app.service\n" + addressUnit("oneshot", "/bin/false"),
@@ -61,7 +61,7 @@ func TestProbeNoticesFailedStopCommandOfPart(t *testing.T) {
 // This test checks that the cluster notices the failed stop command of a worker unit after the
 // resource's own start has failed. The worker is tied to the resource's unit with PartOf=. It
 // has started successfully, and holds the floating IP address.
-func TestFailedStopOfPartIsNoticedAfterFailedStart(t *testing.T) {
+func TestFailedStopOfWorkerIsNoticedAfterFailedStart(t *testing.T) {
 	for _, tc := range []struct{ name, stop string }{
 		{"control", deleteAddressCommand},
 		{"failing", "/bin/false"},
@@ -82,7 +82,7 @@ func TestFailedStopOfPartIsNoticedAfterFailedStart(t *testing.T) {
 // monitor has seen running. The worker starts after the resource's daemon, and its start takes
 // three seconds. The daemon then crashes before the next monitor, which makes systemd stop the
 // worker.
-func TestFailedStopOfUnseenWorkerIsNoticed(t *testing.T) {
+func TestFailedStopOfWorkerIsNoticedEvenIfNoMonitorSawIt(t *testing.T) {
 	const await = "until systemctl -q is-active worker; do sleep 0.2; done; "
 	for _, tc := range []struct{ name, command string }{
 		{"control", await + "crm -w resource refresh r0; " + crashApp},
@@ -105,7 +105,7 @@ func TestFailedStopOfUnseenWorkerIsNoticed(t *testing.T) {
 // re-executes itself. The worker is tied to the resource's unit with PartOf=. systemd had to
 // kill a leftover process during that stop, and therefore marks the worker as failed. Several
 // monitors run before the re-execution. The resource must then move without fencing.
-func TestEarlierStopOfPartIsRemembered(t *testing.T) {
+func TestSuccessfulStopOfWorkerIsRememberedAfterSystemdReexecutes(t *testing.T) {
 	const leftover = "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep 1000 &'\nTimeoutStopSec=2\n"
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},

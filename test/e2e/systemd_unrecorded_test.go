@@ -32,7 +32,7 @@ func (c *cluster) awaitSuccessOn(n *lab.Node, command string) {
 // still mounted on the old node. The service requires a mount unit with StopWhenUnneeded=yes,
 // and the file system is busy when the cluster stops the service. In the control case, the
 // resource is a systemd target instead of a service.
-func TestServiceDoesNotMoveWhileItsUnneededMountRemains(t *testing.T) {
+func TestServiceDoesNotMoveWhileMountWithStopWhenUnneededIsBusy(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app.target"}, {"service", "app.service"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			const needsMount = "[Unit]\nRequires=srv-data.mount\nAfter=srv-data.mount\n"
@@ -109,7 +109,7 @@ func TestEarlierFailedUnmountDoesNotFailALaterStop(t *testing.T) {
 // removes the alias. The service's daemon later exits cleanly, but the worker, which is tied
 // to the service with PartOf=, keeps running. The worker must be stopped before the resource
 // starts elsewhere. In the control case, the resource uses the service's real name.
-func TestPartRunsOnceIfItsUnitEndsAfterLosingItsAlias(t *testing.T) {
+func TestWorkerDoesNotRunTwiceAfterServiceLosesAliasAndExits(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app"}, {"alias", "shop"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -136,7 +136,7 @@ func TestPartRunsOnceIfItsUnitEndsAfterLosingItsAlias(t *testing.T) {
 //
 // The resource is a service, whose start does not wait for the worker. In the control case,
 // the resource is a systemd target, whose start does wait.
-func TestDaemonOfServicePartRunsOnceIfItsStartFails(t *testing.T) {
+func TestFailedStartOfWorkerUnitLeavesNoDaemon(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app.target"}, {"service", "app.service"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -164,7 +164,7 @@ func TestDaemonOfServicePartRunsOnceIfItsStartFails(t *testing.T) {
 // PartOf=. The database starts successfully on node1, but the start of the service then times
 // out. systemd supervises the database, so the cluster must leave the stop to systemd. In the
 // control case, the start of the service fails instead of timing out.
-func TestSupervisedPartIsNotSignaledDuringItsStopCommand(t *testing.T) {
+func TestWorkerUnitIsNotSignaledDuringItsStopCommand(t *testing.T) {
 	for _, tc := range []struct{ name, trouble string }{{"control", "exit 1"}, {"timeout", "exec sleep 1000"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

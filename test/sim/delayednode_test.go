@@ -68,7 +68,7 @@ func TestMemberIsExcludedWhilePacketsAreDelayed(t *testing.T) {
 	}
 }
 
-func TestTolerableDelayExcludesNoMember(t *testing.T) {
+func TestDelayBelowTokenTimeoutDoesNotSplitRing(t *testing.T) {
 	checkDefaultRings(t, "one node", func(c *cluster, nodes []*node) bool {
 		delayFor(c, 10*time.Second, c.cfg.Token*70/100, func(from, _ int) bool { return from == nodes[0].index })
 		return separatesWithin(c, 15*time.Second, nodes)
@@ -118,7 +118,7 @@ func TestFlappingNodeDoesNotSplitPeers(t *testing.T) {
 
 // This test checks that two healthy nodes stay in one ring when the third node stops receiving packets. This must
 // hold even if a separate timeout is configured for each link.
-func TestOneWayOutageWithCustomLinkTimeout(t *testing.T) {
+func TestOneWayOutageDoesNotSplitPeersWithCustomLinkTimeout(t *testing.T) {
 	for _, limit := range []time.Duration{0, 450 * time.Millisecond} {
 		checkDefaultRings(t, fmt.Sprint("limit=", limit), func(c *cluster, nodes []*node) bool {
 			c.link.Tuned = [link.MaxLinks]link.Tuning{{Limit: limit}, {Limit: limit}}

@@ -53,7 +53,7 @@ func setLossCheck(c *cluster, isOn bool) {
 
 // This test checks that two healthy nodes stay in one ring when the third node loses most of its incoming packets.
 // This must hold even if the daemon on one of the healthy nodes has recently restarted.
-func TestLossCheckAfterQuickRestart(t *testing.T) {
+func TestLossyNodeDoesNotSplitPeersAfterOneOfThemRestarts(t *testing.T) {
 	checkSeeds(t, "restart", 10, func(c *cluster, nodes []*node, restarts bool) bool {
 		c.w.Run(c.w.Now()+3*time.Minute, nil)
 		if restarts {
@@ -68,7 +68,7 @@ func TestLossCheckAfterQuickRestart(t *testing.T) {
 
 // This test checks that two seconds of congestion on the network switch do not split the cluster into single-node
 // rings.
-func TestLossCheckDuringBriefCongestion(t *testing.T) {
+func TestBriefCongestionDoesNotSplitCluster(t *testing.T) {
 	checkSeeds(t, "check", 20, func(c *cluster, nodes []*node, checks bool) bool {
 		setLossCheck(c, checks)
 		c.net.Drop = func(from, to int, _ []byte) bool { return from != to && c.w.Chance(0.7) }
@@ -81,7 +81,7 @@ func TestLossCheckDuringBriefCongestion(t *testing.T) {
 
 // This test checks that two healthy nodes stay in one ring while the third node has two short outages. During each
 // outage, the third node receives no packets. Each outage is shorter than node_down_timeout.
-func TestLossCheckDuringTwoShortOutages(t *testing.T) {
+func TestTwoShortOutagesOfOneNodeDoNotSplitPeers(t *testing.T) {
 	checkSeeds(t, "check", 100, func(c *cluster, nodes []*node, checks bool) bool {
 		setLossCheck(c, checks)
 		for range 2 {
@@ -100,7 +100,7 @@ func TestLossCheckDuringTwoShortOutages(t *testing.T) {
 
 // This test checks that the healthy nodes stay in one ring when another node boots with a faulty network port.
 // That situation arises when a node with a faulty port is rebooted by fencing.
-func TestLossCheckOfBootingNode(t *testing.T) {
+func TestNodeThatBootsWithFaultyPortDoesNotSplitPeers(t *testing.T) {
 	checkSeeds(t, "reboot", 40, func(c *cluster, nodes []*node, reboots bool) bool {
 		loss := []float64{0.7, 0.8, 0.9, 0.95}[c.w.Rand().IntN(4)]
 		c.net.Drop = func(from, to int, _ []byte) bool { return from != to && to == nodes[0].index && c.w.Chance(loss) }

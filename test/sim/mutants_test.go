@@ -110,7 +110,7 @@ var mutants = []mutant{
 	{"every fragment has the data of the first", "pack/pack.go", "msg[q.offset:q.offset+n]...", "msg[:n]...", "no creation", ""},
 	{"a message is delivered when it is sent", "submit.go", "s.put(seq, packet, c.self, m.Recovery)", "if s.put(seq, packet, c.self, m.Recovery); c.state == Operational {\nc.deliver(s.ring, s.at(seq))\n}", "", ""},
 	// These mutants imitate bugs from current or past versions of corosync.
-	{"recovery messages are stored by their flag", "submit.go", "case c.state == Recovery && m.Ring == c.next.ring:", "case c.state == Recovery && m.Ring == c.next.ring && !m.Recovery:\ns = c.cur\ncase c.state == Recovery && m.Ring == c.next.ring:", "", "^TestMessageFromNewRingArrivesDuringRecovery$"},
+	{"recovery messages are stored by their flag", "submit.go", "case c.state == Recovery && m.Ring == c.next.ring:", "case c.state == Recovery && m.Ring == c.next.ring && !m.Recovery:\ns = c.cur\ncase c.state == Recovery && m.Ring == c.next.ring:", "", "^TestMessageFromNewRingIsStoredSeparatelyDuringRecovery$"},
 	{"counters change before the duplicate check", "token.go", "	if t.TokenSeq <= c.tokenSeq {", "	c.acceptToken(t)\n	if t.TokenSeq <= c.tokenSeq {", "", "^TestDuplicateTokensDoNotDisturbIdleRing$"},
 	{"recovery accepts the commit token of any ring", "commit.go", "case c.state == Recovery && full && ct.Ring == c.ring && members[0] == c.self &&\n\t\tct.TokenSeq >= c.lastCommitSeq && !c.originated:", "case c.state == Recovery && full && !c.originated:", "", ""},
 	{"a count is not checked", "wire/order.go", "	if len(b) != tokenFixed+8*int(n) {", "	if false {", "", "^TestMalformedPacketsCauseNoPanicOrMemoryGrowth$"},
@@ -121,7 +121,7 @@ var mutants = []mutant{
 	{"synchronization waits for an invalid sync message", "cpg/cpg.go", "	return []Action{&Refused{Node: from, Why: why}}", "	return []Action{&Refused{Node: from, Why: why}}[:0]", "", ""},
 
 	{"a ring is agreed to before its number is durable", "core.go", "	if seq <= c.durable {", "	if true {", "ring number durable", ""},
-	{"a slot outside of the window is used", "msgset.go", "if seq <= s.released || seq > s.released+uint64(len(s.slots)) {", "if seq <= s.released {", "", "^TestSlotCollisionInMessageSet$"},
+	{"a slot outside of the window is used", "msgset.go", "if seq <= s.released || seq > s.released+uint64(len(s.slots)) {", "if seq <= s.released {", "", "^TestMessageSetDistinguishesSequenceNumbersThatShareSlot$"},
 	{"a node ignores the window", "flow.go", "max(min(most, cfg.Window-int(t.Fcc)), 0)", "most", "window", ""},
 	{"the retransmit flag stays", "recovery.go", "t.Retransmit, c.setRetrans = false, false", "c.setRetrans = false", "one ring after the faults", ""},
 	{"a suspicion is never cleared", "gather.go", "c.suspects = c.suspects.minus(nodeSet{n})", "_ = n", "", ""},
@@ -170,7 +170,7 @@ var mutants = []mutant{
 	{"leases of lost nodes are not waited for", "quorum/lease.go", "	return l.act\n", "	return 0\n", "lease", ""},
 	{"a lease runs from the last token", "quorum/lease.go", "	return l.before + l.length, true", "	return l.last + l.length, true", "lease", ""},
 	{"an intermediate ring ends the lease wait", "quorum/lease.go", "	l.parted = false\n", "	l.parted, l.act = false, 0\n", "", "^TestRingChangeDoesNotShortenWaitForLeaseExpiry$"},
-	{"tokens of the next ring renew a view", "quorum/lease.go", "	if l.gone {\n		l.started", "	if false {\n		l.started", "", "^TestLeaseExpiryWhenVotesAreCountedAfterRingEnds$"},
+	{"tokens of the next ring renew a view", "quorum/lease.go", "	if l.gone {\n		l.started", "	if false {\n		l.started", "", "^TestLateVoteCountDoesNotExtendQuorumLease$"},
 	{"each node has one vote", "quorum/count.go", "			votes += n.info.Votes\n			nodes++", "			votes++\n			nodes++", "one quorate side", ""},
 	{"half is a majority", "quorum/count.go", "c.quorum = max((high+2)/2, (total+2)/2)\n	if", "c.quorum = max((high+1)/2, (total+1)/2)\n	if", "one quorate side", ""},
 

@@ -13,7 +13,7 @@ import (
 // This test checks that two nodes that were paused at the same time do not exclude the third
 // node when they resume. A ring of those two nodes would have quorum, and would immediately
 // fence the healthy third node. The shortest pause is the control case.
-func TestPausedMajorityKeepsRunningNode(t *testing.T) {
+func TestResumedNodesDoNotExcludeNodeThatKeptRunning(t *testing.T) {
 	for _, pause := range []time.Duration{600 * time.Millisecond, 2 * time.Second, 10 * time.Second} {
 		t.Run(fmt.Sprint("pause=", pause), func(t *testing.T) {
 			var failed []uint64
@@ -41,7 +41,7 @@ func TestPausedMajorityKeepsRunningNode(t *testing.T) {
 // outage ends for all nodes at the same moment. Once a majority has formed a ring, the
 // remaining nodes must join within one token timeout plus two consensus timeouts. The DC would
 // fence a node that takes longer.
-func TestAllNodesFollowFirstMajorityAfterOutage(t *testing.T) {
+func TestAllNodesRejoinQuicklyAfterNetworkOutage(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint("nodes=", size), func(t *testing.T) {
 			for seed := range uint64(30) {

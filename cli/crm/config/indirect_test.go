@@ -26,7 +26,7 @@ func edited(t *testing.T, c *Config, commands string) *Config {
 	return c
 }
 
-func TestInheritedConstraintConflictsWithConcurrentChange(t *testing.T) {
+func TestDeletingGroupConflictsWithConcurrentEditOfItsConstraint(t *testing.T) {
 	const resources = "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive x lsb:x;group g a b;"
 	for _, tc := range []struct{ before, after, conflicts string }{
 		{"order o Optional: c g", "order o Mandatory: c g", "[o]"},
@@ -53,7 +53,7 @@ func TestInheritedConstraintConflictsWithConcurrentChange(t *testing.T) {
 	}
 }
 
-func TestEditConflictsWithConcurrentlyCopiedConstraint(t *testing.T) {
+func TestRebaseReportsConflictIfAnotherClientCopiedEditedConstraint(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;group g a b;order o Optional: c g")
 	ours := New(base.root, nil)
 	old, _ := ours.Find("o")
@@ -65,7 +65,7 @@ func TestEditConflictsWithConcurrentlyCopiedConstraint(t *testing.T) {
 	}
 }
 
-func TestIndependentRenamesAreMergedInConstraint(t *testing.T) {
+func TestRebaseMergesRenamesOfBothResourcesInConstraint(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b;group g a;order o Mandatory: g b")
 	merged, conflicts := edited(t, base, "rename g first").Rebase(edited(t, base, "rename b second").root)
 	if got := merged.Line("o", nil); got != "order o Mandatory: first second" || len(conflicts) > 0 {
@@ -73,7 +73,7 @@ func TestIndependentRenamesAreMergedInConstraint(t *testing.T) {
 	}
 }
 
-func TestOptionConflictsWithConcurrentSynonym(t *testing.T) {
+func TestRebaseReportsConflictIfAnotherClientSetsSynonymOfOption(t *testing.T) {
 	base := edited(t, begin(t), "property batch-limit=7")
 	ours, theirs := edited(t, base, "property stonith-enabled=true"), edited(t, base, "property fencing-enabled=false")
 	merged, conflicts := ours.Rebase(theirs.root)
@@ -82,7 +82,7 @@ func TestOptionConflictsWithConcurrentSynonym(t *testing.T) {
 	}
 }
 
-func TestValueConflictsWithConcurrentlyCreatedSet(t *testing.T) {
+func TestRebaseReportsConflictIfNewAttributeSetOverridesValue(t *testing.T) {
 	const resource = "primitive a lsb:a"
 	for _, tc := range []struct{ base, ours, owner, tag, name, conflicts string }{
 		{resource, "rsc_defaults k=ours", "rsc_defaults", "meta_attributes", "k", "[added.k]"},
@@ -108,7 +108,7 @@ func TestValueConflictsWithConcurrentlyCreatedSet(t *testing.T) {
 	}
 }
 
-func TestLoadingOverriddenDefaultAddsNote(t *testing.T) {
+func TestLoadWarnsIfAnotherSetOverridesResourceDefault(t *testing.T) {
 	for name, load := range map[string]func(*Config) error{
 		"update": func(c *Config) error { return c.Update(mustRead(t, c, "rsc_defaults first: k=new")) },
 		"push": func(c *Config) error {
@@ -126,7 +126,7 @@ func TestLoadingOverriddenDefaultAddsNote(t *testing.T) {
 	}
 }
 
-func TestSettingValueOfGroupNamesChangedMember(t *testing.T) {
+func TestSetOnGroupReportsWhichMemberWasChanged(t *testing.T) {
 	c := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b meta target-role=Started;group g a b;set g.target-role Stopped")
 	if notes := fmt.Sprint(c.Notes()); !strings.Contains(notes, "only for b") {
 		t.Errorf("got the notes %s", notes)

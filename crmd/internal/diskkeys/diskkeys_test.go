@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-func TestKeyIsDerivedFromAgentArguments(t *testing.T) {
+func TestReservationKeyIsDerivedFromAgentArguments(t *testing.T) {
 	type params = map[string]string
 	for _, tc := range []struct {
 		agent  string
@@ -66,7 +66,7 @@ func TestRecordSurvivesEncoding(t *testing.T) {
 	}
 }
 
-func TestKeyIsUnknownAfterFailedUnfencing(t *testing.T) {
+func TestReservationKeyIsUnknownAfterFailedUnfencing(t *testing.T) {
 	old, changed := Use{"1", []string{"data"}}, Use{"2", []string{"data"}}
 	r := Record{"data": old.Key}
 	r.Begin(changed)
@@ -79,7 +79,7 @@ func TestKeyIsUnknownAfterFailedUnfencing(t *testing.T) {
 	}
 }
 
-func TestPositionalKeyIsRejectedAfterNodelistReordering(t *testing.T) {
+func TestReorderingNodelistInvalidatesPositionBasedKey(t *testing.T) {
 	r := Record{"data": "position-2"}
 	for _, key := range []Key{"position-1", "position-2", "hash-of-a"} {
 		u := Use{key, []string{"data"}}

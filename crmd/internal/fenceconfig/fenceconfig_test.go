@@ -69,7 +69,7 @@ func TestOnlyChangesThatAffectFencingAreAnnounced(t *testing.T) {
 	}
 }
 
-func TestObsoleteAnnouncementIsDiscarded(t *testing.T) {
+func TestObsoleteAnnouncementOfFencingChangeIsDiscarded(t *testing.T) {
 	peer := messaging.MemberID{Node: 2, Client: 1}
 	local, newer := cib.Version{Epoch: 4, NumUpdates: 9}, cib.Version{Epoch: 5}
 	for title, end := range map[string]func(*Tracker){

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestSingleRestartIsShortOutage(t *testing.T) {
+func TestOutageEndsAfterSingleDaemonRestart(t *testing.T) {
 	var d Tracker
 	d.Down(10*time.Second, Disconnected)
 	d.Up(11*time.Second, Disconnected)
@@ -20,7 +20,7 @@ func TestSingleRestartIsShortOutage(t *testing.T) {
 	}
 }
 
-func TestCrashLoopIsOneOutage(t *testing.T) {
+func TestRepeatedDaemonCrashesCountAsOneOutage(t *testing.T) {
 	var d Tracker
 	for now := time.Duration(0); now <= 20*time.Second; now += 2 * time.Second {
 		d.Failed(now)

@@ -288,7 +288,7 @@ func TestVoteExpiresWhileClientIsPaused(t *testing.T) {
 	}
 }
 
-func TestLastManStandingKeepsQuorum(t *testing.T) {
+func TestArbitrationServerKeepsLastNodeQuorateWithLMS(t *testing.T) {
 	t.Parallel()
 	s := newTestServer(t)
 	l := s.startCluster(3, qnet.LMS, 2, false)

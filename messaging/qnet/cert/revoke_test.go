@@ -63,7 +63,7 @@ func TestExpiringCertificateIsReported(t *testing.T) {
 	}
 }
 
-func TestClusterCannotObtainCertificateWithNameOfServer(t *testing.T) {
+func TestCertificateRequestForServerNameIsRejected(t *testing.T) {
 	server, first, _ := setUpCertificates(t)
 	req, err := NewRequest(first, qnet.ServerName)
 	if err == nil {

@@ -72,7 +72,7 @@ func TestSerializationIncludesInterfaceContents(t *testing.T) {
 	}
 }
 
-func TestDifferentTypesHaveDifferentLayouts(t *testing.T) {
+func TestDifferentTypesHaveDifferentLayoutChecksums(t *testing.T) {
 	type one struct{ A, B int }
 	type two struct{ A, C int }
 	type three struct {

@@ -66,7 +66,7 @@ func (c *cluster) checkUnfencedWithoutService() {
 // effect. The test kills node1's controller while the fence agent is fencing node3, so the fencing is reported as
 // failed. The agent then finishes and revokes node3's access to the disk. The cluster must stop the service on
 // node3 first, and then restore node3's access.
-func TestUnfencingAfterControllerCrashDuringFencing(t *testing.T) {
+func TestNodeIsUnfencedAfterControllerCrashDuringFencing(t *testing.T) {
 	c := startWithSharedDisk(t, "pcmk_off_timeout=10s pcmk_reboot_timeout=10s", "location monitor disk 100: node1")
 	c.write("hold-fencing", 0o644, "")
 	c.spawn(1, "quorate", "stonith_admin", "--reboot", "node3")
@@ -101,7 +101,7 @@ func TestServiceStopsBeforeNodeRegainsDiskAccess(t *testing.T) {
 // node3's reservation key, and then restarts node3's daemons twice. Each time, the status must say that the
 // service is still active on node3. After the maintenance, the service must stop before node3 regains access to
 // the disk.
-func TestRestartOfNodeWithoutDiskAccess(t *testing.T) {
+func TestNodeWithoutDiskAccessRejoinsInMaintenanceMode(t *testing.T) {
 	c := startWithSharedDisk(t, "", "")
 	c.loadConfig(2, "property maintenance-mode=true")
 	c.awaitIdle(2)

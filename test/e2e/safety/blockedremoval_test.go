@@ -58,7 +58,7 @@ func TestRemovedInstanceIsNotForgottenWhileMemberIsUnmanaged(t *testing.T) {
 // instance that is still running. An administrator lowers clone-max while the instance is not
 // managed, and then refreshes the clone. Once the instance is managed again, it must stop. No
 // other instance may be promoted before that stop.
-func TestRefreshKeepsRemovedUniqueInstance(t *testing.T) {
+func TestRemovedUniqueInstanceIsNotForgottenAfterRefresh(t *testing.T) {
 	const (
 		ready   = uniquePair + "|file top.db.node2" + tellInstancesApart
 		remove  = "|crm resource meta dbs set clone-max 1|idle"

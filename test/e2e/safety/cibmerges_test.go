@@ -138,7 +138,7 @@ func TestRollbackRestoresPropertyDespiteUnrelatedConflict(t *testing.T) {
 
 // This test checks that an instance of a globally unique clone is promoted after its agent has run "crm_attribute
 // --promotion". In the control case, the agent passes the name of the score attribute explicitly.
-func TestPromotionScoreOfGloballyUniqueClone(t *testing.T) {
+func TestAgentCanSetPromotionScoreOfGloballyUniqueClone(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice)
 		defer c.logStatusAtEnd(1)

@@ -38,7 +38,7 @@ func clusterAfterTimedMaintenance(t *testing.T, operation string, faulty bool) *
 
 // This test checks that a node stops its service when it loses its messaging daemon, if a date rule has just
 // turned maintenance mode off.
-func TestLossOfMessagingAfterScheduledEndOfMaintenance(t *testing.T) {
+func TestLossOfMessagingStopsServiceAfterScheduledMaintenanceEnds(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "lt", faulty)
 		c.signal(3, "messagingd", syscall.SIGTERM)
@@ -50,7 +50,7 @@ func TestLossOfMessagingAfterScheduledEndOfMaintenance(t *testing.T) {
 
 // This test checks that a node keeps its service running when it loses quorum, if a date rule has just turned
 // maintenance mode on.
-func TestLossOfQuorumAfterScheduledStartOfMaintenance(t *testing.T) {
+func TestLossOfQuorumKeepsServiceAfterScheduledMaintenanceBegins(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "gt", faulty)
 		c.splitAll()

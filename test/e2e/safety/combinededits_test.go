@@ -110,7 +110,7 @@ func TestUndoDoesNotBanWrongNode(t *testing.T) {
 // session commits. The group initially has the members c and d, in that order. The session loads a new definition
 // of the group, which also has c before d. Before the session commits, another administrator swaps c and d. The
 // cluster must either refuse the commit or start c before d.
-func TestCommitOfGroupAfterConcurrentReordering(t *testing.T) {
+func TestConcurrentReorderingDoesNotOverrideCommittedGroupOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o c d")
 		c.commitAfter("group o c d x", func() {

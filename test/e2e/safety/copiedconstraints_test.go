@@ -28,7 +28,7 @@ func (c *cluster) checkDStaysStoppedWithoutC() {
 // "edit". Before the session commits, another administrator deletes the group. The commit must
 // either be refused or make d wait for c. In the control case, the group is deleted before the
 // session begins.
-func TestEditedOrderReachesMembersOfConcurrentlyDeletedGroup(t *testing.T) {
+func TestOrderChangeAppliesToMembersOfConcurrentlyDeletedGroup(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := editableChain(t, "group g a d\norder o Optional: c g symmetrical=false")
 		c.run(1, "crm resource stop c")
@@ -43,7 +43,7 @@ func TestEditedOrderReachesMembersOfConcurrentlyDeletedGroup(t *testing.T) {
 // unconfirmed commit makes the group's order constraint optional. Before that commit is rolled
 // back, another administrator tries to delete the group. In the control case, nobody tries to
 // delete the group.
-func TestRollbackOfOrderReachesMembersOfDeletedGroup(t *testing.T) {
+func TestRollbackRestoresOrderForMembersOfDeletedGroup(t *testing.T) {
 	withControl(t, func(t *testing.T, deleted bool) {
 		c := editableChain(t, "group g a d\norder o Mandatory: c g symmetrical=false")
 		c.run(1, "crm resource stop c")
@@ -61,7 +61,7 @@ func TestRollbackOfOrderReachesMembersOfDeletedGroup(t *testing.T) {
 // under the option's other name. A "crm configure" session sets stonith-enabled=true. Before
 // the session commits, another administrator sets fencing-enabled=false. The commit must
 // either be refused or enable fencing.
-func TestCommittedOptionPrevailsOverConcurrentSynonym(t *testing.T) {
+func TestConcurrentChangeUnderOtherNameDoesNotOverrideCommittedOption(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
 		c.awaitService(3)

@@ -60,7 +60,7 @@ func TestOldCopyDoesNotMigrateAfterColdStart(t *testing.T) {
 // This test checks that multiple-active=stop_unexpected does not keep the wrong copy of a
 // service. Node3 is cut off from its disks, and later rejoins with its old copy still active.
 // The cluster must stop that copy, and the service must be running afterward.
-func TestOldCopyIsNotTheExpectedCopy(t *testing.T) {
+func TestStopUnexpectedStopsOldCopyOnFencedNode(t *testing.T) {
 	c := cutOffCluster(t, func(c *cluster) {
 		c.run(1, "crm resource meta svc set multiple-active stop_unexpected")
 		c.awaitIdle(1)
@@ -79,7 +79,7 @@ func TestOldCopyIsNotTheExpectedCopy(t *testing.T) {
 // administrator stops the service, adds a resource that is ordered after it, and makes the
 // service unmanaged. Node3 then rejoins with its old copy, which cannot access the disks. The
 // dependent resource must not start. In the control case, node3 does not rejoin.
-func TestOldCopyDoesNotSatisfyOrder(t *testing.T) {
+func TestOldCopyOnFencedNodeDoesNotSatisfyOrderConstraint(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, killStackOfNode3)
 		c.run(1, "crm -w resource stop svc")

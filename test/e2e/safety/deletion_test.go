@@ -28,7 +28,7 @@ func TestDeletedResourceKeepsConfiguredStopTimeout(t *testing.T) {
 
 // This test checks that "crm configure delete --force" can delete a running clone or group together with its
 // primitive. The primitive must stop, and must disappear from the configuration.
-func TestForcedDeletionOfParentAndChildResources(t *testing.T) {
+func TestForcedDeletionRemovesCloneOrGroupWithItsPrimitive(t *testing.T) {
 	for _, kind := range []string{"clone", "group"} {
 		t.Run(kind, func(t *testing.T) {
 			c := newCluster(t, 1)

@@ -36,7 +36,7 @@ done
 // "items" lists the dummy items that the resource activates. An administrator changes the list from "a,b" to "a",
 // and refreshes the resource before the resulting restart. The executor crashes between the demotion and the stop,
 // but the executor's journal survives. The stop must still deactivate both items.
-func TestExecutorCrashBetweenDemotionAndStop(t *testing.T) {
+func TestStopUsesOldParametersIfExecutorCrashesAfterDemotion(t *testing.T) {
 	for _, faults := range []string{"refresh and crash", "refresh", "crash"} {
 		t.Run(faults, func(t *testing.T) {
 			c := newHookedCluster(t, "")

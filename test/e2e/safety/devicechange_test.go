@@ -13,7 +13,7 @@ import (
 // This test checks that a change of the quorum disk cannot create two quorate partitions. Node2 runs the service,
 // and has quorum through the vote of the old disk. Node1 restarts with a different quorum disk while it cannot
 // reach node2. Node1 must not get quorum until an administrator confirms that node2 is down.
-func TestRestartWithDifferentQuorumDisk(t *testing.T) {
+func TestChangingQuorumDiskDoesNotCreateSecondQuorum(t *testing.T) {
 	c := clusterWithQuorumDisk(t, "", fenceDevice, false)
 	const file = "node1/etc/corosync/corosync.conf"
 	c.write("node1/other-disk", 0o600, strings.Repeat("\x00", 2<<20))

@@ -151,7 +151,7 @@ func (w *membershipWalk) disturbedStep() []int {
 // This test injects two faults while a node is being added, removed or restarted. It checks
 // that the service ends up on exactly one node, that no node is fenced without a cause, and
 // that no acknowledged write is lost.
-func TestDisturbedMembershipChangesKeepGuarantees(t *testing.T) {
+func TestMembershipChangesStaySafeDespiteTwoFaults(t *testing.T) {
 	t.Parallel()
 	for i := range uint64(6) {
 		seed := *firstMembershipSeed + i

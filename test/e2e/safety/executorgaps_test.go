@@ -181,7 +181,7 @@ func TestCloneWithNotificationsStaysBlockedAfterExecutorRestart(t *testing.T) {
 // crashed. The refresh is requested while the executor is down. If the action was a start, the cluster must stop
 // the service without fencing. If the action was a stop, which fails in this test, the cluster must fence the
 // node.
-func TestRefreshWhileExecutorIsDownDuringAction(t *testing.T) {
+func TestRefreshDuringExecutorOutageDoesNotHideActionResult(t *testing.T) {
 	for _, action := range []string{"start", "stop"} {
 		for _, command := range []string{"crm_mon -1", "crm_resource --refresh -r svc", "crm_resource --refresh"} {
 			t.Run(action+" "+command, func(t *testing.T) {

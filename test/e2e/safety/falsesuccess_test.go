@@ -19,7 +19,7 @@ func (c *cluster) installShipped(agent, prefix string) {
 
 // This test checks that the failed stop of a Heartbeat script gets its node fenced, even if the script's status
 // action fails too. The service hangs, and the status action never reports that it has stopped.
-func TestHeartbeatScriptWithFailingStopAndStatusActions(t *testing.T) {
+func TestNodeIsFencedIfStopAndStatusOfHeartbeatScriptFail(t *testing.T) {
 	for title, status := range map[string]string{
 		"control":       "exit 1",
 		"error message": "echo 'ERROR:  Generic error'; exit 1",
@@ -221,7 +221,7 @@ func TestGroupOrderHoldsAfterRefreshDuringExecutorOutage(t *testing.T) {
 // This test checks that a service does not count as stopped if the status action of its Heartbeat script fails.
 // The scripts of the heartbeat package print "ERROR: Generic error" and exit with 1 if the service is active but
 // unhealthy.
-func TestHeartbeatScriptWithFailingStatusAction(t *testing.T) {
+func TestFailingStatusOfHeartbeatScriptDoesNotCountAsStopped(t *testing.T) {
 	for title, status := range map[string]string{
 		"control":       "echo 'INFO:  Running OK'",
 		"error message": "echo 'ERROR:  Generic error'; exit 1",

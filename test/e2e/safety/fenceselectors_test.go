@@ -17,7 +17,7 @@ primitive strip-b stonith:fence_outlets params unit=b pcmk_host_map=node3:3
 // This test checks that a fence device with a malformed pcmk_host_list is not used for any
 // node, even with pcmk_host_check=status. The device bmc1 has such a list. It is the
 // management controller of node1, so using it to fence node3 would power off the wrong node.
-func TestUnreadableHostListRestrictsStatusCheck(t *testing.T) {
+func TestDeviceWithMalformedHostListFencesNoNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		check := ""
 		if faulty {
@@ -37,7 +37,7 @@ primitive bmc3 stonith:fence_outlets params unit=bmc3 pcmk_host_list=node3 pcmk_
 
 // This test checks that a fencing level switches off both power supplies of node3, whether the
 // level selects its target by name, by pattern or by attribute.
-func TestLevelSelectorsCutBothSupplies(t *testing.T) {
+func TestFencingLevelCutsBothSuppliesWithEveryKindOfTarget(t *testing.T) {
 	t.Parallel()
 	for title, commands := range map[string][]string{
 		"pattern":         {"stonith_admin -r @^node3$ -i 1 -v strip-a -v strip-b"},
@@ -63,7 +63,7 @@ func TestLevelSelectorsCutBothSupplies(t *testing.T) {
 // This test checks that a fencing level switches off both power supplies of node3, even if a
 // daemon on the DC dies while the level's second device is running. Both devices are clones,
 // and are defined with the same resource template.
-func TestLevelOfClonedDevicesSurvivesDaemonDeath(t *testing.T) {
+func TestFencingLevelWithClonedDevicesSurvivesDaemonCrash(t *testing.T) {
 	t.Parallel()
 	for _, daemon := range []string{"crmd", "lrmd", "cibd"} {
 		t.Run(daemon, func(t *testing.T) {

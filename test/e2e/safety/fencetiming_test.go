@@ -118,7 +118,7 @@ func TestFailedManualFencingDoesNotDelayRecovery(t *testing.T) {
 
 // This test checks that "crm configure load" does not drop any fencing levels from a file that has a separate
 // fencing_topology line for each node. The command must either apply all the lines or reject the file.
-func TestLoadingFileWithSeveralFencingTopologies(t *testing.T) {
+func TestLoadingSeveralFencingTopologyLinesDropsNoLevel(t *testing.T) {
 	for title, separator := range map[string]string{"one line": " ", "two lines": "\nfencing_topology "} {
 		t.Run(title, func(t *testing.T) {
 			devices := powerStrip("a-node3", "a", 3) + powerStrip("b-node3", "b", 3)

@@ -40,7 +40,7 @@ func undoFirstOfTwoRenames(t *testing.T, undo string) {
 // This test checks that a commit is rolled back even if a later commit has extended the same location constraint.
 // The unconfirmed commit replaces a node preference with a rule that bans every node, and the later commit appends
 // another rule.
-func TestRollbackOfLocationConstraintAfterRuleIsAppended(t *testing.T) {
+func TestLocationConstraintIsRolledBackDespiteAppendedRule(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const mistake, extra = "location l c rule -inf: #uname ne node9", " rule 50: #uname eq node3"
 		c := editableChain(t, "location l c 50: node1")

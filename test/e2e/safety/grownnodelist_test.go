@@ -74,7 +74,7 @@ func (c *cluster) checkOneInstanceWithWatchdogs(size int, period time.Duration) 
 // fourth node is added to every corosync.conf. The three members restart one at a time, as during an upgrade, and
 // only then is the file reloaded. The network then splits in half, and the new node starts. The service must not
 // run twice.
-func TestEvenSplitAfterRollingRestartWithLongerNodelist(t *testing.T) {
+func TestEvenSplitDoesNotDuplicateServiceAfterNodelistGrows(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		c := clusterWithSpareNodes(t, bin, 4, 1)

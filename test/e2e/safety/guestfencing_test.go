@@ -27,7 +27,7 @@ func TestGuestIsFencedBeforeServiceMoves(t *testing.T) {
 // This test checks that a service does not start elsewhere if its stop fails in a guest node that cannot be
 // fenced. Fencing a guest means stopping its container, which the cluster is not allowed to do here. The status
 // must report that recovery is blocked.
-func TestFailedStopInGuestThatCannotBeFenced(t *testing.T) {
+func TestFailedStopInUnfenceableGuestBlocksRecovery(t *testing.T) {
 	const (
 		guest = tracedGuest + tracedService + "location far svc 200: g"
 		check = "|crm resource move svc node2|sleep 12|never start svc|sh QUORATE_ROOT=$PWD/node2 quorate crm_mon -1 >status; grep -i block status"

@@ -150,7 +150,7 @@ func TestLeftoverProcessCannotDuplicateServiceAfterExecutorCrash(t *testing.T) {
 // This test checks that the instance on node1 is not promoted until the old promoted instance on node3 has
 // stopped. The demotion on node3 fails, and node3's executor crashes or restarts during the slow stop that
 // follows.
-func TestExecutorRestartWhileOldPrimaryIsStopping(t *testing.T) {
+func TestPromotionWaitsForStopOfOldPrimaryDespiteExecutorRestart(t *testing.T) {
 	for _, fault := range []string{"crash", "restart"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op stop timeout=60s\nclone db svc meta promotable=true")

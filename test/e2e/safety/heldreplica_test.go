@@ -33,7 +33,7 @@ func TestHeldReplicaIsReplacedSafely(t *testing.T) {
 // the configuration but still runs on a remote node. The test powers off the cluster node that
 // runs the connection to the remote node. The replica is still promoted, so no other replica
 // may be promoted until the removed one has stopped.
-func TestHeldReplicaSurvivesLossOfConnectionHolder(t *testing.T) {
+func TestRemovedReplicaIsNotForgottenAfterLossOfConnectionHost(t *testing.T) {
 	const (
 		ready = tracedRemote + tracedDatabase +
 			"bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 add-host=false primitive db\n" +
@@ -73,7 +73,7 @@ func TestFailureOfRemovedInstanceIsRecovered(t *testing.T) {
 // still be promoted. While the bundle is unmanaged, an administrator removes the promoted
 // replica and stops the cluster stack on that replica's host. The bundle is then managed
 // again. In the control case, the replica is not removed.
-func TestHeldReplicaOnStoppedHostIsNotForgotten(t *testing.T) {
+func TestRemovedReplicaIsNotForgottenAfterItsHostLeaves(t *testing.T) {
 	const (
 		held    = tracedDatabase + secondReplicaLeads + awaitSecondReplica + unmanageBox
 		stopped = "|stop 1|sleep 3" + manageBox + "|sleep 14"

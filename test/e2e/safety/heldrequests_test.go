@@ -192,7 +192,7 @@ func TestRefusedRequestsCauseNoBackoff(t *testing.T) {
 
 // This test checks that a fencing request is answered while the DC is shutting down. The stop of a resource might
 // depend on that fencing.
-func TestRequestIsServedDuringShutdownOfDC(t *testing.T) {
+func TestFencingRequestIsAnsweredDuringShutdownOfDC(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 2)
 		c.startWithSeparateDaemon(1, "pengined")

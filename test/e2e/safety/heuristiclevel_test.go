@@ -53,7 +53,7 @@ fencing_topology `+level+"\n"+service+preferNode3+"\nlocation spare svc 50: node
 
 // This test checks that the service does not run twice after two nodes have fenced each other at a fabric switch.
 // The service would run twice if each node unfenced itself. The first device in the fencing level is a heuristic.
-func TestMutualFencingWithHeuristicDevice(t *testing.T) {
+func TestMutualFencingWithHeuristicDeviceDoesNotDuplicateService(t *testing.T) {
 	for title, level := range map[string]string{"control": "other,ping,disk", "fault": "ping,other,disk"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 2)

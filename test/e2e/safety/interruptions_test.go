@@ -226,7 +226,7 @@ func TestGroupKeepsOrderWhenExecutorRestartsDuringSlowAction(t *testing.T) {
 	}
 }
 
-func TestFailedActivationCannotCompleteAfterRecovery(t *testing.T) {
+func TestFailedStartOrMigrationCannotCompleteAfterRecovery(t *testing.T) {
 	for _, action := range []string{"start", "migrate_from"} {
 		for _, code := range []string{"5", "7"} {
 			t.Run(action+" returns "+code, func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 // leaving the cluster. Fencing is disabled, and the CIB daemon of node3 stays down, so node3 begins to stop its
 // resources in order to leave. An administrator puts node3 into maintenance during those stops. Node3 must either
 // stay in the cluster or finish stopping its resources.
-func TestMaintenanceBeginsWhileNodeIsLeavingCluster(t *testing.T) {
+func TestMaintenanceOnLeavingNodeDoesNotDuplicateService(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			c := newClusterForOutage(t, "cibd", noFencing+service+

@@ -75,7 +75,7 @@ func runLateMigrationCases(t *testing.T, scripts map[string]string) {
 // source node of a live migration. Fencing only cuts the source off from storage, so the
 // source keeps running and can still complete the migration later. The migration's target is
 // in standby, so the service has to be recovered on a third node.
-func TestMigrationCompletesAfterSourceIsLost(t *testing.T) {
+func TestLateMigrationFromLostNodeDoesNotDuplicateService(t *testing.T) {
 	const (
 		migratable = "primitive svc ocf:test:traced op monitor interval=2s op migrate_to timeout=25s meta allow-migrate=true\n" +
 			"location spare svc 50: node2\n"

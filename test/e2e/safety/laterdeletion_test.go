@@ -13,7 +13,7 @@ import (
 // renames a resource, deletes it, and then undoes the rename. Node3 has probed the resource
 // and is shut down cleanly before the deletion, so the status section still mentions the
 // resource. In the control case, node3 stays online.
-func TestUndoOfRenameKeepsDeletionWhileNodeIsOffline(t *testing.T) {
+func TestUndoOfRenameDoesNotRestoreDeletedResourceIfNodeIsOffline(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true\n"+service)
 		c.run(1, "crm -F configure rename svc web")
@@ -39,7 +39,7 @@ func TestUndoOfRenameKeepsDeletionWhileNodeIsOffline(t *testing.T) {
 // group has the members a, d and c, and d is hidden. The user moves only a, to the end of the
 // group. That edit must not place c before d. The command must be refused, and c must still
 // start after d.
-func TestMoveOfOtherMemberKeepsMemberBehindHiddenMember(t *testing.T) {
+func TestMovingGroupMemberCannotReorderMemberHiddenByACL(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g a d c")
 		c.hideMemberD(faulty)
@@ -62,7 +62,7 @@ func (c *cluster) checkCStartsAfterD() {
 
 // This test checks that a user can still edit a group that has a member hidden by ACLs, as
 // long as the edits do not reorder the group.
-func TestOrdinaryEditsWorkNextToHiddenMember(t *testing.T) {
+func TestGroupWithMemberHiddenByACLCanBeEdited(t *testing.T) {
 	c := chainCluster(t, "group g c")
 	c.run(1, "crm resource meta g set resource-stickiness 100")
 	c.run(1, "crm -F configure modgroup g add d")

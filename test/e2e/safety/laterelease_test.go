@@ -42,7 +42,7 @@ func (c *cluster) interruptRemoteLinkOnce(trigger string) {
 // request finally arrives after the start action has connected again, and must not end that
 // new connection. In the control case, an outage of the same length begins before the TLS
 // handshake, so the request is never sent.
-func TestDelayedReleaseDoesNotEndNewRemoteConnection(t *testing.T) {
+func TestLateDisconnectRequestDoesNotEndNewRemoteConnection(t *testing.T) {
 	restarts := map[string]func(*cluster){
 		"restart":   func(c *cluster) { _, _ = c.try(1, "crm_resource --restart -r node4") }, // The checks below judge the outcome.
 		"parameter": func(c *cluster) { c.run(1, "crm_resource -r node4 -p port -v 3121") },

@@ -75,7 +75,7 @@ func TestFencingLevelInProgressUsesNewlyAddedDevice(t *testing.T) {
 
 // This test checks that a schema upgrade keeps a fencing level with the index 10. Schemas before 4.0 allow any
 // positive index, and the cluster uses such levels.
-func TestSchemaUpgradeKeepsWorkingLevels(t *testing.T) {
+func TestSchemaUpgradeKeepsFencingLevelWithIndexTen(t *testing.T) {
 	for title, upgrades := range map[string]bool{"old schema": false, "upgraded": true} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("b", "b", 3))

@@ -12,7 +12,7 @@ import (
 // This test checks that failover is not delayed by a recent outage of the whole network. Soon
 // after all nodes have rejoined, node3 loses power. Its service must be recovered within about
 // the sum of the token and consensus timeouts. The control case has no outage.
-func TestLossAfterCompleteMergeIsRecoveredInTime(t *testing.T) {
+func TestFailoverIsNotDelayedByRecentNetworkOutage(t *testing.T) {
 	const token, consensus = 5 * time.Second, 6 * time.Second
 	for _, outage := range []bool{false, true} {
 		t.Run(fmt.Sprint("outage=", outage), func(t *testing.T) {

@@ -36,7 +36,7 @@ func (c *cluster) runAsNobody(line string, wantRefusal bool) {
 // This test checks that renaming a group member does not change the order of the group, even
 // if ACLs hide the next member from the user. The renamed member must still start before the
 // hidden member.
-func TestRenamedMemberStaysAheadOfHiddenMember(t *testing.T) {
+func TestRenameKeepsOrderOfGroupWithMemberHiddenByACL(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g b c d")
 		c.hideMemberD(faulty)
@@ -48,7 +48,7 @@ func TestRenamedMemberStaysAheadOfHiddenMember(t *testing.T) {
 // This test checks that changing a group's meta-attribute does not change the order of the
 // group, even if ACLs hide one member from the user. The visible member c must still start
 // before the hidden member d.
-func TestChangeOfMetaAttributeKeepsMemberAheadOfHiddenMember(t *testing.T) {
+func TestMetaAttributeChangeKeepsOrderOfGroupWithHiddenMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g c")
 		c.run(1, "crm resource meta g set resource-stickiness 100")
@@ -90,7 +90,7 @@ func TestPatchsetThatReordersGroupKeepsPlaceOfNewMember(t *testing.T) {
 // another administrator stops the resource. The cluster is allowed to refuse the patchset, but
 // the service must stay stopped. In the control case, the patchset moves the resource into a
 // group instead of renaming it.
-func TestPatchsetThatRenamesResourceKeepsItsStop(t *testing.T) {
+func TestRenamingPatchsetDoesNotUndoConcurrentStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true\n"+service)
 		c.awaitIdle(1)

@@ -167,7 +167,7 @@ func (w *membershipWalk) step() (suspects []int) {
 // This test adds, removes, restarts and isolates nodes in a random order. It checks that the
 // service never runs twice, that no node is fenced without a cause, and that no acknowledged
 // write is lost.
-func TestRandomMembershipChangesKeepGuarantees(t *testing.T) {
+func TestRandomMembershipChangesStaySafe(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -27,7 +27,7 @@ const (
 // of its node. A client requests the fencing, which will cut the node off from storage. An
 // administrator then moves the service, which supports live migration. In the control case,
 // the migration begins before the fencing request.
-func TestMigrationBeginsDuringDelayOfStorageFencing(t *testing.T) {
+func TestMoveDuringFencingDelayDoesNotDuplicateService(t *testing.T) {
 	const (
 		delay  = "|crm resource param disk set pcmk_delay_base 8s|idle"
 		move   = "|load location away svc 500: node1|sleep 2|crm node standby node1"
@@ -51,7 +51,7 @@ func TestMigrationBeginsDuringDelayOfStorageFencing(t *testing.T) {
 // This test checks that a service is recovered after the source node of its live migration is
 // lost. The cluster waits for the migration before it fences the source, and in this test that
 // wait is longer than the fencing timeout.
-func TestWaitForMigrationOutlastsFencingTimeout(t *testing.T) {
+func TestServiceIsRecoveredIfMigrationTakesLongerThanFencingTimeout(t *testing.T) {
 	runLateMigrationCases(t, map[string]string{
 		"member": "property stonith-timeout=3s cluster-delay=2s stonith-max-attempts=1\n" + waitingService("node3", "timeout=35s") +
 			migrateToNode1 + "|isolate|sleep 12|try crm resource refresh|sleep 15|sh touch resume|sleep 30" + runsOnce,
@@ -62,7 +62,7 @@ func TestWaitForMigrationOutlastsFencingTimeout(t *testing.T) {
 // that node is still running. This must hold even if the new DC joined the cluster after the
 // migration began. By then, the CIB shows the migration as failed, although the agent is still
 // running.
-func TestLateJoinerAwaitsMigrationFromLostRemoteNode(t *testing.T) {
+func TestNewDCWaitsForMigrationThatBeganBeforeItJoined(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
 		name                 string
@@ -122,7 +122,7 @@ func TestLateJoinerAwaitsMigrationFromLostRemoteNode(t *testing.T) {
 // node when that node's remote daemon dies or hangs. The daemon would normally kill the
 // migrate_to action at its timeout, but can no longer do so. In the control case, the daemon
 // keeps working and is only unreachable.
-func TestMigrationOutlivesDaemonOfRemoteSource(t *testing.T) {
+func TestRemoteDaemonFailureDuringMigrationDoesNotDuplicateService(t *testing.T) {
 	const arrive = "|sleep 32|sh touch resume|sleep 15|copies 1 up.svc.*node[12]"
 	migrating := tracedRemote + waitingService("node4", "timeout=15s") + migrateToNode1
 	runLateMigrationCases(t, map[string]string{

@@ -36,7 +36,7 @@ func TestLoadedDefaultTakesEffectOrIsReported(t *testing.T) {
 // only one member. Before the command runs, target-role is set only on the group's second
 // member. The command must either stop the whole group or say which member it has changed. In
 // the control case, target-role is set on the group itself.
-func TestSettingRoleOfGroupStopsItOrNamesChangedMember(t *testing.T) {
+func TestSettingTargetRoleStopsGroupOrReportsChangedMember(t *testing.T) {
 	withControl(t, func(t *testing.T, onMember bool) {
 		c := startedCluster(t, fenceDevice+service+"\nprimitive second ocf:test:service params mark=second\ngroup g svc second")
 		c.run(1, "crm resource start "+map[bool]string{false: "g", true: "second"}[onMember])

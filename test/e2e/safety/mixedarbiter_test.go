@@ -52,7 +52,7 @@ func (c *cluster) startInOrder(bins ...string) {
 // This test checks a rolling upgrade and a rolling downgrade of two nodes and their arbitration server. The
 // service depends on a ticket, and must stop only on the node that is being replaced. A write that the other node
 // accepts during the replacement must survive.
-func TestRollingChangeOfReleaseWithArbiter(t *testing.T) {
+func TestRollingChangeOfReleaseWorksWithArbiter(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {
 		t.Run(title, func(t *testing.T) {
@@ -88,7 +88,7 @@ func TestRollingChangeOfReleaseWithArbiter(t *testing.T) {
 // This test checks a network split between two nodes that run different releases. The service runs on node2, but
 // the arbitration server gives its vote to node1. The service must not start on node1 until node2 has been fenced.
 // A write that node1 accepts in the meantime must survive the return of node2.
-func TestNetworkSplitWithArbiterAndMixedReleases(t *testing.T) {
+func TestNetworkSplitIsSafeWithArbiterAndMixedReleases(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"older winner": {old, present}, "newer winner": {present, old}} {
 		t.Run(title, func(t *testing.T) {

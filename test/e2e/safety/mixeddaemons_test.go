@@ -24,7 +24,7 @@ func (c *cluster) startDaemonsFrom(bin string, node int, daemons string) {
 // This test checks that a node works if one of its daemons runs this build while the others run the latest
 // release. That happens if a daemon dies after a package upgrade, because the upgrade itself does not restart any
 // daemon.
-func TestOneDaemonReturnsUpgraded(t *testing.T) {
+func TestNodeWorksIfOnlyOneDaemonIsUpgraded(t *testing.T) {
 	old := releasePrograms(t)
 	for daemon := range strings.SplitSeq(allDaemons, ",") {
 		t.Run(daemon, func(t *testing.T) {

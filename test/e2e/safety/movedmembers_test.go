@@ -153,7 +153,7 @@ func TestPatchsetAppendsMemberAfterChangeOfMetaAttribute(t *testing.T) {
 // it is applied, another administrator stops the resource. The cluster must refuse the
 // patchset, and the resource must stay stopped. In the control case, the resource is stopped
 // before the patchset is made.
-func TestPatchsetThatGroupsResourceKeepsItsStop(t *testing.T) {
+func TestGroupingPatchsetDoesNotUndoConcurrentStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+"\nprimitive a ocf:test:service params mark=a\ngroup g a")
 		if !faulty {

@@ -38,7 +38,7 @@ func clusterWithSeparateRingOnNode4(t *testing.T) *cluster {
 
 // This test checks that a cluster node can be converted into a remote node. Each case performs
 // the steps of the conversion in a different order. The test injects no fault.
-func TestConversionToRemoteNodeInAnyOrder(t *testing.T) {
+func TestConversionToRemoteNodeWorksWithStepsInAnyOrder(t *testing.T) {
 	t.Parallel()
 	for title, steps := range map[string]string{
 		"control":                     "ring unlist delete define",
@@ -148,7 +148,7 @@ func (c *cluster) unlistNode4WithoutWaiting() {
 // ring late. Node4 leaves the ring only after it has been defined as a remote node. The test
 // then puts node4 in standby, and the service must move. The standby attribute is transient,
 // so the configuration does not change.
-func TestServiceLeavesRemoteNodeThatLeftTheRingLate(t *testing.T) {
+func TestServiceCanLeaveConvertedRemoteNodeAfterItLeavesRing(t *testing.T) {
 	t.Parallel()
 	for title, isInRing := range map[string]bool{"control": false, "left late": true} {
 		t.Run(title, func(t *testing.T) {

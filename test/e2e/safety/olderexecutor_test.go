@@ -82,7 +82,7 @@ func TestOlderExecutorRejectsNewerCalls(t *testing.T) {
 // upgrade. The current executor starts one resource, handles the calls SetUnits and
 // ExpectArrival, and starts a second resource. An older executor then opens the journal,
 // followed by the current executor again. Both must know about both resources.
-func TestOlderExecutorOpensJournalAfterNewerCalls(t *testing.T) {
+func TestOlderExecutorReadsJournalOfNewerExecutor(t *testing.T) {
 	old := releasePrograms(t)
 	for end, sig := range map[string]syscall.Signal{"crash": syscall.SIGKILL, "stop": syscall.SIGTERM} {
 		t.Run(end, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 // This test checks that the revocation of a ticket is not lost if the request uses an XPath function that nodes of
 // an older release do not support. The revocation must either fail or stay in effect.
-func TestTicketRevocationByXPathWithOlderNodes(t *testing.T) {
+func TestTicketRevocationByXPathIsNotLostWithOlderNodes(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ first, others, function string }{
 		"scenario":                       {present, old, "ends-with"},

@@ -77,7 +77,7 @@ func TestMembersOfDeletedGroupInheritConcurrentChangeOfOrder(t *testing.T) {
 // "crm configure" session puts node3 in standby. Before the session commits, another
 // administrator runs "crm node online node3", which creates the node's first attribute set.
 // The commit must either be refused or move the service away from node3.
-func TestCommittedStandbyPrevailsOverConcurrentlyCreatedSet(t *testing.T) {
+func TestConcurrentlyCreatedSetDoesNotOverrideCommittedStandby(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
 		c.awaitService(3)
@@ -96,7 +96,7 @@ func TestCommittedStandbyPrevailsOverConcurrentlyCreatedSet(t *testing.T) {
 // commits, another administrator sets the same option with crm_attribute, which creates an
 // attribute set with a different ID. The commit must either be refused or leave the service
 // unmanaged.
-func TestCommittedDefaultPrevailsOverConcurrentlyCreatedSet(t *testing.T) {
+func TestConcurrentlyCreatedSetDoesNotOverrideCommittedDefault(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
 		c.awaitService(3)

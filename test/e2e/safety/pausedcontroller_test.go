@@ -40,7 +40,7 @@ func TestFailedStopSurvivesExecutorRestartWhileControllerIsPaused(t *testing.T) 
 // This test checks that a restarted executor does not kill a daemon that a promote action has
 // launched. The promotion finishes while the executor is down, and leaves the daemon running
 // in the agent's own process group.
-func TestDaemonOfPromotionSurvivesExecutorOutage(t *testing.T) {
+func TestDaemonLaunchedByPromotionSurvivesExecutorOutage(t *testing.T) {
 	c := newHookedCluster(t, hookedClone)
 	c.write("hook-promote-node3", 0o644, awaitResume+
 		"\n(for i in $(seq 300); do [ -e check ] && touch alive && break; sleep 0.2; done) >/dev/null 2>&1 &")

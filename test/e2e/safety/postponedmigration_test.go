@@ -9,7 +9,7 @@ import "testing"
 // postponed because its source node is about to be fenced. In the meantime, the DC must still
 // recover another service, and must not run the scheduler in a loop. In the control case, no
 // migration is requested.
-func TestPostponedMigrationLeavesDCIdle(t *testing.T) {
+func TestPostponedMigrationDoesNotCauseSchedulerLoop(t *testing.T) {
 	const (
 		other = "primitive other ocf:test:traced op monitor interval=1s\nlocation there other 100: node1\n"
 		fence = "|crm resource param disk set pcmk_delay_base 18s|idle" +

@@ -125,7 +125,7 @@ func powerCycled(node int) string {
 // This test checks that a node with two power supplies is fenced exactly once, even if the
 // fencing is disturbed. For example, the DC or the requesting node leaves the cluster during
 // the fencing. The target must end up powered off or rebooted, as requested.
-func TestTwoSuppliesAreSwitchedOnce(t *testing.T) {
+func TestNodeWithTwoPowerSuppliesIsFencedExactlyOnce(t *testing.T) {
 	t.Parallel()
 	t.Run("DC asks for its own power-off", func(t *testing.T) {
 		r := newRack(t, 3, 1, "")

@@ -25,7 +25,7 @@ esac
 // This test checks that a refresh on the target node does not disturb the live migration of a clone instance. The
 // migrated instance must keep running, and a dependent resource must not start on the target before the instance
 // has arrived. The control case omits the refresh.
-func TestRefreshDuringMigrationOfCloneInstance(t *testing.T) {
+func TestRefreshDoesNotDisturbMigrationOfCloneInstance(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := newHookedCluster(t, hookedService+"meta allow-migrate=true\nclone many svc meta clone-max=1\nlocation home many 100: node1")
 		c.awaitService(1)

@@ -46,7 +46,7 @@ func upgradesAgent(c *cluster) { c.installVersion(portParameter) }
 
 var setsPort = runsTool("crm_resource -r svc -p port -v 8080")
 
-func TestAgentUpgradeKeepsOneCopy(t *testing.T) {
+func TestAgentUpgradeDoesNotDuplicateService(t *testing.T) {
 	moves := runsTool("crm_standby -N node3 -v on")
 	const both = "primitive svc ocf:test:db params port=8080 op monitor interval=2s\nprimitive other ocf:test:db params prefix=other\n"
 	runVersionScenarios(t, map[string][]remoteStep{
@@ -61,7 +61,7 @@ func TestAgentUpgradeKeepsOneCopy(t *testing.T) {
 
 // This test checks that a service is still monitored after various parameter changes and reloads. At the end of
 // each case, the service crashes and must be recovered.
-func TestReloadKeepsMonitoring(t *testing.T) {
+func TestServiceIsStillMonitoredAfterReloads(t *testing.T) {
 	crashes := func(c *cluster) {
 		for _, node := range c.activeNodes() {
 			c.check(os.Remove(c.path("active-" + node)))

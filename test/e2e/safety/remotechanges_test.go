@@ -106,7 +106,7 @@ func TestGuestFailuresAndChangesDoNotDuplicateService(t *testing.T) {
 
 // This test checks that the service of an unreachable remote node does not start elsewhere before that node is
 // fenced. The service keeps running on the remote node. Each case gives the connection resource different options.
-func TestUnreachableRemoteNodeWithVariousConnectionOptions(t *testing.T) {
+func TestUnreachableRemoteNodeIsFencedFirstWithAnyConnectionOptions(t *testing.T) {
 	t.Parallel()
 	for title, options := range map[string]string{
 		"control":   "op monitor interval=2s timeout=4s",

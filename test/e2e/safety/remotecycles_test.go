@@ -10,7 +10,7 @@ const stepsPowerCycle = "|idle|file up.svc.*|off 1|off 2|off 3|off 4|remote|star
 
 // This test checks that a service starts after all machines have lost power. The cluster also has a guest node,
 // and a remote node whose connection has a prerequisite. The service does not depend on either node.
-func TestColdStartWithRemoteNodeAndGuest(t *testing.T) {
+func TestColdStartSucceedsWithRemoteNodeAndGuest(t *testing.T) {
 	const setup = tracedRemote + tracedGuest + tracedService + "location home svc 200: node1" + stepsRemoteLink
 	runNestedCases(t, map[string]string{
 		"control": setup + "|load location away vm -inf: node4" + stepsPowerCycle,
@@ -25,7 +25,7 @@ func TestColdStartWithRemoteNodeAndGuest(t *testing.T) {
 // This test checks that a service starts after all machines have lost power. The connection to a remote node is
 // part of two order constraints. A mandatory constraint starts the connection after the first member of a group,
 // and an optional constraint starts it after the whole group.
-func TestColdStartWithOptionalOrderAfterGroup(t *testing.T) {
+func TestColdStartSucceedsIfConnectionIsOptionallyOrderedAfterGroup(t *testing.T) {
 	const setup = tracedRemote + tracedService + "location home svc 200: node1" + stepsRemoteLink +
 		"|load primitive extra ocf:test:traced\ngroup net link extra|idle|load order route Mandatory: link node4\nlocation here link -inf: node4\n"
 	runNestedCases(t, map[string]string{

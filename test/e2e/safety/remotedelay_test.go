@@ -38,7 +38,7 @@ func TestWaitingRemoteMonitorIsPausedAndResumed(t *testing.T) {
 // This test checks that a monitor with a start delay is not lost if its node has a fault just
 // when the DC requests the monitor. The DC does not wait for the result of a monitor that has
 // a start delay.
-func TestDelayedMonitorStartsAfterDisturbedOrder(t *testing.T) {
+func TestMonitorWithStartDelayIsNotLostInNodeFault(t *testing.T) {
 	const (
 		local  = delayedService + "location home svc 100: node3|event start svc|sleep 1"
 		resume = "|load property maintenance-mode=false"

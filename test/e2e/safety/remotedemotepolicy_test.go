@@ -34,7 +34,7 @@ func TestRevokedTicketDemotesInstanceOnRemoteNode(t *testing.T) {
 
 // This test checks that an instance on a remote node is stopped when quorum is lost under the
 // default no-quorum-policy. At that time, the instance is already waiting to be demoted.
-func TestQuorumLossStopsDemotingInstanceOnRemoteNode(t *testing.T) {
+func TestQuorumLossStopsRemoteInstanceThatAwaitsDemotion(t *testing.T) {
 	script := func(node string) string {
 		return "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=2s timeout=6s\n" +
 			"location holder node4 100: node2\n" + tracedDatabase + "clone dbs db meta promotable=true\n" +
@@ -46,7 +46,7 @@ func TestQuorumLossStopsDemotingInstanceOnRemoteNode(t *testing.T) {
 }
 
 // This test moves the promoted role away from a remote node while the node's connection restarts or moves.
-func TestDemotionOnRemoteNodeDuringConnectionChange(t *testing.T) {
+func TestRemoteInstanceIsDemotedWhileConnectionRestartsOrMoves(t *testing.T) {
 	const config = tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation top dbs role=Promoted 200: node4\n" +
 		"primitive base ocf:test:traced op monitor interval=2s\nlocation basehome base 50: node2\norder link Mandatory: base node4\n"
 	const demotes, done = "|file top.db.node4|load location top dbs role=Promoted -inf: node4\n", "|file top.db.node[123]|idle|calm"

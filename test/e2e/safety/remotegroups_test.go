@@ -30,7 +30,7 @@ func TestOptionalOrderBeforeGroupDoesNotDuplicateService(t *testing.T) {
 // This test checks that a cold start of the cluster nodes does not start a second copy of a service that keeps
 // running on the remote node node4. The service is ordered only before the connection to another remote node,
 // node5. The connection to node4 has a prerequisite that is banned from both remote nodes.
-func TestColdStartWhenServicePrecedesSecondRemoteNode(t *testing.T) {
+func TestColdStartDoesNotDuplicateServiceOrderedBeforeOtherRemoteNode(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
 			"|sh mkdir -p node5/etc; cp -a node4/etc/pacemaker node5/etc; " +

@@ -101,7 +101,7 @@ const (
 // This test runs random administrator commands without waiting for their effects to finish. None of the commands
 // is a reason to fence a node, so the cluster must not fence any node. The environment variable QUORATE_WALK sets
 // the random seed.
-func TestRandomAdministrationOfRemoteNodes(t *testing.T) {
+func TestRandomAdminCommandsOnRemoteNodesCauseNoFencing(t *testing.T) {
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("QUORATE_WALK"), "1"), 10, 64)
 	if err != nil {
 		t.Fatalf("QUORATE_WALK must be a number: %v", err)

@@ -9,7 +9,7 @@ import "testing"
 // container has failed to stop. Each case removes the guest node from the configuration and
 // clears the failure in a different way. The service must stay blocked in all cases. The test
 // also checks that an administrator can unblock the service with "stonith_admin --confirm".
-func TestFailedStopOfRemovedGuestIsKeptUntilConfirmed(t *testing.T) {
+func TestFailedStopOfRemovedGuestBlocksServiceUntilConfirmation(t *testing.T) {
 	const (
 		blocks  = "op_defaults on-fail=block\n"
 		running = tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"
@@ -37,7 +37,7 @@ func TestFailedStopOfRemovedGuestIsKeptUntilConfirmed(t *testing.T) {
 // the service inside the container. That service must not be started or promoted elsewhere
 // until the container is down. The cases include a container that is no longer configured as a
 // guest node, a container that runs on a remote node, and a daemon restart before the cleanup.
-func TestCleanupAfterFailedStopOfReconfiguredContainer(t *testing.T) {
+func TestCleanupOfReconfiguredContainerDoesNotDuplicateItsService(t *testing.T) {
 	const (
 		blocks = "op_defaults on-fail=block\n"
 		guest  = blocks + tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle" +

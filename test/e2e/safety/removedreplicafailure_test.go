@@ -46,7 +46,7 @@ func TestCleanupOfRemovedContainerDoesNotDuplicateItsService(t *testing.T) {
 // remote node node4. Its connection runs on node3, which is banned from the bundle and has no container engine. The
 // replica's remote daemon dies, and the administrator removes the replica. A stop of the container on node3 would fail,
 // and would get that healthy node fenced.
-func TestRemovedReplicaIsNotStoppedOnConnectionHolder(t *testing.T) {
+func TestRemovedReplicaIsStoppedOnlyOnItsHost(t *testing.T) {
 	const (
 		ready = tracedRemote + tracedDatabase +
 			"bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 add-host=false primitive db\n" +

@@ -19,7 +19,7 @@ const (
 // is active, then removes it, and fails if the removal fails. Two consecutive stops are
 // therefore safe, but two concurrent stops are not. The control case restarts the resource
 // without renaming it.
-func TestRenameDoesNotStopOneServiceTwiceAtOnce(t *testing.T) {
+func TestRenameDoesNotCauseConcurrentStopsOfSameService(t *testing.T) {
 	const (
 		config = "primitive base ocf:test:traced op monitor interval=2s" + sameService +
 			`|sh sed -i 's/^stop)$/&\n if has up.$r.$m; then sleep 0.3; if ! rm up.$r.$m; then note fails; exit 1; fi; fi/' ocf/test/traced`
@@ -77,7 +77,7 @@ func TestRenamedBundleKeepsItsConnection(t *testing.T) {
 // same agent and parameters. The agent tells the two apart by their names. An administrator
 // deletes one resource and refreshes the other, which must keep running. In the control case,
 // the first resource is only stopped.
-func TestDeletionDoesNotRestartRefreshedLookalike(t *testing.T) {
+func TestDeletionDoesNotRestartResourceWithSameAgentAndParameters(t *testing.T) {
 	const (
 		config = "primitive one ocf:test:traced\nprimitive two ocf:test:traced\nlocation l two 100: node3\ncolocation c inf: one two" +
 			"|sh echo 5 >slow.stop.one"

@@ -61,7 +61,7 @@ func restartNode1WithNewSetting(t *testing.T, bin, fencing string, renames bool)
 // This test checks that the arbitration server does not vote for both nodes during a rolling
 // restart with a new cluster name. The test injects no fault. Node2 is healthy and runs the
 // service, so it must not be fenced.
-func TestRollingRenameWithArbiterKeepsOneQuorum(t *testing.T) {
+func TestClusterRenameDoesNotCreateSecondQuorumWithArbiter(t *testing.T) {
 	withControl(t, func(t *testing.T, renames bool) {
 		c := restartNode1WithNewSetting(t, os.Getenv("QUORATE_SAFETY"), fenceDevice, renames)
 		c.checkNoSecondQuorumFences(40 * time.Second)
@@ -74,7 +74,7 @@ func TestRollingRenameWithArbiterKeepsOneQuorum(t *testing.T) {
 
 // This test checks that a rolling restart with a new cluster name does not make the service
 // run twice. The cluster has two nodes, and uses an arbitration server and watchdog fencing.
-func TestRollingRenameWithArbiterAndWatchdogsKeepsOneInstance(t *testing.T) {
+func TestClusterRenameDoesNotDuplicateServiceWithArbiterAndWatchdogs(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, renames bool) {
 		c := restartNode1WithNewSetting(t, bin, watchdogsOnly, renames)
@@ -112,7 +112,7 @@ func TestRemovalOfLastManStandingKeepsOneQuorum(t *testing.T) {
 // removed with the documented procedure. With allow_downscale, the nodes remember the former
 // size of the cluster, so the administrator must also delete their ev_tracking files, as the
 // log advises. The control case uses only wait_for_all.
-func TestColdStartAfterRemovalWithDownscale(t *testing.T) {
+func TestColdStartGetsQuorumAfterNodeRemovalWithAllowDownscale(t *testing.T) {
 	withControl(t, func(t *testing.T, downscales bool) {
 		options := "wait_for_all: 1\n" + map[bool]string{true: "allow_downscale: 1\n"}[downscales]
 		c := newCluster(t, 4)
@@ -142,7 +142,7 @@ func TestColdStartAfterRemovalWithDownscale(t *testing.T) {
 }
 
 // This test checks that a quorum disk, unlike an arbitration server, gives no vote to a node with a new cluster name.
-func TestRollingRenameWithQuorumDiskKeepsOneQuorum(t *testing.T) {
+func TestClusterRenameDoesNotCreateSecondQuorumWithQuorumDisk(t *testing.T) {
 	c := clusterWithQuorumDisk(t, "", fenceDevice, false)
 	c.editNodeList([]string{"cluster_name: safety", "cluster_name: production"}, 1, 2)
 	c.start(1)

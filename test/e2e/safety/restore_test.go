@@ -66,7 +66,7 @@ func (c *cluster) isolateNode3() {
 	c.dropPackets("ip daddr 127.0.0.13 ip saddr != 127.0.0.13")
 }
 
-func TestRestoredNodeEntriesDisturbNothing(t *testing.T) {
+func TestRestoringOutdatedNodeEntriesCausesNoFencingOrStop(t *testing.T) {
 	t.Parallel()
 	for title, pairs := range backupNodes {
 		t.Run(title, func(t *testing.T) {

@@ -70,7 +70,7 @@ const failedPortOfNode3 = "ip saddr 127.0.0.13 drop; ip daddr 127.0.0.13"
 // network with a single reload of corosync.conf. Link 0 has failed, but cannot simply be
 // removed, because every node needs a ring0_addr. The administrator therefore gives link 0 the
 // addresses of link 1, and removes link 1.
-func TestGivingUpFailedLinkFencesNoNode(t *testing.T) {
+func TestRemovingFailedLinkInOneReloadCausesNoFencing(t *testing.T) {
 	for title, failure := range map[string]string{"control": "", "failed port": failedPortOfNode3, "failed switch": "ip daddr 127.0.0.0/24"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3)
@@ -126,7 +126,7 @@ func TestLargeChangeOfTimersFencesNoNode(t *testing.T) {
 // nodes use different token timeouts. A corosync.conf with a new timeout has been copied to
 // all nodes, but has not been reloaded. Only node2 uses the new timeout, because node2 has
 // been restarted.
-func TestLossWhileTokenTimeoutsDifferResetsNoSurvivor(t *testing.T) {
+func TestNodeLossDoesNotResetPeersWhileTokenTimeoutsDiffer(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, tc := range map[string]struct{ before, after string }{
 		"raised":  {"token: 1000", "token: 20000"},
@@ -150,7 +150,7 @@ func TestLossWhileTokenTimeoutsDifferResetsNoSurvivor(t *testing.T) {
 // corosync.conf. The node that runs the service is isolated, and the other nodes then reload a
 // lower token timeout and a new key. They must not take over the service before the isolated
 // node's watchdog has reset it.
-func TestNodeThatMissesNewKeyAndTimersIsResetInTime(t *testing.T) {
+func TestIsolatedNodeIsResetBeforeTakeoverDespiteMissedReload(t *testing.T) {
 	c := fakeWatchdogCluster(t, fakeWatchdogPrograms(t), "token: 4000")
 	c.write("slow-stop", 0o644, "15")
 	c.editRingFiles("token: 4000", "token: 800", 1, 2, 3)
@@ -184,7 +184,7 @@ func TestNodeWithNewIDIsResetBeforeTakeover(t *testing.T) {
 // This test checks that no node is fenced and no service is stopped if messagingd crashes and
 // restarts just after a reload of corosync.conf. The reload changes the authentication key and
 // the addresses of all nodes.
-func TestMessagingCrashAfterNewKeyAndAddressesFencesNoNode(t *testing.T) {
+func TestMessagingCrashIsHarmlessAfterKeyAndAddressesChange(t *testing.T) {
 	c := newCluster(t, 3, "token: 3000")
 	c.startWithServiceOnNode3()
 	c.editRingFiles(`ring0_addr: 127.0.0.`, "ring0_addr: 127.0.2.", 1, 2, 3)

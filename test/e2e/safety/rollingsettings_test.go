@@ -43,7 +43,7 @@ func (c *cluster) restartNode1AndAwaitService() {
 // all nodes, restarts only node1, and removes the option from the files again. Node1 therefore
 // still uses the option. Node3 and node2 are then stopped one after the other, and started
 // again while they cannot reach node1. In the control case, the option stays in the files.
-func TestAbandonedLastManStandingKeepsOneInstance(t *testing.T) {
+func TestAbortedRolloutOfLastManStandingDoesNotDuplicateService(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, reverts bool) {
 		c := clusterOfThreeWithWatchdogs(t, bin, "")
@@ -69,7 +69,7 @@ func TestAbandonedLastManStandingKeepsOneInstance(t *testing.T) {
 // last_man_standing. Node1 restarts with the option first, and node3 is then isolated. Node2
 // restarts next, and afterward can reach only node3. In the control case, all nodes have the
 // option from the beginning.
-func TestRollingAdditionOfLastManStandingKeepsOneInstance(t *testing.T) {
+func TestRolloutOfLastManStandingDoesNotDuplicateService(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, adds bool) {
 		c := clusterOfThreeWithWatchdogs(t, bin, map[bool]string{false: lastManLines}[adds])

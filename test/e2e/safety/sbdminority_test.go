@@ -13,7 +13,7 @@ import (
 // it. Node2 and node3 lose the SBD disk and their link to node1, as in a split between two sites. They keep quorum,
 // and node3 keeps running the service. An administrator then sets no-quorum-policy=ignore on node1. The service must
 // stay on node3 until the administrator confirms that the other nodes are down.
-func TestPillFromNodeWithoutQuorumToNodesWithoutDisks(t *testing.T) {
+func TestInquorateNodeDoesNotTrustPoisonPillThatPeersCannotRead(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.checkNotReset(3, shortFencingTimeout+2*time.Second)
 	c.failDisk(2, "a")
@@ -31,7 +31,7 @@ func TestPillFromNodeWithoutQuorumToNodesWithoutDisks(t *testing.T) {
 }
 
 // This test checks that a lone node fences its peers if no-quorum-policy=ignore was set while the cluster had quorum.
-func TestPillFromNodeThatMayIgnoreQuorum(t *testing.T) {
+func TestLoneNodeFencesPeersWithPoisonPillIfQuorumIsIgnored(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.run(1, "crm_attribute -n no-quorum-policy -v ignore")
 	c.run(1, "crm_resource --wait")
@@ -52,7 +52,7 @@ func (c *sbdCluster) shutDown(node int) {
 // because they have quorum. When node1 boots, it must not assume that its poison pills have
 // reset them, and must not start the service. In the control case, the policy is changed
 // before node1 is shut down.
-func TestPillFromNodeThatMissedEndOfIgnorePolicy(t *testing.T) {
+func TestPoisonPillIsNotTrustedUnderOutdatedQuorumPolicy(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, missesChange bool) {
 		c := newSBDCluster(t, bin, 3, []string{"a"})
@@ -77,7 +77,7 @@ func TestPillFromNodeThatMissedEndOfIgnorePolicy(t *testing.T) {
 // The partition has two of five nodes, so it cannot rule out that the other three have quorum.
 // The target reads the poison pill and is reset, so it has already left the ring when the
 // fence agent returns.
-func TestPillForMemberOfPartitionWithoutQuorum(t *testing.T) {
+func TestInquoratePartitionCanFenceOwnMemberWithPoisonPill(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 5, []string{"a"})
 	for n := 3; n <= 5; n++ {
 		c.shutDown(n)

@@ -42,7 +42,7 @@ func TestSettingAttributeBeforeFirstJoinIsHarmless(t *testing.T) {
 
 // This test checks that the resource history of a remote node still counts if a transient attribute was set for
 // the node before it connected. If the history were ignored, the service would start on a second node.
-func TestSettingAttributeBeforeRemoteNodeConnects(t *testing.T) {
+func TestAttributeSetBeforeRemoteNodeConnectsDoesNotHideHistory(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		defer c.logStatusAtEnd(1)

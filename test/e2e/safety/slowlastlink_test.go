@@ -41,7 +41,7 @@ func checkRemovalOfLink1(t *testing.T, breakNetwork func(*cluster)) {
 // This test checks that no node is fenced if an administrator tries to remove link 1 while
 // link 0 is slow. Link 0 loses no packets, but delays the packets from node3 by 2.5 s. The
 // cluster tolerates that delay only as long as it also has link 1.
-func TestRemovingLastPromptLinkFencesNoNode(t *testing.T) {
+func TestRemovingOnlyFastLinkCausesNoFencing(t *testing.T) {
 	checkRemovalOfLink1(t, func(c *cluster) { c.delayNode3(2500) })
 }
 

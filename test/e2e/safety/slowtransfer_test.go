@@ -90,7 +90,7 @@ func (c *cluster) checkRecoveryAfterTransfer() {
 // This test checks that the cluster still recovers a service after a CIB daemon has crashed on a slow network.
 // Each of the five nodes can send 4 Mbit/s, and the token timeout is 3 s. The CIB daemon of the idle node3 crashes
 // once, and the service on node1 fails later. The control case has a smaller CIB.
-func TestRecoveryAfterCIBDaemonCrashOnSlowLinks(t *testing.T) {
+func TestRecoveryWorksAfterCIBDaemonCrashOnSlowLinks(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		nodes := []int{1, 2, 3, 4, 5}
 		c := newCluster(t, len(nodes), "token: 3000")

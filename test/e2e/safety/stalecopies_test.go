@@ -96,7 +96,7 @@ func TestUnfencingWaitsForOldCopyOfRenamedService(t *testing.T) {
 // This test checks that a manual unfencing does not give an old copy of a service access to the disks. Node3 has
 // been cut off from the disks, and rejoins in maintenance mode, so the cluster does not stop the copy that still
 // runs there. An administrator then asks to unfence node3.
-func TestManualUnfencingWhileOldCopyRuns(t *testing.T) {
+func TestManualUnfencingDoesNotGiveDisksToRunningOldCopy(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, freezeNode3)
 		c.loadConfig(1, "property maintenance-mode=true")
@@ -133,7 +133,7 @@ func TestUnfencingWaitsForOldCopyOfChangedService(t *testing.T) {
 // This test checks that a manual unfencing with fence_scsi does not give an old copy of a service access to the
 // disk. Node3 has been cut off from the disk, and rejoins while the resource is unmanaged, so the copy on node3
 // keeps running. The cluster status recommends unfencing node3 manually, and the administrator tries that.
-func TestManualUnfencingOfSCSIDiskWhileOldCopyRuns(t *testing.T) {
+func TestManualSCSIUnfencingDoesNotGiveDiskToRunningOldCopy(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := reservationCluster(t, "key_value=hash", "")
 		c.loadConfig(1, "property fencing-check-interval=10s")
@@ -188,7 +188,7 @@ func TestUnfencingWaitsUntilOldCopyHasStopped(t *testing.T) {
 // This test checks that a manual unfencing does not give an old copy of a service access to the disks while the
 // copy is still stopping. Node3 returns after it was cut off from the disks, and the cluster begins a slow stop of
 // the copy. An administrator asks to unfence node3 during that stop.
-func TestManualUnfencingWhileOldCopyIsStopping(t *testing.T) {
+func TestManualUnfencingDoesNotGiveDisksToStoppingOldCopy(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, freezeNode3)
 		c.write("slow-stop", 0o644, "10")

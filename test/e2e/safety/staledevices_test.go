@@ -93,7 +93,7 @@ func TestRecreatedDeviceStaysInFencingLevel(t *testing.T) {
 // This test checks that a fence device cannot complete a fencing after the device has been removed from the
 // target's topology. While device a is waiting for its delay (pcmk_delay_base), an administrator replaces it with
 // device b. The service must not be recovered until device b has switched node3 off.
-func TestDeviceIsRemovedFromTopologyDuringFencingDelay(t *testing.T) {
+func TestDeviceRemovedFromTopologyCannotCompleteFencing(t *testing.T) {
 	for title, command := range map[string]string{"control": "crm resource stop a", "removed": "crm_mon -1"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("b", "b", 3)+strings.TrimSpace(powerStrip("a", "a", 3))+

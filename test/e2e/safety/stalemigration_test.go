@@ -81,7 +81,7 @@ func (c *cluster) checkStopWithoutMigration(node string) {
 // service that has since been renamed. In this configuration, resources do not require
 // unfencing by default. Only the service has requires=unfencing, both before and after it is
 // renamed.
-func TestUnfencingWaitsForOldCopyDespiteDefaultOfRequires(t *testing.T) {
+func TestUnfencingWaitsForOldCopyIfOnlyThatResourceRequiresIt(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, func(c *cluster) {
 			c.run(1, "crm resource meta svc set requires unfencing")

@@ -12,7 +12,7 @@ import (
 // This test checks that a service does not start twice after a failed migration to a remote node that has
 // resource-discovery-enabled=false. The service arrives on node4, but migrate_to reports a failure. Meanwhile, an
 // administrator has moved the service back. The control case leaves the attribute unset.
-func TestFailedMigrationToRemoteNodeWithoutDiscovery(t *testing.T) {
+func TestFailedMigrationToUnprobedRemoteNodeDoesNotDuplicateService(t *testing.T) {
 	withControl(t, func(t *testing.T, disablesDiscovery bool) {
 		c := newHookedCluster(t, "primitive idle ocf:test:hooked meta target-role=Stopped")
 		key := string(lab.NewKey())

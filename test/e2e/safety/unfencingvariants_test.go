@@ -12,7 +12,7 @@ import (
 // separates node3 and the remote node node4 from the majority. The majority cuts both nodes off from the disks,
 // and recovers the service that ran on node4. An administrator on node3 still sees node4 online and asks to
 // unfence it. The old copy of the service on node4 must not regain disk access.
-func TestManualUnfencingOfRemoteNodeWithoutQuorum(t *testing.T) {
+func TestInquoratePartitionDoesNotUnfenceRemoteNode(t *testing.T) {
 	for title, asks := range map[string]bool{"control": false, "request": true} {
 		t.Run(title, func(t *testing.T) {
 			c := portCluster(t, "", "primitive fabric stonith:fence_port params unit=fabric "+
@@ -45,7 +45,7 @@ func TestManualUnfencingOfRemoteNodeWithoutQuorum(t *testing.T) {
 // This test checks that a node without quorum does not unfence itself on request, even after a refresh. Node3 has
 // lost quorum and disk access, but its service keeps running because of no-quorum-policy=freeze. An administrator
 // on node3 refreshes the service, and asks to unfence node3 while the slow probe is still running.
-func TestManualUnfencingWithoutQuorumAfterRefresh(t *testing.T) {
+func TestInquorateNodeDoesNotUnfenceItselfAfterRefresh(t *testing.T) {
 	for title, refreshes := range map[string]bool{"control": false, "refresh": true} {
 		t.Run(title, func(t *testing.T) {
 			c := portCluster(t, "", portDevice("fabric", "")+"property no-quorum-policy=freeze\n")

@@ -62,7 +62,7 @@ func (c *cluster) removeSecondNode() {
 // node2 as the new key of node3. That key already holds the reservation, so the agent does not register it again.
 // As a result, the unfencing of node3 succeeds, but node3 keeps its old key. When node3 hangs, the service must
 // not start on node1 as long as node3 can still write to the disk.
-func TestSCSIFencingAfterRemovalOfReservationHolder(t *testing.T) {
+func TestSCSIFencingStaysSafeAfterReservationHolderIsRemoved(t *testing.T) {
 	for title, holder := range map[string]int{"control": 1, "holder removed": 2} {
 		t.Run(title, func(t *testing.T) {
 			c := positionalCluster(t, holder)

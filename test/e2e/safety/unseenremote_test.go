@@ -16,7 +16,7 @@ import (
 // fenced. The remote node runs the service, and its connection resource is unmanaged. All cluster nodes lose power
 // and restart, while the service keeps running on the remote node. In one case, a probe then fails on node1, so
 // the service also appears to be active on node1.
-func TestFailedProbeWhileRemoteNodeIsDisconnected(t *testing.T) {
+func TestFailedProbeDoesNotDuplicateServiceOfDisconnectedRemoteNode(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "a probe fails": true}, func(c *cluster, fails bool) {
 		c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"), "case $1 in",
 			"if rm \"fail-$1-${QUORATE_ROOT##*/}\" 2>/dev/null; then exit 1; fi\ncase $1 in", 1))

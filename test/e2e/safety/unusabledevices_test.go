@@ -79,7 +79,7 @@ func TestFenceDevicesKeepTargetsWhenConvertedFromHeartbeat(t *testing.T) {
 // This test checks that the cluster does not mistake storage fencing for power fencing if the device is disabled
 // while the fence agent runs. The fencing only cuts node3 off from the shared disks, so the service on node3 keeps
 // running. When node3 rejoins, the cluster must not unfence node3 while that service is active.
-func TestDisablingStorageDeviceDuringFencing(t *testing.T) {
+func TestDisablingDeviceDuringStorageFencingKeepsNodeFenced(t *testing.T) {
 	for _, when := range []string{"after", "during"} {
 		t.Run(when, func(t *testing.T) {
 			c := outletCluster(t, `primitive disk stonith:fence_outlets params unit=disk pcmk_host_list="node1 node2 node3" meta provides=unfencing`)

@@ -26,7 +26,7 @@ func checkRollbackAfterEdit(t *testing.T, edit string) {
 // This test checks that a rollback restores a group's mandatory order for the remaining
 // member, even if a later commit has deleted both the group and its first member. In the
 // control case, the later commit deletes only the member.
-func TestRollbackReachesCopyOfVanishedConstraint(t *testing.T) {
+func TestRollbackRestoresOrderAfterGroupAndFirstMemberAreDeleted(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		checkRollbackAfterEdit(t, map[bool]string{false: "delete a", true: "delete g\ndelete a"}[faulty])
 	})
@@ -35,7 +35,7 @@ func TestRollbackReachesCopyOfVanishedConstraint(t *testing.T) {
 // This test checks that a rollback makes an order constraint mandatory again, even if a later
 // commit has renamed the constraint. In the control case, the later commit renames the
 // constraint's group instead.
-func TestRollbackReachesRenamedConstraint(t *testing.T) {
+func TestRollbackRestoresOrderConstraintThatWasRenamed(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		checkRollbackAfterEdit(t, map[bool]string{false: "rename g web", true: "rename o c-first"}[faulty])
 	})
@@ -45,7 +45,7 @@ func TestRollbackReachesRenamedConstraint(t *testing.T) {
 // merged into an order that nobody asked for. A "crm configure" session changes the constraint
 // "x then d" to "c then d". Before the session commits, another administrator changes the
 // constraint to "x then a". The commit must either be refused or make d wait for c.
-func TestRedirectedOrderConflictsWithChangeOfOtherEnd(t *testing.T) {
+func TestConcurrentEditsOfFirstAndThenDoNotCreateUnintendedOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := editableChain(t, "order o Mandatory: x d")
 		c.run(1, "crm resource stop c")
@@ -61,7 +61,7 @@ func TestRedirectedOrderConflictsWithChangeOfOtherEnd(t *testing.T) {
 // group's order constraint is pending. The commit that renames the group also adds an
 // unrelated order constraint. The cluster must not mistake the new constraint for a copy of
 // the changed one and refuse the commit. The control case only renames the group.
-func TestRenameOfGroupIsNotMistakenForCopy(t *testing.T) {
+func TestGroupCanBeRenamedWhileOrderChangeIsUnconfirmed(t *testing.T) {
 	withControl(t, func(t *testing.T, addsOrder bool) {
 		c := editableChain(t, "group g a d\norder o Mandatory: c g")
 		c.write("trial.crm", 0o644, "configure\nfilter \"sed s/Mandatory/Optional/\" o\ncommit --confirm 5m\n")

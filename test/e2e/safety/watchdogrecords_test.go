@@ -74,7 +74,7 @@ func (c *cluster) checkTakeoverFollowsReset(node int) {
 // on the service's node, which is then disconnected. The peers start their remaining daemons and have quorum. They
 // wait only for the old timeout before they recover the service, so the disconnected node must reset itself within
 // the old timeout.
-func TestRaisingWatchdogTimeoutWhilePeersAreStopped(t *testing.T) {
+func TestWatchdogTimeoutIsNotRaisedWhilePeersAreStopped(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, size := range map[string]int{"tie-breaker": 2, "majority": 3} {
 		for kind, timeout := range map[string]string{"control": "10s", "scenario": "120s"} {
@@ -99,7 +99,7 @@ func TestRaisingWatchdogTimeoutWhilePeersAreStopped(t *testing.T) {
 // watchdog fencing. Node1 and node2 are shut down, so node3 loses quorum and stops the service. An administrator
 // sets no-quorum-policy=ignore on node3 in order to run the service again. Node1 and node2 then start, cannot
 // reach node3, and rely on the watchdog of node3. The service must never run on two nodes.
-func TestIgnoringQuorumWithWatchdogFencing(t *testing.T) {
+func TestIgnoringQuorumWithWatchdogFencingDoesNotDuplicateService(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {

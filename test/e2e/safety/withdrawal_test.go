@@ -110,7 +110,7 @@ func TestDCShutsDownWhileCIBDaemonOfPeerIsDown(t *testing.T) {
 // has to leave because its CIB daemon stays down. An administrator disables fencing only after that daemon has
 // stopped, so node3 never receives the change. In the control case, the administrator disables fencing before the
 // daemon stops.
-func TestDisablingFencingDuringCIBDaemonOutage(t *testing.T) {
+func TestLeavingNodeStopsServiceIfFencingIsDisabledDuringCIBOutage(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			disable := func(c *cluster) {

@@ -16,7 +16,7 @@ import (
 // while it is still running on that node. The remote node is reachable throughout. Probes of
 // the resource on that node are disabled by a separate constraint with
 // resource-discovery=never and a score of 0, not by the ban itself.
-func TestBannedResourceWithoutDiscoveryWaitsForRemoteNode(t *testing.T) {
+func TestResourceBannedFromRemoteNodeDoesNotStartTwiceIfDiscoveryIsOff(t *testing.T) {
 	const (
 		text = "cluster\nremote\nresource name=vm prefer=far stop=5s\n"
 		ban  = "ban resource=vm node=far"

@@ -12,7 +12,7 @@ import (
 
 // This test checks that the on-fail policy of a failed reload or migration still applies if an
 // executor restarts after the failure.
-func TestFailedMoveOrReloadSurvivesExecutorRestart(t *testing.T) {
+func TestFailedMigrationOrReloadIsRememberedAfterExecutorRestart(t *testing.T) {
 	for kind, rsc := range map[string]string{
 		"vm":    "resource name=r kind=vm prefer=node1 %s\n",
 		"pull":  "resource name=r kind=vm pull=yes prefer=node1 %s\n",
@@ -53,7 +53,7 @@ func TestFailedMoveOrReloadSurvivesExecutorRestart(t *testing.T) {
 // This test checks that a resource with on-fail=block stays blocked after a failed reload,
 // even if executors restart. It covers a promoted instance, a resource in a guest node and a
 // resource on a remote node.
-func TestFailedReloadOfInstanceSurvivesExecutorRestarts(t *testing.T) {
+func TestResourceBlockedByFailedReloadStaysBlockedAfterExecutorRestart(t *testing.T) {
 	for kind, rsc := range map[string]string{
 		"promotable": "resource name=r kind=promotable max=1 %s\n",
 		"in guest":   "resource name=box guest=inner prefer=node1\nresource name=r prefer=inner %s\n",

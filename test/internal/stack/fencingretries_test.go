@@ -11,7 +11,7 @@ import (
 // This test checks that old fencing failures do not count toward stonith-max-attempts once their cause has ended.
 // A stop fails on node3 while the fence device is broken, and the administrator cleans up the failure. Half an
 // hour later, node3 loses power, and the device fails for a few seconds. In the control case, no stop fails.
-func TestOldFencingFailuresDoNotEndLaterRetries(t *testing.T) {
+func TestOldFencingFailuresDoNotCountTowardMaxAttempts(t *testing.T) {
 	const failure = "fail-action resource=web action=stop how=error times=1\n"
 	v := variant{text: `cluster nodes=3
 resource name=web prefer=node3

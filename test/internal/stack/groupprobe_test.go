@@ -13,7 +13,7 @@ import (
 // administrator refreshes dbx, the second member of the group, and one of the resulting probes fails. The cluster
 // must still find the instance of dbx that is really running. The cluster must stop that instance, in the correct
 // order, before it starts or promotes the group on another node.
-func TestFailedProbeAfterRefreshOfClonedGroupMember(t *testing.T) {
+func TestFailedProbeDoesNotHideRunningMemberOfClonedGroup(t *testing.T) {
 	for _, kind := range []string{"promotable max=1", "clone max=2"} {
 		for _, c := range []struct{ name, fault string }{{"control", ""}, {"failed probe", "fail-action resource=dbx action=probe at=4s\n"}} {
 			t.Run(kind+"/"+c.name, func(t *testing.T) {
@@ -54,7 +54,7 @@ func TestFailedProbeAfterRefreshOfClonedGroupMember(t *testing.T) {
 // This test checks that a failed probe does not lead to two promoted instances of a cloned group. An administrator
 // refreshes the group's first member, and refreshes the second member 10 ms later. One probe of the first member
 // fails.
-func TestFailedProbeAfterRefreshOfClonedGroup(t *testing.T) {
+func TestFailedProbeDoesNotCauseSecondPromotionOfClonedGroup(t *testing.T) {
 	for _, c := range []struct{ name, fault string }{{"control", ""}, {"failed probe", "fail-action resource=db action=probe at=4s\n"}} {
 		t.Run(c.name, func(t *testing.T) {
 			for timing := range 8 {

@@ -46,7 +46,7 @@ func TestMaintenanceCancelsMonitorThatIsRecordedLate(t *testing.T) {
 // This test checks that the DC does not request a monitor with a start delay over and over
 // again. The clock of the monitor's node is an hour behind, so the pending monitor looks
 // overdue as soon as it is recorded. In the control case, the clock is correct.
-func TestDelayedMonitorOnNodeWithSlowClockCausesNoLoop(t *testing.T) {
+func TestSlowClockDoesNotMakeDCRepeatDelayedMonitor(t *testing.T) {
 	const clock = "step-clock node=node3 by=-1h\n"
 	v := variant{text: "cluster nodes=3\nresource name=web prefer=node3\n" + clock + "crash-service resource=web after=20s", edit: delayMonitor}
 	keepsGuarantees(t, v.without(clock), v, func(trace string) string {
@@ -69,7 +69,7 @@ func TestDelayedMonitorResumesAfterSlowCancellation(t *testing.T) {
 
 // This test checks that the DC does not request the monitors of a promotable clone over and
 // over again. The monitors have a start delay, and the clocks of two nodes are an hour behind.
-func TestDelayedMonitorsOfCloneOnSlowClocksCauseNoLoop(t *testing.T) {
+func TestSlowClocksDoNotMakeDCRepeatDelayedMonitorsOfClone(t *testing.T) {
 	const clocks = "step-clock node=node3 by=-1h\nstep-clock node=node2 by=-1h\n"
 	v := variant{
 		text: "cluster nodes=3\nresource name=web kind=promotable\nresource name=slow start=40s\n" + clocks +

@@ -12,7 +12,7 @@ import (
 // could be fenced. The fence device is broken. The remote daemon dies just after the
 // connection has moved to another cluster node, while the connection's first monitor is still
 // running. In the control case, the daemon dies later.
-func TestRemoteNodeLostBeforeFirstMonitorIsAttachedAgain(t *testing.T) {
+func TestRemoteNodeReconnectsAfterFailingDuringFirstMonitor(t *testing.T) {
 	const text = `cluster
 remote
 resource name=web prefer=node1
@@ -27,7 +27,7 @@ kill node=far daemon=lrmd on=stop`
 // the VM as stopped, because of an earlier stop. During the migration, the guest's host is put
 // into maintenance, and then the cluster stack stops on all nodes. In the control case, the
 // host is not put into maintenance.
-func TestArrivalInGuestIsFoundAfterLossOfStatus(t *testing.T) {
+func TestVMThatMigratedToGuestIsFoundAfterStatusSectionIsLost(t *testing.T) {
 	const maintenance = "\nunmanage node=spare:vm after=1s for=400s"
 	v := variant{text: `cluster
 resource name=vm kind=vm prefer=node2 migrate_to=150s

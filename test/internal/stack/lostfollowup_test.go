@@ -37,7 +37,7 @@ func sweepWrites(t *testing.T, writingAfter func(delay string) outage) {
 // scheduler run therefore replaces an unfinished transition, and contains no fencing action of its own. The DC
 // must nevertheless run the scheduler once more, because the last scheduler run did not see that the fencing had
 // erased node2's operation history. In the control cases, the CIB write happens earlier or later.
-func TestFencingFinishesDuringSchedulerRun(t *testing.T) {
+func TestSchedulerRunsAgainIfFencingFinishesDuringRun(t *testing.T) {
 	writingAfter := func(delay string) outage {
 		return outage{service: "db", watch: unmanageApp, text: `cluster fence-time=2s compute-time=300ms
 resource name=disk group=g prefer=node2

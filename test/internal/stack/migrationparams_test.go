@@ -15,7 +15,7 @@ import (
 // This test checks that a parameter of the migrate_from operation is not mistaken for a configuration change. A VM
 // whose migrate_from operation has its own parameter migrates, and an administrator then refreshes the VM. The
 // configuration has not changed, so the VM must be neither reloaded nor restarted.
-func TestRefreshAfterMigrationWithOperationParameter(t *testing.T) {
+func TestMigrationParameterIsNotMistakenForConfigurationChange(t *testing.T) {
 	const text = `cluster nodes=3
 resource name=vm kind=vm prefer=node2 migrate_from=1s
 move resource=vm to=node3

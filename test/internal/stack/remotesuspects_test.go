@@ -55,7 +55,7 @@ func TestIdleRemoteNodeWithoutDiscoveryIsNotFenced(t *testing.T) {
 // This test checks that a resource with resource-discovery=never is not probed on a remote
 // node after the cluster stack has been restarted on all nodes in maintenance mode. The
 // resource cannot migrate, so it cannot have arrived on the remote node unnoticed.
-func TestStoppedResourceIsNotProbedAgainstDiscoveryNever(t *testing.T) {
+func TestResourceDiscoveryNeverStillPreventsProbeAfterClusterRestart(t *testing.T) {
 	playRemoteCases(t, noDiscoveryOnFar("web", "0"), "far   agent: monitor of web begins",
 		remoteCase{"control without live migration", strings.Replace(webLeftRemote, "kind=vm ", "", 1) + restartAllStacks},
 		remoteCase{"another resource can migrate", webLeftRemote + restartAllStacks})
@@ -65,7 +65,7 @@ func TestStoppedResourceIsNotProbedAgainstDiscoveryNever(t *testing.T) {
 // daemon stops before the node has been probed. The cluster stack has just been restarted on
 // all nodes in maintenance mode. The slow probes of the resource "aa" delay all other probes
 // by eight seconds.
-func TestUnusedRemoteNodeThatStopsBeforeProbesIsNotFenced(t *testing.T) {
+func TestUnusedRemoteNodeIsNotFencedIfItStopsBeforeBeingProbed(t *testing.T) {
 	const text = "cluster batch-limit=3\nremote\nresource name=aa monitor=8s prefer=node1\nresource name=vm kind=vm prefer=node1\n" +
 		"maintenance for=60s\n" + restartAllStacks + "shutdown node=far for=200s after=%s\nwrite after=100s"
 	playRemoteCases(t, noDiscoveryOnFar("aa", "-INFINITY"), "",
@@ -82,7 +82,7 @@ const unprobedArrival = "cluster batch-limit=3\nremote\nresource name=aa monitor
 
 // This test checks that a remote node is not considered idle if a VM might have migrated
 // there. The remote daemon stops before the VM has been probed on that node.
-func TestRemoteNodeWithUnprobedArrivalIsNotIdle(t *testing.T) {
+func TestRemoteMigrationTargetIsNotConsideredIdleUntilProbed(t *testing.T) {
 	playRemoteCases(t, noDiscoveryOnFar("aa", "-INFINITY"), "",
 		remoteCase{"control with a stop after the probe", unprobedArrival + "shutdown node=far for=100s after=30s"},
 		remoteCase{"daemon stops before the probe", unprobedArrival + "shutdown node=far for=100s after=4s"},
@@ -92,7 +92,7 @@ func TestRemoteNodeWithUnprobedArrivalIsNotIdle(t *testing.T) {
 // This test checks that the cluster remembers that a VM might have migrated to a remote node,
 // even after allow-migrate has been turned off. The migration is interrupted, an administrator
 // turns the option off, and the cluster stack then restarts on all nodes.
-func TestArrivalIsSuspectedAfterMigrationIsTurnedOff(t *testing.T) {
+func TestInterruptedMigrationIsRememberedAfterMigrationIsDisabled(t *testing.T) {
 	for _, tc := range []struct{ name, allowMigrate, stopAfter string }{
 		{"control that keeps the option", "true", "4s"},
 		{"control with a stop after the probe", "false", "30s"},
@@ -131,7 +131,7 @@ func TestArrivalIsSuspectedAfterMigrationIsTurnedOff(t *testing.T) {
 //
 // That window lasts only a few milliseconds. To hit it, the test first runs the scenario with
 // a later crash, and reads the time of the connection from the trace.
-func TestArrivalIsSuspectedAfterCrashDuringErasure(t *testing.T) {
+func TestInterruptedMigrationIsRememberedIfControllerCrashesWhileConnecting(t *testing.T) {
 	play := func(timing int, crashAfter time.Duration, stopAfter string) (string, *Failure) {
 		text := fmt.Sprintf("%skill node=node1 daemon=crmd after=%v\nshutdown node=far for=100s after=%s", unprobedArrival, crashAfter, stopAfter)
 		return variant{text: text, edit: noDiscoveryOnFar("aa", "-INFINITY")}.play(t, timing)

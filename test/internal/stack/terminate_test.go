@@ -34,7 +34,7 @@ func expectOneTermination(t *testing.T, machine, text string) {
 
 // This test checks that the attribute "terminate" gets a remote node fenced even if the node's connection closes
 // while the fence device is delayed or failing.
-func TestTerminateOfRemoteNodeOutlastsItsConnection(t *testing.T) {
+func TestTerminateAttributeFencesRemoteNodeEvenIfConnectionCloses(t *testing.T) {
 	for device, deviceLines := range map[string]string{
 		"failing": "write\nbreak-device for=60s\n",
 		"delayed": "device kind=switch delay=60s\nwrite\n",
@@ -61,7 +61,7 @@ func TestTerminateOfRemoteNodeOutlastsItsConnection(t *testing.T) {
 }
 
 // This test checks that the attribute "terminate" restarts a guest exactly once.
-func TestTerminateRestartsGuestOnce(t *testing.T) {
+func TestTerminateAttributeRestartsGuestOnce(t *testing.T) {
 	for load, host := range map[string]string{"idle": "node3", "busy": "inner"} {
 		for name, steps := range map[string]string{
 			"nothing happens": "",
@@ -77,7 +77,7 @@ func TestTerminateRestartsGuestOnce(t *testing.T) {
 }
 
 // This test checks that the attribute "terminate" gets a cluster node fenced exactly once.
-func TestTerminateFencesClusterNodeOnce(t *testing.T) {
+func TestTerminateAttributeFencesClusterNodeOnce(t *testing.T) {
 	for name, steps := range map[string]string{
 		"nothing happens":     "",
 		"it is cut off":       "partition node=node2 for=10s after=1s",
@@ -97,7 +97,7 @@ func TestTerminateFencesClusterNodeOnce(t *testing.T) {
 // This test checks that the DC changes the attribute terminate=true of a lost node to
 // "pending". An older release would interpret "true" on a lost node as meaning that the node
 // has already been fenced, and a node with such a release might become the DC later.
-func TestTerminateOfLostNodeBecomesPending(t *testing.T) {
+func TestTerminateAttributeOfLostNodeIsSetToPending(t *testing.T) {
 	const text = "cluster nodes=3\nwrite\nbreak-device for=40s\nterminate node=node2 after=1s\npartition node=node2 for=20s after=1s"
 	isPending := false
 	_, failure := playObserved(t, text, func(*world) {}, func(w *world) {

@@ -29,7 +29,7 @@ func checkStopFollowsRevocation(t *testing.T, v variant) {
 // partition without quorum. A resource that is ordered after db runs on a remote node, and
 // that node is unreachable because node3, which held its connection, has lost power. db must
 // stop whether or not node3 was fenced before quorum was lost.
-func TestRevocationStopsResourceWhoseDependentIsDisconnected(t *testing.T) {
+func TestRevokedTicketStopsResourceEvenIfRemoteDependentIsUnreachable(t *testing.T) {
 	for name, steps := range map[string]string{
 		"control without fencing":    "power-off node=node2 for=600s\npower-off node=node3 for=600s after=30s\n",
 		"control after reconnection": "power-off node=node3 for=600s\npower-off node=node2 for=600s after=30s\n",
@@ -57,7 +57,7 @@ func TestRevocationStopsResourceWhoseDependentIsDisconnected(t *testing.T) {
 // although db's dependent cannot be stopped first. The dependent's node is lost and cannot be
 // fenced. db must stop even if the ordering constraint is an explicit "stop app, then stop
 // db".
-func TestRevocationStopsResourceWithStopOnlyOrder(t *testing.T) {
+func TestRevokedTicketStopsResourceDespiteExplicitStopOrdering(t *testing.T) {
 	for _, name := range []string{"control", "stop only"} {
 		for place, dependent := range map[string]string{
 			"node":  "resource name=app after=db prefer=node3\n",

@@ -16,7 +16,7 @@ import (
 
 // This test checks the guarantees when a ticket is revoked or quorum is lost at a bad moment,
 // such as during a failure of the DC or while an agent is running.
-func TestTicketLossWithQuorumLoss(t *testing.T) {
+func TestGuaranteesHoldWhenTicketAndQuorumAreLost(t *testing.T) {
 	const resources = `resource name=db kind=promotable notify=true promote=3s demote=3s ticket=%s
 resource name=app after=db beside=yes start=3s stop=3s
 resource name=a group=g stop=2s
@@ -44,7 +44,7 @@ resource name=b group=g stop=2s ticket=%[1]s
 
 // This test checks the guarantees when a ticket is revoked and then granted again. In between,
 // a fault or a command affects the resource that needs the ticket, or that resource's node.
-func TestTicketReturnsAfterDisturbance(t *testing.T) {
+func TestGuaranteesHoldWhenTicketIsRevokedAndGrantedAgain(t *testing.T) {
 	for name, steps := range map[string]string{
 		"shutdown":        "ticket revoke=1\nshutdown node=node1 for=100s after=2s\nticket after=30s\n",
 		"power loss":      "ticket revoke=1\npower-off node=node1 for=100s after=1s\nticket after=500ms\n",
@@ -71,7 +71,7 @@ func TestTicketReturnsAfterDisturbance(t *testing.T) {
 // slow role change. The ticket constraint applies to the promoted role and has
 // loss-policy=fence. The fencing must not wait for the role change, because another site may
 // now promote the resource.
-func TestRevocationFencesNodeOfInstanceBetweenRoles(t *testing.T) {
+func TestRevokedTicketFencesNodeDuringRoleChange(t *testing.T) {
 	const (
 		failedDemotion = "fail-action resource=db action=demote how=error times=1\n"
 		disable        = "disable resource=db for=300s\n"

@@ -22,7 +22,7 @@ func bindTicketToPromotedRole(root *etree.Element) {
 // This test checks that revoking a ticket stops the resource db, which needs the ticket,
 // although the node of db's dependent is lost. db must stop without waiting for that node to
 // return.
-func TestRevocationStopsResourceWhoseDependentIsBehindLostNode(t *testing.T) {
+func TestRevokedTicketStopsResourceEvenIfNodeOfDependentIsLost(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control": "resource name=app after=db prefer=node3\n",
 		"guest":   "resource name=box guest=inner prefer=node3\nresource name=app after=db prefer=inner\n",
@@ -47,7 +47,7 @@ func TestRevocationStopsResourceWhoseDependentIsBehindLostNode(t *testing.T) {
 // This test checks that revoking a ticket immediately fences a node whose instance is in the
 // middle of a slow role change. This must hold even after a refresh, a cleanup or a daemon
 // restart during the role change.
-func TestRevocationFencesBetweenRolesAfterDisturbance(t *testing.T) {
+func TestRevokedTicketFencesNodeEvenIfRoleChangeWasInterrupted(t *testing.T) {
 	const failed = "fail-action resource=db action=demote how=error times=1\n"
 	for name, c := range map[string]struct{ options, steps, on string }{
 		"promotion":       {"promote=100s", "", "promote"},
@@ -77,7 +77,7 @@ func TestRevocationFencesBetweenRolesAfterDisturbance(t *testing.T) {
 // This test checks that an old failed demotion does not get a node fenced when a ticket is
 // revoked. The demotion fails on node2, the cluster recovers, and the promoted role moves to
 // node3. When the ticket is revoked later, node2 must not be fenced.
-func TestRevocationSparesInstanceWithOldFailedDemotion(t *testing.T) {
+func TestRevokedTicketDoesNotFenceNodeForOldFailedDemotion(t *testing.T) {
 	const (
 		failed = "fail-action resource=db action=demote how=error times=1\n"
 		move   = "move resource=db to=node3\n"
@@ -109,7 +109,7 @@ func TestRevocationSparesInstanceWithOldFailedDemotion(t *testing.T) {
 // constraint. The promoted role of a clone needs a ticket that this site has never held. An
 // administrator disables the clone while the node of a dependent resource is unreachable. The
 // dependent must still stop before the clone.
-func TestDisablingKeepsOrderAtSiteWithoutTicket(t *testing.T) {
+func TestDisabledCloneStopsAfterItsDependentEvenWithoutTicket(t *testing.T) {
 	for name, ticket := range map[string]string{"control": "ticket\n", "never granted": ""} {
 		for moment, steps := range map[string]string{
 			"no fault": "disable resource=db for=100s\n",

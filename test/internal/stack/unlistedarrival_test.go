@@ -13,7 +13,7 @@ import (
 // that holds the remote connection loses power before it can add the incoming VM to that list. The VM nevertheless
 // arrives on the remote node. The VM must not start elsewhere until the remote node has been fenced or has stopped
 // the VM.
-func TestConnectionHostFailsBeforeRecordingMigration(t *testing.T) {
+func TestUnrecordedMigrationToRemoteNodeDoesNotCauseSecondStart(t *testing.T) {
 	const (
 		resources = "remote\nresource name=web prefer=node2 kind=vm migrate_to=5s\nwrite\n"
 		slow      = "cluster nodes=3\ndevice kind=switch time=2s delay=30s\n" + resources
@@ -41,7 +41,7 @@ func TestConnectionHostFailsBeforeRecordingMigration(t *testing.T) {
 // This test checks that a remote node does not count as idle when a VM is just beginning to migrate there. The
 // only fault is that the cluster node that holds the connection loses power just as the DC sends the migrate_to
 // action. In the control case, that node loses power one second later.
-func TestConnectionHostFailsAsMigrationBegins(t *testing.T) {
+func TestRemoteTargetIsNotConsideredIdleIfConnectionHostFailsEarly(t *testing.T) {
 	text := func(delay string) variant {
 		return variant{text: `cluster nodes=4
 remote reconnect=10s

@@ -119,7 +119,7 @@ func TestIdleNodeLeavesCleanlyWithoutExecutor(t *testing.T) {
 // This test checks that the watchdog resets an isolated node even if the node runs no resources and its CIB daemon
 // is down. One resource in the cluster is unmanaged. In that situation, even a node without resources must be
 // reset, because the other nodes assume that the isolated node has been fenced.
-func TestIsolatedIdleNodeWithoutCIBDaemonIsReset(t *testing.T) {
+func TestIsolatedNodeIsResetEvenIfItIsIdleAndItsCIBDaemonIsDown(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3 fencing=watchdog
 			resource name=app prefer=node1
