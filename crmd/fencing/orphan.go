@@ -70,6 +70,13 @@ func (l *Log) ClientAsks(target string, isHere func(node string) bool) bool {
 	})
 }
 
+// ClientAsksForPowerOff reports whether a client has a pending request to switch the target off.
+func (l *Log) ClientAsksForPowerOff(target string) bool {
+	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool {
+		return strings.EqualFold(e.Target, target) && e.IsClientPowerOff()
+	})
+}
+
 // AwaitsFirstDevice reports whether an operation is pending and none of its devices has succeeded yet. Heuristic
 // devices are ignored. The method returns false if the DC has not announced the operation yet. That case arises if
 // the DC runs an older release, because older releases start the first device before they announce the operation.

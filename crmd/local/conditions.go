@@ -33,17 +33,23 @@ func (l *Node) whyCauseEnded(run *wire.FenceRun) string {
 	return ""
 }
 
-// whyTargetEscaped returns a reason not to run a power fence device if the target has rebooted
-// and rejoined since the fencing order arrived. Otherwise it returns "". This check is for the
-// second and later devices of a fencing level. Their orders carry no boot ID, so the usual
-// check for a reboot does not cover them. The DC normally cancels such an order itself, but a
-// newly elected DC might not know of the order.
+// whyTargetEscaped returns a reason not to run a power fence device if the target has rebooted and rejoined since the
+// fencing order arrived. Otherwise it returns "".
+//
+// This check is for orders that carry no boot ID, which [Node.whyCauseEnded] cannot check for a reboot. Those are the
+// orders for the later devices of a level, and the orders against a node that the DC has never seen. If such a device
+// acted, it would take down a healthy node. The cluster would also disregard the success, and fence the node again.
+// Only a client's request to switch the node off remains valid after a reboot.
 func (l *Node) whyTargetEscaped(d delayedRun) string {
-	run, anywhere := &d.action.Run, func(string) bool { return true }
-	if run.BootID != "" || run.Action == "on" || d.action.Device.Unfences || l.Fences.ClientAsks(run.Target, anywhere) {
+	run := &d.action.Run
+	n := l.Peers.ByName(run.Target)
+	if n == nil || run.BootID != "" || run.Action == "on" || d.action.Device.Unfences || l.Fences.ClientAsksForPowerOff(run.Target) {
 		return ""
 	}
-	return l.whyCauseEnded(&wire.FenceRun{Target: run.Target, BootID: d.boot})
+	if r := l.Record(n); r.Working() && (r.Outlived(d.boot) || r.BootedAfter(d.orderedAt)) {
+		return run.Target + " has rebooted since the request"
+	}
+	return ""
 }
 
 // voteWait is how long fencing is delayed when its target has just returned, so that the target's controller has time

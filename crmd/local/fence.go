@@ -47,7 +47,7 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 		return
 	}
 	l.Log(step.Warn, "fencing", "target", f.Target, "device", f.Device, "action", f.Action, "delay", f.Delay)
-	d := delayedRun{action: step.RunFence{Run: *f, Device: devices[at]}, due: l.Now.Mono + f.Delay}
+	d := delayedRun{action: step.RunFence{Run: *f, Device: devices[at]}, orderedAt: l.Now.Mono, due: l.Now.Mono + f.Delay}
 	if n := l.Peers.ByName(f.Target); n != nil {
 		d.boot = l.Record(n).LastBoot()
 	}
@@ -107,6 +107,7 @@ const timerFenceDelay = "fence delay"
 // the other controllers to acknowledge an unfencing. The DC limits the number of such commands.
 type delayedRun struct {
 	action     step.RunFence
+	orderedAt  time.Duration // when the order arrived
 	due        time.Duration
 	wasDue     bool                 // [delayedRun.postponeIfLate] has seen the end of the delay
 	hasExpired bool                 // a pause of this controller has used up the order's timeout

@@ -156,6 +156,13 @@ func (r *Record) BootedAt() time.Duration {
 	return id.bootedAt
 }
 
+// BootedAfter reports whether the node appears to have booted after the given time. It is false if the node's uptime
+// shows that the machine was already running then.
+func (r *Record) BootedAfter(at time.Duration) bool {
+	up := r.identity.upSince
+	return r.BootedAt() > at && (!up.Set || up.At >= at)
+}
+
 // EnteredAt returns when the node last entered the ring, or 0 if this controller has never seen it there.
 func (r *Record) EnteredAt() time.Duration { return r.identity.enteredAt }
 
