@@ -10,6 +10,8 @@ package pattern
 import (
 	"cmp"
 	"regexp"
+
+	"github.com/quorate/quorate/internal/lazy"
 )
 
 // Compile compiles a regular expression. The result prefers the longest match, as POSIX
@@ -34,7 +36,7 @@ func CompileFold(expr string) (*regexp.Regexp, error) {
 }
 
 // element matches a bracket expression, an escaped character or the beginning of an interval without a minimum.
-var element = regexp.MustCompile(`\[\^?]?(?:\[:[a-z]+:]|[^]])*]|\\.|\{,`)
+var element = lazy.Regexp(`\[\^?]?(?:\[:[a-z]+:]|[^]])*]|\\.|\{,`)
 
 // goForms maps the GNU extensions to Go's syntax. Go does not distinguish the start of a word from its end, so both \<
 // and \> become \b. An interval gets its missing minimum, so that {,2} becomes {0,2}.
@@ -43,5 +45,5 @@ var goForms = map[string]string{`\<`: `\b`, `\>`: `\b`, "\\`": `^`, `\'`: `$`, `
 // translate rewrites GNU extensions in Go's syntax. It leaves bracket expressions unchanged, because the same
 // characters have no special meaning inside brackets.
 func translate(expr string) string {
-	return element.ReplaceAllStringFunc(expr, func(form string) string { return cmp.Or(goForms[form], form) })
+	return element().ReplaceAllStringFunc(expr, func(form string) string { return cmp.Or(goForms[form], form) })
 }
