@@ -187,6 +187,7 @@ install)
 	everything
 	;;
 remove)
+	if machine && [ -d /run/systemd/system ]; then systemctl stop 'quorate-drain.*' 'cluster-hold-*'; fi
 	everything
 	rm -rf "$DESTDIR$libexec"
 	for d in /usr/lib/quorate "$share/doc/quorate" /usr/lib/ocf/resource.d/quorate; do

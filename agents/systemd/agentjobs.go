@@ -30,37 +30,58 @@ func (c *Class) SuperviseAgent(ctx context.Context, req agents.Request) (end fun
 	ctx, cancel := context.WithCancel(c.withNeighbors(ctx, req))
 	go func() {
 		for c.pause(ctx, deadlockPoll) {
-			pids, err := c.mgr.agentProcesses(ctx)
-			if errors.Is(err, errNoSystemd) {
+			if errors.Is(c.resolveNestedStops(ctx, executorUnit, limit), errNoSystemd) {
 				return
-			}
-			for _, pid := range pids {
-				for _, name := range unitsStoppedBy(systemctlArguments(pid)) {
-					_, _ = c.resolveDeadlocks(ctx, name, limit)
-				}
 			}
 		}
 	}()
 	return cancel
 }
 
+// executorUnit stands for the executor's own unit, whose processes include the agents.
+const executorUnit = ""
+
+// resolveNestedStops resolves the deadlocks of every "systemctl stop" that is running in the named unit.
+func (c *Class) resolveNestedStops(ctx context.Context, caller string, limit time.Time) error {
+	pids, err := c.mgr.processesInShutdown(ctx, caller)
+	for _, pid := range pids {
+		for _, name := range unitsStoppedBy(systemctlArguments(pid)) {
+			_, _ = c.resolveDeadlocks(ctx, name, limit)
+		}
+	}
+	return err
+}
+
 // systemctlArguments returns the arguments of a systemctl process, without the name of the program. It returns nil for any
-// other process.
+// other process, and for a process in a container, which talks to another systemd.
 func systemctlArguments(pid uint32) []string {
 	// Check the name first. Reading the command line of a process can block while the process hangs on a file system.
 	if name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); err != nil || string(name) != "systemctl\n" {
+		return nil
+	}
+	own, _ := os.Readlink("/proc/self/ns/pid")
+	if other, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", pid)); err != nil || other != own {
 		return nil
 	}
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	return strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")[1:]
 }
 
-// unitsStoppedBy returns the units that systemctl stops if it is called with the given arguments.
+// selectsOtherManager reports whether an argument of systemctl directs it away from this machine's systemd.
+func selectsOtherManager(arg string) bool {
+	option, _, _ := strings.Cut(arg, "=")
+	if strings.HasPrefix(option, "--") {
+		return slices.Contains([]string{"--user", "--global", "--host", "--machine", "--root", "--image"}, option)
+	}
+	return strings.HasPrefix(option, "-") && strings.ContainsAny(option, "HM")
+}
+
+// unitsStoppedBy returns the local units that systemctl stops if it is called with the given arguments.
 func unitsStoppedBy(args []string) []string {
 	verb := slices.IndexFunc(args, func(arg string) bool {
 		return arg == "stop" || (arg == "disable" || arg == "mask") && slices.Contains(args, "--now")
 	})
-	if verb < 0 || slices.Contains(args, "--user") {
+	if verb < 0 || slices.ContainsFunc(args, selectsOtherManager) {
 		return nil
 	}
 	var names []string
@@ -76,7 +97,7 @@ func unitsStoppedBy(args []string) []string {
 	return names
 }
 
-func (b *bus) agentProcesses(ctx context.Context) ([]uint32, error) {
+func (b *bus) processesInShutdown(ctx context.Context, name string) ([]uint32, error) {
 	conn, err := b.get(ctx)
 	if err != nil {
 		return nil, err
@@ -84,14 +105,20 @@ func (b *bus) agentProcesses(ctx context.Context) ([]uint32, error) {
 	if states, err := conn.shutdownJobStates(ctx); err != nil || len(states) == 0 {
 		return nil, err
 	}
-	self, err := conn.GetUnitNameByPID(ctx, uint32(os.Getpid())) //nolint:gosec // A PID fits in 32 bits.
-	if err != nil {
-		return nil, err
+	if name == executorUnit {
+		if name, err = conn.ownUnit(ctx); err != nil {
+			return nil, err
+		}
 	}
-	processes, err := conn.processes(ctx, self)
+	processes, err := conn.processes(ctx, name)
 	pids := make([]uint32, len(processes))
 	for i, p := range processes {
 		pids[i] = p.PID
 	}
 	return pids, err
+}
+
+// ownUnit returns the name of the unit in which this process runs.
+func (c *connection) ownUnit(ctx context.Context) (string, error) {
+	return c.GetUnitNameByPID(ctx, uint32(os.Getpid())) //nolint:gosec // A PID fits in 32 bits.
 }

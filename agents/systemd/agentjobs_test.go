@@ -20,6 +20,9 @@ func TestUnitsStoppedByCommand(t *testing.T) {
 		"disable app":                        "",
 		"is-active app":                      "",
 		"--user stop app":                    "",
+		"-H 192.0.2.9 stop app":              "",
+		"-qMguest stop app":                  "",
+		"stop --machine=guest app":           "",
 		"stop app*":                          "",
 		"":                                   "",
 	} {

@@ -48,7 +48,7 @@ type jobGraph map[string]stopJob
 
 var (
 	// controllerUnits are the daemons that stop a node's resources before they exit.
-	controllerUnits = []string{"quorate-crmd.service", "pacemaker_remote.service"}
+	controllerUnits = []string{"quorate-crmd.service", remoteUnit}
 	// managerUnits are the units whose stop jobs show that the cluster is shutting down on this node.
 	managerUnits = append([]string{"pacemaker.service", drainUnit}, controllerUnits...)
 	// clusterUnits are the units that cannot finish stopping until the resources have stopped.
@@ -112,7 +112,7 @@ func (c *Class) superviseStop(ctx context.Context, name string, stop func() bool
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for c.pause(running, deadlockPoll) {
-			_, _ = c.resolveDeadlocks(running, name, limit)
+			_, _ = c.resolveOwnDeadlocks(running, name, limit)
 		}
 	})
 	ok := stop()
@@ -131,7 +131,7 @@ func (c *Class) superviseStop(ctx context.Context, name string, stop func() bool
 func (c *Class) awaitStopJobs(ctx context.Context, name string, limit time.Time) error {
 	unfinished := ""
 	for {
-		if jobs, err := c.resolveDeadlocks(ctx, name, limit); err == nil {
+		if jobs, err := c.resolveOwnDeadlocks(ctx, name, limit); err == nil {
 			unfinished = jobs.unfinished()
 		}
 		if unfinished == "" {
@@ -141,6 +141,18 @@ func (c *Class) awaitStopJobs(ctx context.Context, name string, limit time.Time)
 			return fmt.Errorf("systemd unit %s is still stopping", unfinished)
 		}
 	}
+}
+
+// resolveOwnDeadlocks is like [Class.resolveDeadlocks], but also covers any "systemctl stop" that the stop commands
+// of the resource's units run.
+func (c *Class) resolveOwnDeadlocks(ctx context.Context, name string, limit time.Time) (jobGraph, error) {
+	jobs, err := c.resolveDeadlocks(ctx, name, limit)
+	for unit, job := range jobs {
+		if job.isOwn() && len(job.waitsFor) == 0 {
+			_ = c.resolveNestedStops(ctx, unit, limit) // The next poll tries again.
+		}
+	}
+	return jobs, err
 }
 
 // resolveDeadlocks finds the deadlocked stop jobs of a unit and its dependents, and makes systemd run those jobs

@@ -21,8 +21,10 @@ func (c *Class) TrackMount(ctx context.Context, req agents.Request, r agents.Res
 	case name == "" || !isSuccess(r):
 	case req.Action == "stop":
 		c.changeHold(ctx, name, c.mgr.unhold)
-	case req.Interval == 0 && (req.Action == "start" || req.Action == "monitor") && !c.changeHold(ctx, name, c.mgr.holdMount):
-		go c.holdLate(context.WithoutCancel(ctx), name, c.mgr.holdMount)
+	case req.Interval > 0:
+		go c.ensureHold(context.WithoutCancel(ctx), req, name, c.mgr.holdMount) // A busy systemd must not delay the monitor.
+	case req.Action == "start" || req.Action == "monitor":
+		c.ensureHold(ctx, req, name, c.mgr.holdMount)
 	}
 }
 

@@ -38,6 +38,8 @@ const (
 	// drainUnit does not finish stopping while the controller drains the node. It makes the hold units wait even if
 	// the controller's own stop job has been replaced by a start job.
 	drainUnit = "quorate-drain.service"
+	// remoteUnit is the unit of the executor on a remote node.
+	remoteUnit = "pacemaker_remote.service"
 	// holdTimeout limits how long the creation or removal of a hold unit can delay an action. It is also the
 	// timeout of [Class.currentState].
 	holdTimeout = 3 * time.Second
@@ -65,12 +67,21 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 		c.forgetFootprint(ctx, name)
 		return
 	}
-	if isHeld, _ := c.resources.Load(name); req.Interval == 0 || isHeld != true {
-		ok := c.changeHold(ctx, name, c.mgr.hold)
-		c.resources.Store(name, ok)
-		if !ok && req.Interval == 0 {
-			go c.holdLate(context.WithoutCancel(ctx), name, c.mgr.hold) // The resource might have no recurring monitor to retry.
+	c.resources.Store(name, true)
+	c.ensureHold(ctx, req, name, c.mgr.hold)
+}
+
+// ensureHold calls the given function to create the hold unit of an active resource. A recurring monitor does that only
+// if the hold unit is missing, because its creation has failed or because someone has stopped it.
+func (c *Class) ensureHold(ctx context.Context, req agents.Request, name string, hold func(context.Context, string) error) {
+	ok := c.changeHold(ctx, name, func(ctx context.Context, name string) error {
+		if req.Interval > 0 && c.mgr.isHeld(ctx, name) {
+			return nil
 		}
+		return hold(ctx, name)
+	})
+	if !ok && req.Interval == 0 {
+		go c.holdLate(context.WithoutCancel(ctx), name, hold) // The resource might have no recurring monitor to retry.
 	}
 }
 
@@ -79,10 +90,7 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 func (c *Class) holdLate(ctx context.Context, name string, hold func(context.Context, string) error) {
 	ctx, cancel := context.WithTimeout(ctx, lateHoldTimeout)
 	defer cancel()
-	_, err := retry(ctx, c, func(ctx context.Context) (struct{}, error) { return struct{}{}, hold(ctx, name) })
-	if err == nil {
-		c.resources.CompareAndSwap(name, false, true)
-	}
+	_, _ = retry(ctx, c, func(ctx context.Context) (struct{}, error) { return struct{}{}, hold(ctx, name) })
 }
 
 // changeHold creates or removes a hold unit, and reports whether that succeeded. A failure is only logged, because
@@ -131,15 +139,22 @@ func (c *connection) startHold(ctx context.Context, name string, units []string)
 	// The mode "fail" keeps this request from canceling a stop job that is already queued. Errors are ignored, because
 	// the hold unit is useful by itself too.
 	_, _ = c.StartUnitContext(ctx, drainUnit, "fail", nil)
-	_, err := c.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", []sd.Property{
+	properties := []sd.Property{
 		sd.PropDescription("Shutdown order of the cluster resource " + name),
 		sd.PropType("oneshot"),
 		sd.PropRemainAfterExit(true),
 		sd.PropExecStart([]string{"/bin/true"}, true),
 		sd.PropAfter(units...),
 		sd.PropBefore(append([]string{drainUnit}, controllerUnits...)...),
-		{Name: "PartOf", Value: dbus.MakeVariant([]string{"pacemaker.service", "corosync.service", "quorate.target"})},
-	}, nil)
+		{Name: "IgnoreOnIsolate", Value: dbus.MakeVariant(true)},
+		{Name: "CollectMode", Value: dbus.MakeVariant("inactive-or-failed")}, // A failed unit would keep the name in use.
+	}
+	// On a remote node, a stop of the cluster's units leaves the resources running.
+	if self, _ := c.ownUnit(ctx); self != remoteUnit {
+		stack := []string{"pacemaker.service", "corosync.service", "quorate.target"}
+		properties = append(properties, sd.Property{Name: "PartOf", Value: dbus.MakeVariant(stack)})
+	}
+	_, err := c.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", properties, nil)
 	if isSystemdError(err, "UnitExists") {
 		return nil
 	}
@@ -178,6 +193,15 @@ func (c *connection) before(ctx context.Context, name string) ([]string, error) 
 	}
 	names, _ := p.Value.Value().([]string)
 	return names, nil
+}
+
+func (b *bus) isHeld(ctx context.Context, name string) bool {
+	conn, err := b.get(ctx)
+	if err != nil {
+		return false
+	}
+	p, err := conn.GetUnitPropertyContext(ctx, holdName(name), "ActiveState")
+	return err == nil && p.Value.Value() == "active"
 }
 
 func (b *bus) unhold(ctx context.Context, name string) error { return b.expedite(ctx, holdName(name)) }

@@ -89,12 +89,14 @@ type manager interface {
 	unhold(ctx context.Context, name string) error
 	// holdMount is like hold, but for the mount of a Filesystem resource.
 	holdMount(ctx context.Context, name string) error
+	// isHeld reports whether the hold unit for the named unit is active.
+	isHeld(ctx context.Context, name string) bool
 	// stopJobs returns the stop jobs of a unit and its dependents, together with every other job that they are
 	// waiting for. The result is empty unless the cluster is shutting down.
 	stopJobs(ctx context.Context, name string) (jobGraph, error)
-	// agentProcesses returns the PIDs of all processes in the executor's own unit, which includes its agents. The
-	// result is empty unless the cluster is shutting down.
-	agentProcesses(ctx context.Context) ([]uint32, error)
+	// processesInShutdown returns the PIDs of all processes in a unit, which may be [executorUnit]. The result is
+	// empty unless the cluster is shutting down.
+	processesInShutdown(ctx context.Context, name string) ([]uint32, error)
 	// expedite makes the stop job of a unit run without waiting for other jobs.
 	expedite(ctx context.Context, name string) error
 }

@@ -16,8 +16,7 @@ import (
 // which units are resources.
 
 // A resourceSet holds the names of the units that are active cluster resources. A unit is added when the cluster
-// starts it or finds it running, and is removed when the cluster stops it. The value for each name is a bool,
-// which is true if the unit's hold unit has been created or is not needed.
+// starts it or finds it running, and is removed when the cluster stops it. Only the keys matter.
 type resourceSet struct{ sync.Map }
 
 // The contains method reports whether a unit is a cluster resource, given the unit's properties. A resource might

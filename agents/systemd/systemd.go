@@ -139,7 +139,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	recorded := c.primaryName(name)
 	if recorded != name || c.footprints.get(name).IsStopping {
 		// The unit must count as a resource even if its alias or its drop-in file has been removed.
-		c.resources.LoadOrStore(recorded, false)
+		c.resources.Store(recorded, true)
 	}
 	r := c.runAction(ctx, parent, req, name)
 	// A resource can name its unit by an alias. The action above ran on the unit that the alias was last known to

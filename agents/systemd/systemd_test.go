@@ -53,13 +53,14 @@ func (f *fake) job(ctx context.Context, verb, name string) (string, error) {
 
 func (f *fake) busy(context.Context, string) (bool, error) { return f.leaving, nil }
 
-func (*fake) holdMount(context.Context, string) error            { return nil }
-func (*fake) agentProcesses(context.Context) ([]uint32, error)   { return nil, nil }
-func (*fake) hold(context.Context, string) error                 { return nil }
-func (*fake) unhold(context.Context, string) error               { return nil }
-func (*fake) resetFailed(context.Context, string) error          { return nil }
-func (*fake) expedite(context.Context, string) error             { return nil }
-func (*fake) stopJobs(context.Context, string) (jobGraph, error) { return jobGraph{}, nil }
+func (*fake) holdMount(context.Context, string) error                       { return nil }
+func (*fake) isHeld(context.Context, string) bool                           { return true }
+func (*fake) processesInShutdown(context.Context, string) ([]uint32, error) { return nil, nil }
+func (*fake) hold(context.Context, string) error                            { return nil }
+func (*fake) unhold(context.Context, string) error                          { return nil }
+func (*fake) resetFailed(context.Context, string) error                     { return nil }
+func (*fake) expedite(context.Context, string) error                        { return nil }
+func (*fake) stopJobs(context.Context, string) (jobGraph, error)            { return jobGraph{}, nil }
 
 func (f *fake) reload(context.Context) error {
 	f.reloads <- struct{}{}
