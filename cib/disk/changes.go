@@ -102,16 +102,16 @@ func (c *changeLog) closePart() {
 	}
 }
 
-// isStillInDir reports whether the open log file is still in the CIB directory. Someone may
-// have emptied or replaced the directory since the file was opened.
-func (c *changeLog) isStillInDir() bool {
-	// Ask statx only for the inode number, and not for timestamps. Once a file's
-	// timestamps have been queried, Linux updates them on the next write, which can double
-	// the cost of a sync.
+// isIntact reports whether the open log file is still in the CIB directory, and still has its size. Someone may have
+// emptied or replaced the directory, or truncated the file, since the file was opened.
+func (c *changeLog) isIntact() bool {
+	// Do not ask statx for timestamps. Once a file's timestamps have been queried, Linux updates them on the next
+	// write, which can double the cost of a sync.
 	var own, there unix.Statx_t
-	return unix.Statx(int(c.part.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_INO, &own) == nil &&
+	return unix.Statx(int(c.part.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_INO|unix.STATX_SIZE, &own) == nil &&
 		unix.Statx(unix.AT_FDCWD, filepath.Join(c.dir, partName(c.n)), unix.AT_SYMLINK_NOFOLLOW, unix.STATX_INO, &there) == nil &&
-		own.Ino == there.Ino && own.Dev_major == there.Dev_major && own.Dev_minor == there.Dev_minor
+		own.Ino == there.Ino && own.Dev_major == there.Dev_major && own.Dev_minor == there.Dev_minor &&
+		own.Size == uint64(c.allocated) //nolint:gosec // A size is not negative.
 }
 
 // write appends records and syncs them. After an error it abandons the file, because it is unknown how much

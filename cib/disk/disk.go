@@ -64,6 +64,8 @@ type Store struct {
 	// damagedParts lists the log files in which Load found damage. They stay in place until cib.xml has been
 	// rewritten, so that a restart before then reports the damage again.
 	damagedParts []int
+	// isReplayed is set if Load has applied an undamaged log to cib.xml, and nothing has been stored since.
+	isReplayed bool
 }
 
 // A Note describes a problem that Load found, or how Load recovered from it.
@@ -106,7 +108,7 @@ func (s *Store) path() string { return filepath.Join(s.dir, "cib.xml") }
 func (s *Store) Load() (*etree.Element, []Note) {
 	var notes []Note
 	s.stored, s.mark, s.consistent, s.digest, s.pendingBytes = nil, Mark{}, false, "", 0
-	s.damagedParts = nil
+	s.damagedParts, s.isReplayed = nil, false
 	older := s.listBackups()
 	s.next = 0
 	if len(older) > 0 {
@@ -163,7 +165,8 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 		root = next
 	}
 	s.stored, s.mark, s.digest = withoutStatus(root), f.mark.withChanges(list), f.digest
-	s.consistent = latest && len(list) == 0 && f.digest != "" && len(s.damagedParts) == 0
+	isClean := latest && f.digest != "" && len(s.damagedParts) == 0
+	s.consistent, s.isReplayed = isClean && len(list) == 0, isClean && len(list) > 0 && len(notes) == 0
 	if s.consistent {
 		s.size = f.size
 	} else {
@@ -290,16 +293,21 @@ func (s *Store) Add(versions ...*etree.Element) error {
 // SetMark replaces the metadata (the [Mark]) of the loaded document. Call it after [Store.Load] has recovered the
 // document from a damaged directory. The new metadata reaches the disk when cib.xml is next written.
 func (s *Store) SetMark(m Mark) {
-	s.mark, s.consistent = m, false
+	s.mark, s.consistent, s.isReplayed = m, false, false
 }
 
 // AddMarked is like [Store.Add], but also stores the caller's metadata (a [Mark]) with each version. A version and
 // its metadata are written atomically, so a crash cannot leave one without the other.
 func (s *Store) AddMarked(versions ...Marked) error {
 	newest := versions[len(versions)-1]
-	if s.log.part != nil && !s.log.isStillInDir() {
+	if s.log.part != nil && !s.log.isIntact() {
 		s.log.closePart()
 		s.consistent = false // the changes that cib.xml lacks have disappeared with the log
+	}
+	if s.isReplayed {
+		// Store the loaded version by itself, so that the new versions can be logged. Otherwise the log would have a
+		// gap, and a recovery from a backup would end there. After a failure, the save below tries again.
+		_ = s.Settle()
 	}
 	s.consistent = s.consistent && !s.Lost()
 	if !s.consistent {
@@ -360,6 +368,7 @@ func (s *Store) Save(root *etree.Element) error { return s.save(Marked{Root: roo
 func (s *Store) save(v Marked) error {
 	root := v.Root
 	data := encode(v)
+	s.isReplayed = false
 	// Skip the backup if the configuration is unchanged and only the metadata (the [Mark]) differs. The number of
 	// backups is limited, so a redundant backup would displace the backup of an older configuration.
 	sameConfig := s.consistent && s.pendingBytes == 0 && v.Mark != s.mark &&
