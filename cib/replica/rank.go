@@ -183,8 +183,9 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	// might have acknowledged writes that those documents lack. One such case is that its last write was made
 	// without a majority, as two_node allows. The other case is that it has a different node list and a more
 	// recent write than those documents.
-	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.lastMajor() })
+	all := slices.Clone(members)
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
+		latest := s.withHighestKey(s.inSeriesOf(m, all), func(st statement) uint64 { return st.Record.lastMajor() })
 		return !slices.Contains(latest, m) && !s.wroteWithoutMajority(m, latest) && !s.wroteWithOtherNodeList(m, latest)
 	})
 	// An acknowledged no-op write must outrank the writes that a majority made in earlier
@@ -216,6 +217,15 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			x.Record.Term.compare(y.Record.Term),
 			s.compareByVersion(a, b),
 		)
+	})
+}
+
+// inSeriesOf returns those of the members whose major terms can be compared with the major terms of member m.
+func (s statements) inSeriesOf(m messaging.MemberID, members []messaging.MemberID) []messaging.MemberID {
+	own := s[m].Record
+	return slices.DeleteFunc(slices.Clone(members), func(o messaging.MemberID) bool {
+		other := s[o].Record
+		return !own.isInSeriesOf(&other)
 	})
 }
 
@@ -394,7 +404,7 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 		}
 		merged.Before = lastMajor
 	}
-	merged.NextVoters = s.nextVoters(members, &merged)
+	merged.NextVoters, merged.Series = s.nextVoters(members, &merged), s.mergedSeries(members, merged.ID)
 	merged.Denied = nil
 	for _, m := range members {
 		if other := s[m].Record; other.ID == merged.ID && !merged.supersedesDenials(&other) {
@@ -402,6 +412,23 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 		}
 	}
 	return merged
+}
+
+// mergedSeries returns the value of record.Series for the merged record, which has the given identity. If the members
+// belong to several series, the result is a new name. The merged record gets the highest term of any series, and that
+// number must not displace an absent node's document, which may have later writes.
+func (s statements) mergedSeries(members []messaging.MemberID, id string) string {
+	var names []string
+	for _, m := range members {
+		if r := s[m].Record; r.ID == id && r.lastMajor() > 0 && !slices.Contains(names, r.Series) {
+			names = append(names, r.Series)
+		}
+	}
+	if len(names) <= 1 {
+		return cmp.Or(names...)
+	}
+	slices.Sort(names)
+	return shortHash(names)
 }
 
 // nextVoters returns the value of record.NextVoters for the merged record. It considers the members that have

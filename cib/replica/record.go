@@ -77,6 +77,10 @@ type record struct {
 	Promised term `codec:"p" json:"promised"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
+	// Series names the series of major terms that this document belongs to. The group that establishes the first
+	// major term chooses the name. A node that has missed all major terms can start a second series together with
+	// emptied disks, and the numbers of two series are unrelated. See [record.isInSeriesOf].
+	Series string `codec:"sr,omitempty" json:"series,omitempty"`
 	// The Before field is the number of the latest established major term. It is used only
 	// while the Term field holds a minor term.
 	//
@@ -211,6 +215,12 @@ func (r *record) lastMajor() uint64 {
 		return r.Before
 	}
 	return r.Term.Major
+}
+
+// isInSeriesOf reports whether the major terms of r, if it has had any, are in the same series as those of the other
+// record. Only then does a higher major term prove that a document has the writes of a lower one.
+func (r *record) isInSeriesOf(other *record) bool {
+	return r.lastMajor() == 0 || r.Series == other.Series
 }
 
 // supersedes reports whether r proves that the latest [term] in the record "other" has ended.
