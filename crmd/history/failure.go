@@ -18,8 +18,8 @@ import (
 
 func (r *Resource) failureID() string { return r.ID + "_last_failure_0" }
 
-// displacedBy preserves a monitor failure that the given record is about to overwrite. It
-// returns the extra record to write, if any.
+// displacedBy returns the extra record, if any, that is needed to preserve a monitor failure before the given record
+// overwrites that failure.
 //
 // A resource has only one last_failure record, so a new failure can overwrite the failure of
 // another monitor. If that monitor is still failing, displacedBy copies the old failure to the
@@ -103,9 +103,9 @@ func isSuccess(record *etree.Element) bool {
 // replaced. Call it before deleting or overwriting the operation's own record, such as
 // RSC_monitor_10000.
 //
-// EndMonitor marks the last_failure record as canceled if the failure came from this operation
-// and no one-shot operation has completed since. It returns the marked record. It returns nil
-// if it has marked no record, or if r is nil.
+// EndMonitor marks the last_failure record as canceled if two conditions hold: the failure came from this operation,
+// and no one-shot operation has completed after the failure. It returns the marked record. It returns nil if it has
+// marked no record, or if r is nil.
 func (r *Resource) EndMonitor(key string) *etree.Element {
 	if r == nil {
 		return nil
@@ -118,9 +118,9 @@ func (r *Resource) EndMonitor(key string) *etree.Element {
 	return failure
 }
 
-// DropClearedFailures removes the failures that [Node.Restore] has brought back although they
-// had been cleared from the CIB. Restore brings them back because it rebuilds the history from
-// the executor, which still has the last result of each action.
+// DropClearedFailures removes failures from the history if they have already been cleared from the CIB. [Node.Restore]
+// can bring such failures back, because it rebuilds the history from the executor, and the executor still has the last
+// result of each action.
 //
 // A failure counts as cleared if the given node_state element lacks the failure but contains a
 // later operation of the same resource. Only failures of one-shot operations are removed.
@@ -161,10 +161,9 @@ func changesState(action string) bool {
 	return slices.Contains([]string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"}, action)
 }
 
-// remember updates r.latest with a new result. A result that shows the resource's state
-// replaces the previous contents. The result of a reload does not show whether the resource is
-// promoted, so it is stored in addition to the last result that shows the state. All other
-// results are ignored.
+// remember updates r.latest with a new result. A result that shows the resource's state replaces the previous contents.
+// The result of a reload does not show whether the resource is promoted. That result is therefore stored as a second
+// entry, and the first entry is kept. All other results are ignored.
 func (r *Resource) remember(res lrmd.Result) {
 	switch {
 	case res.Op.ShowsState():
@@ -192,16 +191,15 @@ func (r *Resource) FailedAction() string {
 	return action
 }
 
-// UnrecoveredFailures returns the failed results that a restarted executor has lost and that
-// still need recovery, because the failure is the latest result of its resource. The caller
-// must keep these results. A new probe cannot replace them, because the failed operation might
-// have left something behind that a probe does not detect. For a failed reload, the list has
-// two entries: the last result that shows the resource's role, and then the reload's result.
+// UnrecoveredFailures returns the failed results that were lost in a restart of the executor and still need recovery. A
+// failure needs recovery if it is the latest result of its resource. The caller must keep these results. A new probe
+// cannot replace them, because the failed operation might have left something behind that a probe does not detect. For
+// a failed reload, the list has two entries: the last result that shows the resource's role, and then the reload's
+// result.
 //
-// The method considers only the resources in [lrmd.Snapshot.Strays], which the executor still
-// lists as possibly active. The executor can list such a resource only if its journal survived
-// the restart. In that case the executor also continues its call IDs, so later operations get
-// higher call IDs than the returned results.
+// The method considers only the resources in [lrmd.Snapshot.Strays], which the executor still lists as possibly active.
+// The executor can list such a resource only if its journal survived the restart. If the journal survived, the executor
+// also resumes the numbering of its call IDs. Later operations therefore get higher call IDs than the returned results.
 func (n *Node) UnrecoveredFailures(snap lrmd.Snapshot) []lrmd.Result {
 	var failures []lrmd.Result
 	for _, id := range snap.Strays {

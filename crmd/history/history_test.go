@@ -89,14 +89,29 @@ func TestRecordIDs(t *testing.T) {
 		res  lrmd.Result
 		want string
 	}{
-		{"a failure of an operation that does not recur has two records", result(op("start", 0, "4:2:0:"+uuid), 7, 1, 0), "web_last_failure_0=web_start_0 web_last_0=web_start_0"},
-		{"a timeout is a failure whatever the code", result(op("stop", 0, "4:2:0:"+uuid), 7, 0, lrmd.StatusTimeout), "web_last_failure_0=web_stop_0 web_last_0=web_stop_0"},
-		{"a probe that finds the resource active is not what was expected", result(op("monitor", 0, "4:2:7:"+uuid), 7, 0, 0), "web_last_failure_0=web_monitor_0 web_last_0=web_monitor_0"},
+		{
+			"a failure of an operation that does not recur has two records",
+			result(op("start", 0, "4:2:0:"+uuid), 7, 1, 0), "web_last_failure_0=web_start_0 web_last_0=web_start_0",
+		},
+		{
+			"a timeout is a failure whatever the code",
+			result(op("stop", 0, "4:2:0:"+uuid), 7, 0, lrmd.StatusTimeout), "web_last_failure_0=web_stop_0 web_last_0=web_stop_0",
+		},
+		{
+			"a probe that finds the resource active is not what was expected",
+			result(op("monitor", 0, "4:2:7:"+uuid), 7, 0, 0), "web_last_failure_0=web_monitor_0 web_last_0=web_monitor_0",
+		},
 		{"a recurring operation has its own record", result(op("monitor", 10*time.Second, "4:2:0:"+uuid), 8, 0, 0), "web_monitor_10000=web_monitor_10000"},
-		{"a failed recurring operation writes only the failure record", result(op("monitor", 10*time.Second, "4:2:0:"+uuid), 8, 7, 0), "web_last_failure_0=web_monitor_10000"},
+		{
+			"a failed recurring operation writes only the failure record",
+			result(op("monitor", 10*time.Second, "4:2:0:"+uuid), 8, 7, 0), "web_last_failure_0=web_monitor_10000",
+		},
 		{"migrations are kept apart", result(op("migrate_to", 0, "4:2:0:"+uuid), 9, 0, 0), "web_migrate_to_0=web_migrate_to_0"},
 		{"a reload counts as a start", result(op("reload-agent", 0, "4:2:0:"+uuid), 9, 0, 0), "web_last_0=web_start_0"},
-		{"a failed reload counts as a failed monitor", result(op("reload-agent", 0, "4:2:0:"+uuid), 9, 1, lrmd.StatusError), "web_last_failure_0=web_monitor_0 web_last_0=web_monitor_0"},
+		{
+			"a failed reload counts as a failed monitor",
+			result(op("reload-agent", 0, "4:2:0:"+uuid), 9, 1, lrmd.StatusError), "web_last_failure_0=web_monitor_0 web_last_0=web_monitor_0",
+		},
 		{"a notification never fails", result(notify, 9, 1, 0), "web_post_notify_start_0=web_notify_0"},
 		{"a pending operation", Pending(op("start", 0, "4:2:0:"+uuid), time.Unix(1, 0)), "web_last_0=web_start_0"},
 	} {

@@ -28,10 +28,9 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 // annotate adds information for the scheduler, such as the sequence number, to the new records
 // for the result res. Call it before the new records replace the old ones.
 //
-// If res is the first result after the resource's history was erased, the argument "erased"
-// holds the old history. Otherwise it is nil. The argument wasPromoted is the value that
-// [lrmd.Instance.Promoted] had before res arrived. That value survives an erasure of the
-// history.
+// The argument "erased" is normally nil. It holds the resource's old history if that history was erased and res is the
+// first result since the erasure. The argument wasPromoted is the value that [lrmd.Instance.Promoted] had before res
+// arrived. That value survives an erasure of the history.
 func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *Resource, wasPromoted bool) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
@@ -66,10 +65,9 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 // earlier start operation. The argument is the probe's result. The receiver is the history
 // that the resource had before a refresh erased it, and may be nil.
 //
-// The start's digests are needed if the probe found the service running and the service might
-// have been started with different parameters. The scheduler would otherwise miss the
-// parameter change. This rule does not apply to an unmanaged resource, because an
-// administrator could have restarted it with the new parameters.
+// The digests are needed if the probe found the service running, and the service might have been started with other
+// parameters than those of the probe. The scheduler would otherwise miss the parameter change. This rule does not apply
+// to an unmanaged resource, because an administrator could have restarted it with the new parameters.
 func (r *Resource) outdatesProbe(res lrmd.Result) bool {
 	isProbe := res.Op.Action == "monitor" && res.Op.Interval == 0
 	if r == nil || !r.managed || !isProbe || !res.ShowsActive() {
@@ -102,11 +100,11 @@ func sequenceOf(record *etree.Element) int {
 	return n
 }
 
-// staysPromoted reports whether the new record for the result res must be marked as promoted.
-// The new record replaces the previous record. If the instance might be promoted and res does
-// not show the role, the mark is the only way to preserve the role. The argument wasPromoted
-// is true if the instance was promoted before res. It is needed when the previous record
-// does not show the role, for example because the history was erased.
+// staysPromoted reports whether the new record for the result res must be marked as promoted. The new record replaces
+// the previous record. The mark is needed if the instance might be promoted but res does not show the role, because the
+// role would otherwise be lost with the previous record. The argument wasPromoted is true if the instance was promoted
+// before res. That argument matters when the previous record does not show the role, for example because the history
+// was erased.
 func staysPromoted(res lrmd.Result, previous *etree.Element, wasPromoted bool) bool {
 	switch res.Op.Action {
 	case "start", "promote", "demote", "notify", "migrate_to", "migrate_from":

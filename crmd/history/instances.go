@@ -31,9 +31,9 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 func (n *Node) ObserveInstance(res lrmd.Result) { n.instances.Observe(res) }
 
 // ExpectArrival records that a live migration to this node has been ordered. After this call, [Node.ActiveList]
-// includes the resource, although the resource has not been seen active on this node yet. A stop on this node does
-// not remove the resource from that list, because the migration could still complete after the stop. The normal
-// rules apply again once the resource has been seen active.
+// includes the resource, although the resource has not been seen active on this node yet. A stop on this node does not
+// remove the resource from that list, because the migration could still complete after the stop. Once the resource has
+// been seen active on this node, a stop removes it from the list as usual.
 func (n *Node) ExpectArrival(migrateTo lrmd.Op) {
 	id := migrateTo.Resource
 	n.arriving[id] = lrmd.Instance{Resource: id, Agent: migrateTo.Agent, Params: InstanceParams(migrateTo.Params)}
@@ -63,8 +63,8 @@ func (n *Node) WasArrivalStopped(id string) bool {
 // arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, for
 // example because an older release has left it running.
 //
-// A failed probe alone does not put a resource on the list. If it did, an administrator could not get rid of the
-// probe failure by setting resource-discovery=never and running a cleanup.
+// A failed probe alone does not put a resource on the list. An administrator can therefore get rid of a probe failure
+// by setting resource-discovery=never and running a cleanup.
 func (n *Node) ActiveList(except ...string) string {
 	var list []activelist.Entry
 	ids := slices.AppendSeq(slices.Collect(maps.Keys(n.instances)), maps.Keys(n.arriving))
@@ -95,9 +95,8 @@ func (n *Node) Suspect(id string) {
 	}
 }
 
-// InheritRole makes a resource count as promoted if a node_state element shows that the resource might be
-// promoted. The method is meant for a caller that writes a record on behalf of another node, and that does not
-// have the other node's history.
+// InheritRole makes a resource count as promoted if a node_state element shows that the resource might be promoted. Use
+// the method when writing an operation record on behalf of another node, whose history is available only in the CIB.
 func (n *Node) InheritRole(id string, state *etree.Element) {
 	lrm := document.Child(state, "lrm")
 	isListed := slices.ContainsFunc(activelist.Parse(document.Get(lrm, activelist.Attr)), func(e activelist.Entry) bool {
@@ -131,8 +130,9 @@ func (n *Node) Forget(id string) {
 	delete(n.resources, id)
 }
 
-// SetManaged records whether the cluster manages a resource. Call it before the resource's history is erased. The
-// setting determines which parameters the resource is assumed to be running with after the next probe.
+// SetManaged records whether the cluster manages a resource. Call it before the resource's history is erased. The next
+// probe might find the resource running, but cannot tell which parameters the resource is using. This setting decides
+// what is assumed.
 //
 // A managed resource is assumed to have the parameters with which it was started, so a parameter change still
 // causes a restart or reload. An unmanaged resource is assumed to have the parameters of the probe, because an

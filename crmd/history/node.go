@@ -38,9 +38,9 @@ type Resource struct {
 	// Recurring holds the recurring operations that the executor is running, by operation
 	// key.
 	Recurring map[string]lrmd.Op
-	// probeInconclusive is true if the last probe failed in a way that suggests that the agent cannot work on this
-	// node; see cannotRun. It is never set for a resource that is known to have been started. The flag is cleared
-	// as soon as any operation other than a stop is attempted.
+	// probeInconclusive is true if the last probe failed, and its result suggests that the agent cannot work on this
+	// node; see cannotRun. The flag is never set if the resource is known to have been started. The flag is cleared as
+	// soon as any operation other than a stop is attempted.
 	probeInconclusive bool
 	// The probed field is true once any result has shown whether the resource is active.
 	probed bool

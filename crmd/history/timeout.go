@@ -16,10 +16,10 @@ import (
 // longestTimeoutAttr is the annotation that holds the result of [LongestTimeout], in milliseconds.
 const longestTimeoutAttr = "op-longest-timeout"
 
-// LongestTimeout returns the timeout that is stored in a pending record, or 0 if the record has no timeout. The
-// node that writes the record stores the longest timeout among all of the node's unfinished one-shot operations.
-// The DC cannot compute that value itself. The DC might not know of those operations, and their configured
-// timeouts might have changed.
+// LongestTimeout returns the timeout that is stored in a pending record, or 0 if the record has no timeout. The value
+// is the longest timeout among all unfinished one-shot operations on the node that wrote the record. The DC cannot
+// compute that value itself, because the DC might not know of those operations, and their timeouts might have been
+// reconfigured after they began.
 func LongestTimeout(pending *etree.Element) time.Duration {
 	return Millis(status.Annotation(pending, longestTimeoutAttr))
 }

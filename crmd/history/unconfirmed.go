@@ -9,9 +9,9 @@ func (n *Node) DropUnconfirmed(id string) {
 	delete(n.unconfirmed, id)
 }
 
-// HasOnlyFailed reports whether this node knows nothing about a resource except that a probe or a stop has failed.
-// Such a resource has no operation history, and was never seen running on this node. The resource might
-// nevertheless be active, because the failed operation did not show that the resource is stopped.
+// HasOnlyFailed reports whether a failed probe or a failed stop is all that this node knows about a resource. Such a
+// resource has no operation history, and was never seen running on this node. The resource might nevertheless be
+// active, because the failed operation did not show that the resource is stopped.
 func (n *Node) HasOnlyFailed(id string) bool {
 	i := n.instances[id]
 	return n.resources[id] == nil && i.Failed && !i.Known()

@@ -56,9 +56,9 @@ type accessCheck struct {
 // DoubtAccess makes this node ask the fence devices that provide unfencing whether the node still has access to
 // its disks. Call it if another partition might have fenced this node.
 //
-// If this node has been unfenced, it repeats the check after stonith-timeout. The reason is that a fence agent
-// might still be running in the other partition without the knowledge of any controller. That agent could revoke
-// this node's access after the first check.
+// If this node has been unfenced, the node repeats the check after stonith-timeout. The reason is that a fence agent
+// might still be running in the other partition without the knowledge of any controller. That agent could revoke this
+// node's access after the first check.
 func (l *Node) DoubtAccess() {
 	l.access.inDoubt = true
 	if l.access.hasJoined && l.access.unfencing != nil {
@@ -84,8 +84,8 @@ func (l *Node) checkAccess() {
 	if a.isDeferred && a.unfencing != nil {
 		a.inDoubt = true
 	}
-	// Check again if a device answered "off" but the CIB shows this node as unfenced. A CIB merge or a late write by
-	// the DC can overwrite the node's record that it is cut off.
+	// Check again if the CIB shows this node as unfenced although a device has answered "off". This node has recorded
+	// that it is cut off, but a CIB merge or a late write by the DC can overwrite that record.
 	isUrgent := a.inDoubt || a.isLost && l.isShownUnfenced()
 	if !isUrgent && !a.isRepeatDue || a.awaited > 0 || l.joined == 0 && l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced {
 		return
@@ -96,9 +96,8 @@ func (l *Node) checkAccess() {
 	a.holdsStarts = isUrgent || a.isLost
 	a.inDoubt, a.isRepeatDue, a.isLost = false, false, false
 	if a.isDeferred = a.unfencing == nil && !l.anyActive(); a.isDeferred {
-		// No check is needed yet, because the CIB does not show this node as unfenced, so no
-		// resource can start here. Defer the check until an unfencing or a CIB merge changes
-		// that.
+		// The CIB does not show this node as unfenced, so no resource can start here. Defer the disk access check until
+		// an unfencing or a CIB merge makes the CIB show the node as unfenced.
 		return
 	}
 	a.round, a.joinAt = l.NextToken(), l.Now.Mono+maxJoinWait
@@ -195,9 +194,9 @@ func (l *Node) isShownUnfenced() bool {
 	return !slices.Contains([]string{"", "0"}, l.Seen.Attr(l.uuid, nodes.UnfencedAttr))
 }
 
-// joinAwaitsAccess reports whether this controller must delay its first join until the disk
-// access check has finished. Without the delay, the DC could unfence the node while resources
-// that an earlier controller started are still running there.
+// joinAwaitsAccess reports whether this controller must delay its first join until the disk access check has finished.
+// An earlier controller might have left resources running on this node. Without the delay, the DC could unfence the
+// node while those resources are still running.
 func (l *Node) joinAwaitsAccess() bool {
 	a := &l.access
 	return !a.hasJoined && a.awaited > 0 && l.Now.Mono < a.joinAt && (l.hasStrays() || !l.isShownUnfenced())

@@ -15,9 +15,9 @@ import (
 const (
 	dcWaitTimeout  = 5 * time.Second // how long a shutdown waits for a DC
 	minStopTimeout = time.Minute     // the minimum timeout of a stop that the scheduler did not plan
-	// messagingTimeout is how long the node waits for its messaging daemon to restart before it stops its resources.
-	// It must be shorter than link.RestartGrace (1.1 s). The other nodes wait that long when they find the daemon's
-	// port closed, and then assume that this node is stopping its resources.
+	// messagingTimeout is how long the node waits for its messaging daemon to restart before it stops its resources. It
+	// must be shorter than link.RestartGrace (1.1 s). If the other nodes find the daemon's port closed, they wait for
+	// link.RestartGrace and then assume that this node is stopping its resources.
 	messagingTimeout = 950 * time.Millisecond
 )
 
@@ -46,10 +46,9 @@ func (l *Node) onMessagingTimeout() {
 	l.stopAll()
 }
 
-// GroupJoined returns the node to normal operation if the node was stopping its resources
-// without a DC. For this, the controller must be back in the process group and must know the
-// ring's membership. The node continues to stop its resources if it is shutting down, has been
-// fenced, or has an unusable CIB daemon.
+// GroupJoined returns the node to normal operation if the node was stopping its resources without a DC. This happens
+// only once the controller has rejoined the process group and knows the ring's membership. The node continues to stop
+// its resources if it is shutting down, has been fenced, or has an unusable CIB daemon.
 func (l *Node) GroupJoined() {
 	if len(l.shutdown) == 0 && !l.fenced && !l.withdrawing && l.isConnected() {
 		l.alone = false

@@ -137,7 +137,10 @@ func TestShutdownWaitsForExecutorSnapshot(t *testing.T) {
 			t.Fatal("the node left before it had the executor's snapshot")
 		}
 	}
-	ip := lrmd.Op{Resource: "ip", Agent: lrmd.Agent{Class: "ocf", Provider: "heartbeat", Type: "IPaddr2"}, Action: "start", UserData: "1:1:0:0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f"}
+	ip := lrmd.Op{
+		Resource: "ip", Agent: lrmd.Agent{Class: "ocf", Provider: "heartbeat", Type: "IPaddr2"}, Action: "start",
+		UserData: "1:1:0:0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f",
+	}
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Results: []lrmd.Result{{Op: ip, CallID: 3}}})
 	l.Timer(timerAlone) // no DC appears in time
 	if got, want := runStops(l), []string{"stop ip 20s"}; !slices.Equal(got, want) || !l.Left() {

@@ -22,10 +22,10 @@ import (
 // watchdog as if it had running resources. Otherwise the node might survive while the other
 // nodes, having waited for the watchdog's timeout, consider it fenced.
 
-// noteMigratableResources sets the resourcesMigrate flag if any resource has allow-migrate enabled. The flag is
-// never cleared, because a resource can still arrive after allow-migrate was removed. A migration might already be
-// running. The option might also have been removed in a partition without quorum, in which case the other nodes
-// have not seen the change.
+// noteMigratableResources sets the resourcesMigrate flag if any resource has allow-migrate enabled. The flag is never
+// cleared, because a resource can still arrive after allow-migrate was removed. For example, a migration might already
+// be running. Or the option might have been removed in a partition without quorum, so that the other nodes have not
+// seen the change.
 func (l *Node) noteMigratableResources() {
 	for pair := range document.All(document.Resolved(l.Root, document.Child(l.Root, "configuration")), "nvpair") {
 		if document.Get(pair, "name") == "allow-migrate" && value.True(document.Get(pair, "value")) {
@@ -76,11 +76,10 @@ func (l *Node) mayMissArrival() bool {
 	return l.watchdog.resourcesMigrate && (l.wantedTimeout() > 0 || l.watchdog.armed > 0) && !l.isQuorumDown()
 }
 
-// isQuorumDown reports whether quorum is lost only because nodes have shut down or been
-// fenced. In that case there is no other partition that expects this node's watchdog to fire.
-// Without this check, stopping a cluster one node at a time would reset the nodes that are
-// stopped last. An absent node is taken into account only if it is in the nodelist or is known
-// to have joined the cluster.
+// isQuorumDown reports whether quorum is lost only because nodes have shut down or been fenced. In that case no other
+// partition exists, so no node is waiting for this node's watchdog to fire. Without this check, stopping a cluster one
+// node at a time would reset the nodes that are stopped last. An absent node is taken into account only if it is in the
+// nodelist or is known to have joined the cluster.
 func (l *Node) isQuorumDown() bool {
 	counts := func(n *peer.Node) bool { return n.Configured || l.hasJoined(n) }
 	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.possibleRivals(), counts)

@@ -33,11 +33,10 @@ func (l *Node) whyCauseEnded(run *wire.FenceRun) string {
 	return ""
 }
 
-// whyTargetEscaped returns a reason not to run a power fence device if the target has rebooted
-// and rejoined since the fencing order arrived. Otherwise it returns "". This check is for the
-// second and later devices of a fencing level. Their orders carry no boot ID, so the usual
-// check for a reboot does not cover them. The DC normally cancels such an order itself, but a
-// newly elected DC might not know of the order.
+// whyTargetEscaped checks whether the target has rebooted and rejoined since the fencing order arrived. If so, it
+// returns that as the reason to skip a power fence device. Otherwise it returns "". This check is for the second and
+// later devices of a fencing level. The orders for those devices carry no boot ID, so the usual check for a reboot does
+// not cover them. The DC normally cancels such an order itself, but a newly elected DC might not know of the order.
 func (l *Node) whyTargetEscaped(d delayedRun) string {
 	run, anywhere := &d.action.Run, func(string) bool { return true }
 	if run.BootID != "" || run.Action == "on" || d.action.Device.Unfences || l.Fences.ClientAsks(run.Target, anywhere) {
@@ -50,10 +49,10 @@ func (l *Node) whyTargetEscaped(d delayedRun) string {
 // to vote in the DC election.
 const voteWait = time.Second
 
-// mayHaveReturned reports whether a fencing order might be obsolete because its target is rejoining. That is the
-// case if the target's controller is back but has not voted in the DC election yet. Only the vote shows whether
-// the target has rebooted. This situation can arise after this node was paused, when the order and the news of the
-// target's return arrive together.
+// mayHaveReturned reports whether a fencing order might be obsolete because its target is rejoining. That is the case
+// if the target's controller is back but has not voted in the DC election yet. Only the vote shows whether the target
+// has rebooted. This situation can arise after this node was paused, because the node then receives the order and
+// learns of the target's return at the same time.
 func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
 	n := l.Peers.ByName(run.Target)
 	return run.Action != "on" && n != nil && l.Record(n).Is(nodes.Member) && !l.Record(n).Working()

@@ -14,11 +14,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Having quorum does not prove that this node's CIB has every acknowledged write. The quorum can include a node
-// whose CIB daemon is not running. That node might have the only copy of a change, such as maintenance mode, a
-// revoked ticket or a retracted self-fencing record. After each change of the ring, the DC therefore asks its CIB
-// daemon whether the CIB is current. Every controller that relies on self-fencing records (see selffence.go) asks
-// its own CIB daemon the same question.
+// Having quorum does not prove that this node's CIB has every acknowledged write. A node counts toward quorum even if
+// its CIB daemon is not running, and such a node might have the only copy of a change. For example, the change might
+// have enabled maintenance mode, revoked a ticket or retracted a self-fencing record. After each change of the ring,
+// the DC therefore asks its CIB daemon whether the CIB is current. Every controller that relies on self-fencing records
+// (see selffence.go) asks its own CIB daemon the same question.
 
 // whyOutdated is the error text for a fencing that fails because this node's CIB may be out of date. See
 // [Node.mayLackWrites].
@@ -28,8 +28,8 @@ const whyOutdated = "the local CIB may be outdated: start the whole cluster stac
 const (
 	timerCIBCheck = "cib check"
 	// firstCheckDelay is the delay before the first retry when the CIB daemon cannot confirm that the CIB is current.
-	// It is short, because replicas that have just synchronized need only one more message to confirm that. The delay
-	// doubles with each retry, up to rewriteDelay.
+	// The delay is short, because replicas that have just synchronized need only one more message for the confirmation.
+	// The delay doubles with each retry, up to rewriteDelay.
 	firstCheckDelay = 5 * time.Millisecond
 )
 

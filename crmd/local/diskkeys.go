@@ -22,8 +22,8 @@ const (
 	timerKeys = "disk keys"
 	// keysPause is the time between two attempts to bring the CIB up to date with this node's keys.
 	keysPause = 2 * time.Second
-	// noDigest is the value with which this node overwrites the digests of its last unfencing. The value matches
-	// no real digest, so the scheduler unfences the node again.
+	// noDigest is a placeholder that this node writes over the parameter digests of its last unfencing. The value
+	// matches no real digest, so the scheduler unfences the node again.
 	noDigest = "none"
 )
 

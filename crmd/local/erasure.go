@@ -9,11 +9,10 @@ import (
 	"github.com/quorate/quorate/crmd/history"
 )
 
-// The DC learns the result of an operation from the CIB. While the DC's CIB daemon is down,
-// the DC can miss a result, because a refresh or a restart of the executor can erase the
-// result in the meantime. The DC would then record a timeout, and if the operation was a stop,
-// this node would be fenced. This node therefore sends the DC a notice for each result that it
-// erases. A DC that has already seen the result ignores the notice.
+// The DC learns the result of an operation from the CIB. The DC can miss a result if its CIB daemon is down, and a
+// refresh or an executor restart erases the result before the daemon returns. The DC would then record a timeout, and
+// if the operation was a stop, this node would be fenced. This node therefore sends the DC a notice for each result
+// that it erases. A DC that has already seen the result ignores the notice.
 
 // noteErasure records that the history r is about to be erased, so that the DC gets a notice
 // for the last result. r may be nil.
@@ -31,10 +30,10 @@ func (l *machine) noteErasure(r *history.Resource) {
 	}
 }
 
-// withErasureNotices returns the callback for a CIB write that replaces the histories of the
-// given resources. The callback tells the DC which of their results were erased, and then
-// calls "then" if it is not nil. Each notice carries the CIB version of the write, so that the
-// DC's next plan does not rely on the old histories.
+// withErasureNotices returns the callback for a CIB write that replaces the histories of the given resources. The
+// callback sends the DC a notice for each erased result of those resources. Afterward it calls the function "then",
+// unless that is nil. Each notice carries the CIB version of the write, so that the DC's next plan does not rely on the
+// old histories.
 func (l *machine) withErasureNotices(then func(cib.Version, error), resources ...string) func(cib.Version, error) {
 	var keys []string
 	for _, rsc := range resources {

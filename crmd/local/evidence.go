@@ -186,10 +186,9 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 		"or confirm that it is down with stonith_admin --confirm", n.Name)
 }
 
-// checkClientTarget returns an error if a client has asked to fence a node that has stopped its cluster stack.
-// Such a node does not reset itself, although its self-fencing records are still set. The records promise a reset
-// only while the node runs resources. The client, however, might need a real reset, for example to end a program
-// that runs outside the cluster.
+// checkClientTarget returns an error if a client has asked to fence a node that has stopped its cluster stack. Such a
+// node does not reset itself. Its self-fencing records are still set, but they promise a reset only while the node runs
+// resources. The client, however, might need a real reset, for example to end a program that runs outside the cluster.
 func (l *Node) checkClientTarget(n *peer.Node) error {
 	isStopped := !n.Ring && l.Record(n).Is(nodes.Stopped, nodes.Detached) && !l.wasFenced(n)
 	if !isStopped || !l.Fences.ClientAsks(n.Name, func(string) bool { return true }) {
@@ -200,8 +199,8 @@ func (l *Node) checkClientTarget(n *peer.Node) error {
 }
 
 // isWaitingToArm reports whether a node runs no resources and has not tried to arm its watchdog yet. This happens if
-// the node has never had quorum, or joined while the configuration was empty. The node's self-fencing record is still
-// valid, because the record promises only that the watchdog is armed whenever the node runs resources.
+// the node has never had quorum, or joined while the configuration was empty. The node's self-fencing record is valid
+// even so, because the record promises an armed watchdog only while the node runs resources.
 func (l *Node) isWaitingToArm(uuid string) bool {
 	return document.Get(l.NodeState(uuid), fencing.WatchdogNote) == "" && !l.Runs(uuid) && !l.IsMigrationTarget(uuid)
 }

@@ -23,9 +23,9 @@ import (
 // those resources. If unmanaged resources are still active, the controller exits without
 // leaving the process group, so that the node counts as lost.
 //
-// If this node is the target of a live migration, the node resets itself instead. If the
-// controller merely exited, the resource could still arrive afterward. The next controller
-// would not know that the resource is running, and would let the cluster unfence the node.
+// If this node is the target of a live migration, the node resets itself instead. An exit is not enough in that case,
+// because the migrating resource could still arrive afterward. The next controller would be unaware of that resource,
+// and would let the cluster unfence the node.
 func (l *Node) exitAfterFencing() {
 	if l.awaitsMigration() {
 		l.resetAfterFencing("a live migration may still bring a resource to this node")

@@ -65,12 +65,11 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	l.runDelayed()
 }
 
-// FenceTargetRejected handles a fence device's answer that it does not control the target. If
-// the device run is still waiting out its delay, the run fails at once.
+// FenceTargetRejected handles a fence device's answer that it does not control the target. If the fencing order is
+// still waiting for its delay to expire, the order fails at once.
 //
-// A delay is meant to give an advantage only to the nodes that the device controls. If a
-// fencing of any other node also waited out that delay, both halves of a split cluster would
-// wait equally long, and neither would have the advantage.
+// A device's delay is meant to let the nodes that the device controls win a fence race. If the delay also applied to
+// other targets, both halves of a split cluster would wait equally long, and neither half would have an advantage.
 func (l *Node) FenceTargetRejected(ev step.FenceTargetRejected) {
 	if at := slices.IndexFunc(l.delayed, func(d delayedRun) bool { return d.action.Run.ID == ev.ID }); at >= 0 {
 		l.delayed = slices.Delete(l.delayed, at, at+1)
@@ -90,9 +89,8 @@ func (l *Node) OnFenceRecall(from messaging.MemberID, r *wire.FenceRecall) {
 // node later reports that ID together with the agent's result, as proof that the target is
 // fenced; see [fencing.RunReport].
 //
-// The method returns "" unless this node has joined a partition with quorum. If this node is
-// outside such a partition, other nodes could start resources on the target without fencing
-// this node first, so the agent's result would prove nothing.
+// The method returns "" unless this node has joined a partition with quorum. Otherwise the agent's result proves
+// nothing, because other nodes can start resources on the target without fencing this node first.
 func (l *Node) bootToReport(target string) string {
 	n := l.Peers.ByName(target)
 	if n == nil || !l.HasCurrentQuorum() || l.joined == 0 {
@@ -112,14 +110,14 @@ type delayedRun struct {
 	hasExpired bool                 // a pause of this controller has used up the order's timeout
 	boot       string               // the target's boot ID when the order arrived
 	witnesses  []messaging.MemberID // the controllers that have yet to acknowledge an unfencing
-	// mayUndoFencing is set for an "on" action that could undo a concurrent fencing of the
-	// same node, and so leave that node running and unfenced.
+	// mayUndoFencing is set for an "on" action that could undo a concurrent fencing of the same node. That node would
+	// then keep running as if it had not been fenced.
 	mayUndoFencing bool
 }
 
 const (
-	// maxLateness is the longest time by which a controller can overshoot the end of a fencing delay in normal
-	// operation. If the controller is later than that, it assumes that it was paused.
+	// maxLateness is how late a controller may notice the end of a fencing delay in normal operation. A controller that
+	// notices it any later assumes that it was paused.
 	maxLateness = 500 * time.Millisecond
 	// catchUpTime is how long a controller that was paused reads its queued events before it starts a fence agent.
 	catchUpTime = 2 * time.Second
@@ -179,8 +177,8 @@ func (l *Node) runDelayed() {
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due+run.Timeout)
 		default:
 			if d.mayUndoFencing {
-				// Subtract the time spent waiting for acknowledgments, because the other nodes might count the
-				// timeout from the moment when they acknowledged the order.
+				// Subtract the time spent waiting for acknowledgments from the timeout. The other nodes might have
+				// started their timers when they acknowledged the order.
 				run.Timeout -= l.Now.Mono - d.due
 			} else if run.Action != "on" {
 				l.running[run.ID] = d
@@ -239,10 +237,9 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	return cmp.Or(l.whyUnneeded(run), l.Fences.WhyRecalled(run.ID))
 }
 
-// unfencingNeedsQuorum reports whether an "on" action needs quorum. Quorum gives this node the
-// certainty that no other partition has fenced the target or is fencing it. Two kinds of
-// client request need no quorum: switching on the only outlet of a node, and restoring the
-// access of a node that runs no resources.
+// unfencingNeedsQuorum reports whether an "on" action needs quorum. Only with quorum can this node be sure that no
+// other partition has fenced the target or is fencing it. Two kinds of client request need no quorum: switching on the
+// only outlet of a node, and restoring the access of a node that runs no resources.
 func (l *Node) unfencingNeedsQuorum(run *wire.FenceRun, device fencing.Device) bool {
 	return l.Fences.NeedsQuorum(run.Op, device) || l.restoresSharedOutlet(run) ||
 		l.Fences.Reconnects(run.Op, device) && l.mayRunResources(run.Target)
@@ -300,9 +297,8 @@ const maxDeferredRuns = 256
 // It reports whether the order must wait. If the newer CIB never arrives, the order times out
 // on the DC.
 //
-// The "on" action that completes a reboot is not queued, because that would delay recovery.
-// Instead it is treated like an "off" action: the node refuses the order if the digest in the
-// order shows that the device has changed.
+// The "on" action that completes a reboot is not queued, because that would delay recovery. That action is checked in
+// the same way as an "off" action: the node refuses the order if the order's digest shows that the device has changed.
 func (l *Node) deferUntilConfigured(from messaging.MemberID, f *wire.FenceRun) bool {
 	if f.Action != "on" || f.To != l.Cfg.Self || l.hasConfigurationOf(f) || f.Digest != "" && l.Fences.IsReboot(f.Op) {
 		return false
@@ -388,11 +384,10 @@ const straysWhy = "the cluster stack was restarted while resources kept running,
 // OnListedAsCutOff handles a peer's report that this node was cut off from its disks. It
 // normally calls [Node.OnCutOff], which may reset the machine.
 //
-// The report is ignored if it only repeats what this node told the cluster, namely that a
-// fence device answered "off" to this node's status query. That answer does not prove that the
-// node was fenced, because an administrator might have cleared the disk reservations. Instead
-// of a reset, the DC then probes the node's resources, and does not unfence the node while
-// they are active.
+// There is one exception. If this node has itself told the cluster that a fence device answered "off" to its status
+// query, the peer is only repeating that answer, and the report is ignored. That answer does not prove that the node
+// was fenced, because an administrator might have cleared the disk reservations. Instead of a reset, the DC then probes
+// the node's resources, and does not unfence the node while they are active.
 func (l *Node) OnListedAsCutOff() {
 	if !l.access.isNews {
 		l.OnCutOff()
@@ -408,10 +403,9 @@ func (l *Node) OnCutOff() {
 	}
 }
 
-// usesUnfencing reports whether the configuration enables unfencing. If unfencing is disabled,
-// the caller must ignore any record that this node was fenced from its storage. Nothing but an
-// unfencing clears such a record, so the node would otherwise count as cut off forever, even
-// after a reboot.
+// usesUnfencing reports whether the configuration enables unfencing. If unfencing is disabled, the caller must ignore
+// any record that this node was fenced from its storage. Only an unfencing clears such a record. If the caller honored
+// the record, the node would count as cut off forever, even after a reboot.
 func (l *Node) usesUnfencing() bool {
 	if slices.ContainsFunc(l.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {
 		return true

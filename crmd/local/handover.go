@@ -20,8 +20,8 @@ import (
 // after all. Otherwise the remote node would be fenced as soon as an attempt to reconnect
 // failed.
 
-// A handover describes a remote node's connection resource while that resource is migrating away from this node.
-// Only remote nodes that run no resources get a handover. The handover lasts until a cluster node is told to
+// A handover describes a remote node's connection resource while that resource is migrating away from this node. A
+// handover is recorded only if the remote node runs no resources. The handover lasts until a cluster node is told to
 // connect to the remote node.
 type handover struct {
 	remote *remote

@@ -42,9 +42,9 @@ func (l *machine) underRunningName(a *graph.Action) *graph.Action {
 func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	i, known := l.history.Instance(op.Resource)
 	if arrival, ok := l.history.Arrival(op.Resource); ok && !known && arrival.Agent != op.Agent {
-		// The configured agent has changed during a migration to this node, so use the agent of the migration. A
-		// change in the parameters alone is ignored, because a rule can give the source node and this node
-		// different values.
+		// The configured agent has changed during a migration to this node, so use the agent of the migration. If only
+		// the parameters differ, ignore the migration's parameters. They are those of the source node, and a rule can
+		// give this node different values.
 		i, known = arrival, true
 	}
 	switch {

@@ -70,11 +70,10 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 	}
 }
 
-// runsUnseenOp reports whether a remote node is still running an operation on the given
-// resource that began before this node connected. If so, the caller must not submit another
-// action for the resource, because the DC might have planned that action without knowing of
-// the running operation. Submitting the action would cause two problems: it would time out in
-// the executor's queue, and its pending record would hide the running operation from the
+// runsUnseenOp reports whether an operation of the given resource is still running on a remote node, and began before
+// this node connected to the remote node. If so, the caller must not submit another action for the resource, because
+// the DC might have planned that action without knowing of the running operation. Submitting the action would cause two
+// problems: it would time out in the executor's queue, and its pending record would hide the running operation from the
 // scheduler.
 func (l *machine) runsUnseenOp(rsc string) bool {
 	return l.on != 0 && l.lastRequested[rsc] == "" && len(l.runningOps(rsc)) > 0
@@ -175,7 +174,7 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 
 // invokeOp runs an operation of a resource agent.
 func (l *machine) invokeOp(op lrmd.Op) {
-	if op.Interval == 0 && op.Action != "notify" { // A notification changes nothing, so it supersedes nothing.
+	if op.Interval == 0 && op.Action != "notify" { // A notification supersedes no earlier operation.
 		l.lastRequested[op.Resource] = op.UserData
 	}
 	op = l.addressInstance(op)
@@ -205,11 +204,10 @@ func (l *machine) checkRecordIsShared() error {
 	return nil
 }
 
-// recordThenExecute runs an operation on a remote node only after the CIB has its pending record.
-// Otherwise this node could die after sending a start but before recording it. Fencing
-// this node does not stop the remote node, so the resource would keep running there while
-// the cluster started it on a second node. The same would happen if the record reached only
-// a partition that is about to be fenced.
+// recordThenExecute runs an operation on a remote node only after the CIB has its pending record. Without that order,
+// this node might die between sending a start and recording it. Fencing this node does not stop the remote node, so the
+// resource would keep running there, and the cluster would start a second copy elsewhere. The same risk exists if the
+// record reaches only a partition that is about to be fenced.
 func (l *machine) recordThenExecute(op lrmd.Op) {
 	l.prepare(op)
 	run := l.prepareExecute(op)
@@ -237,9 +235,8 @@ func (l *machine) recordThenExecute(op lrmd.Op) {
 // learn of running operations, so record-pending=false is ignored for everything except
 // monitors.
 //
-// The setting is also ignored for a monitor with a start delay. Transitions do not wait for
-// the result of such a monitor, so without the record each new transition would request the
-// monitor again.
+// Even a monitor is always recorded if it has a start delay. Transitions do not wait for the result of such a monitor,
+// so without the record each new transition would request the monitor again.
 func (l *machine) recordPending(op lrmd.Op) {
 	l.prepare(op)
 	record, said := value.Bool(op.Params["CRM_meta_record_pending"])

@@ -87,9 +87,9 @@ func (l *Node) Proceed() {
 		return // The history is already being written, and the confirmation is sent when that is done.
 	}
 	if l.toWrite && l.Stale {
-		// Do not write the history while the CIB is unavailable; the DC will ask for the history again. If the
-		// write were queued, it could complete the join before this controller has read the CIB and restored the
-		// node's transient attributes; see [Node.RestoreOwnAttrs].
+		// Do not write the history while the CIB is unavailable; the DC will ask for the history again. A queued write
+		// could complete the join too early. This controller must first read the CIB and restore the node's transient
+		// attributes; see [Node.RestoreOwnAttrs].
 		return
 	}
 	if l.toWrite {

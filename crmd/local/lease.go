@@ -138,11 +138,10 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	return l.hasValidLease() && !wasHeard
 }
 
-// noteDeliveredOrders is called when an echo returns. For each poison pill that this node has
-// sent, it determines whether the target must have received the fencing order through the
-// ring. As with the lease, that takes two echoes that were both requested after the order. The
-// argument is the time at which the previous echo was requested. The result is true if some
-// pill needs another echo.
+// noteDeliveredOrders is called when an echo returns. It checks each poison pill that this node has sent, and marks the
+// pill if its target has certainly received the fencing order through the ring. As with the lease, the proof consists
+// of two echoes. Both must have been requested after the order was sent. The argument is the time at which the previous
+// echo was requested. The result is true if some pill needs another echo.
 func (l *Node) noteDeliveredOrders(previousEcho time.Duration) (needsEcho bool) {
 	for i := range l.mailbox.pills {
 		if p := &l.mailbox.pills[i]; !p.sawOrder && p.ring == l.Quorum.Ring && l.Ring.Seq <= p.ring.Seq {

@@ -57,9 +57,9 @@ func (l *Node) leaveWith(why string, err error) {
 	l.continueDeparture()
 }
 
-// recordUnprobed records a failure for each resource whose history was erased although the resource might still be
-// active. This node cannot probe those resources after it has left. If no failure were recorded, the other nodes
-// would start a second copy of the resource.
+// recordUnprobed records a failure for each resource that might still be active but has not been probed since its
+// history was erased. This node cannot probe those resources after it has left. If no failure were recorded, the other
+// nodes would start a second copy of the resource.
 func (l *Node) recordUnprobed() {
 	agents := map[string]lrmd.Agent{}
 	for _, id := range l.strays {
@@ -141,8 +141,8 @@ func (l *Node) continueDeparture() {
 }
 
 // mayMissArrivalWithSBD reports whether this node must keep watching the SBD disks after it leaves, because of a
-// possible live migration. A resource could migrate here unnoticed, and another partition that has not seen this node
-// leave would rely on a poison pill to stop that resource.
+// possible live migration. A resource could migrate here unnoticed. If another partition misses this node's exit, that
+// partition relies on a poison pill to stop the resource.
 //
 // The result is false if this controller has never held a watchdog lease. Such a controller has never been in a
 // ring with quorum, so the DC cannot have planned a migration to this node.
@@ -155,10 +155,9 @@ func (l *Node) mayExitUnseen() bool {
 	return !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
 }
 
-// hasOutlastedPeers reports whether the cluster is being stopped cleanly, one node at a time,
-// and this node is among the last to stop. Such a node might be unable to retract its
-// self-fencing records. It might have lost quorum, or the CIB might refuse changes because the
-// stopped nodes still vote in the ring but run no CIB replicas.
+// hasOutlastedPeers reports whether the cluster is being stopped cleanly, one node at a time, and this node is among
+// the last to stop. Such a node might be unable to retract its self-fencing records. The node might have lost quorum.
+// Or the CIB might refuse changes, because the stopped nodes still vote in the ring but run no CIB replicas.
 //
 // The result is false if any node was lost rather than stopped cleanly. To detect nodes that
 // were lost before this controller started, the method also checks the node states in the CIB.

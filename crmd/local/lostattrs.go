@@ -52,9 +52,9 @@ func (l *Node) restoreRemoteAttrs(r *remote) {
 // something in that element. Callers use the XPath to restore data only if the status section
 // was really lost.
 //
-// The XPath is sent with the request, so that it is evaluated against the cluster's CIB. This
-// controller's own copy would give the wrong answer. The copy comes from the local CIB daemon,
-// and a restarted daemon has no status section until it has synchronized with its peers.
+// The XPath is sent with the request, so that it is evaluated against the cluster's CIB. This controller's own copy
+// cannot show whether the section was lost. The copy comes from the local CIB daemon, and a restarted daemon always
+// lacks the status section until it has synchronized with its peers.
 func (l *Node) writeStateUnless(path string, update *etree.Element) {
 	req := statusUpdate(update)
 	req.Section, req.CanCreate = "", false

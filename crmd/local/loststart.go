@@ -45,9 +45,9 @@ func (l *machine) rollBackStart(res lrmd.Result) bool {
 		"resource", start.Resource, "key", start.UserData)
 	stop.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
 	l.lastRequested[stop.Resource] = stop.UserData
-	// Register the stop as a repeated operation, because a repeated operation is not withdrawn
-	// if the executor refuses it. Withdrawing this stop would restore the operation record
-	// from before the start, and so hide the interrupted start.
+	// Register the stop as a repeated operation, so that it stays in the history even if the executor refuses it.
+	// Removing the stop would restore the operation record from before the start, which would hide the interrupted
+	// start.
 	l.repeated[stop.UserData] = repeatedOp{key: stop.UserData}
 	l.prepare(stop)
 	l.writeResult(history.Pending(stop, l.Now.Wall), nil, func(v cib.Version, _ error) {

@@ -186,9 +186,9 @@ func (l *machine) writeHistory(then func(cib.Version, error)) {
 	if l.on == 0 {
 		l.history.KeepLocks(l.NodeState(l.uuid))
 		if document.Get(l.NodeState(l.uuid), "expected") == "down" && l.Runs(l.uuid) {
-			// This node left the cluster while it had active resources, and the new history does not show those
-			// resources until they are probed. Mark the node as an expected member, so that the cluster fences the
-			// node if the node is lost before the join completes.
+			// This node had active resources when it last left the cluster. The new history will not show those
+			// resources until they are probed. Mark the node as an expected member, so that the cluster fences the node
+			// if the node is lost before the join completes.
 			document.Set(state, "expected", "member")
 			// Take the active resources from the CIB, because the executor's journal might not list them. An older
 			// release (commit 70c3bf3) empties the journal when the cluster stack stops.

@@ -53,8 +53,8 @@ type machine struct {
 	writes  map[step.Token]func(v cib.Version, err error)
 	agents  map[lrmd.Agent]*agent
 	reloads map[string]heldReload // by resource
-	// newFailures holds the resources whose failure the DC might not know of yet, because the
-	// DC was not waiting for the result of the failed operation.
+	// newFailures holds the resources that have just failed in an operation for which the DC was not waiting. The DC
+	// might not know of these failures yet.
 	newFailures map[string]bool
 
 	// units is the list that was last sent to the executor with [step.SetUnits].

@@ -36,9 +36,9 @@ func (l *machine) askForMetadata(name lrmd.Agent) {
 	}
 }
 
-// needsRestart reports whether op is a reload that cannot be relied on to apply the parameter change. That is the
-// case if the agent does not support reloads, or if a changed parameter requires a restart. The DC can order such
-// a reload after an agent upgrade, while the CIB still reflects the metadata of the old agent.
+// needsRestart reports whether op is a reload that might not apply the parameter change. That is the case if the agent
+// does not support reloads, or if a changed parameter requires a restart. The DC can order such a reload after an agent
+// upgrade, while the CIB still reflects the metadata of the old agent.
 func (l *machine) needsRestart(op lrmd.Op) bool {
 	meta := l.agent(op.Agent).meta
 	if !op.IsReload() || meta == nil {

@@ -157,11 +157,10 @@ func (l *Node) Configured() {
 	l.dropUntrackedSoon()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {
-		// Take over the watchdog if the previous controller was killed while the watchdog was
-		// armed. Normally the watchdog timeout comes from the lease that the previous
-		// controller stored. If that controller ran an older release or failed to store the
-		// lease, use the timeout in the CIB instead. The value in the CIB could date from
-		// before a reboot, so it is discarded if the first attempt to feed the watchdog fails.
+		// Take over the watchdog if the previous controller was killed while the watchdog was armed. Normally the
+		// watchdog timeout comes from the lease that the previous controller stored. If that controller ran an older
+		// release or failed to store the lease, use the timeout in the CIB instead. The timeout in the CIB could date
+		// from before a reboot, so that timeout is discarded if the first attempt to feed the watchdog fails.
 		w.armed, w.leftArmed = cmp.Or(w.leftArmed, fencing.Armed(l.NodeState(l.uuid))), 0
 		w.fedAt = l.Now.Mono - w.armed - maxResetDelay
 		w.inherited = w.armed > 0

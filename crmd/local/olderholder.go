@@ -21,11 +21,10 @@ import (
 // that runs the connection resource) records the remote node's address and container in the CIB.
 const machineRecordsSince = 3
 
-// recordMachineForOlderHolder records the address and container of an idle remote or guest
-// node on behalf of a cluster node that runs an older release of Quorate. It acts when the DC
-// orders such a cluster node to start the connection. The older release would leave the
-// previous address and container in the CIB, and the scheduler could then try to fence a guest
-// node by stopping the wrong container.
+// recordMachineForOlderHolder writes the address and container of an idle remote or guest node to the CIB. It does so
+// when the DC orders a cluster node to start the connection, and that cluster node runs an older release of Quorate.
+// The older release would leave the previous address and container in the CIB, and the scheduler could then try to
+// fence a guest node by stopping the wrong container.
 //
 // Every upgraded controller makes these writes, because the DC might run an older release too.
 // Each write takes effect only if the CIB still has the previous value, so a delayed write
@@ -94,10 +93,10 @@ func (l *Node) isOlderHolder(n *peer.Node) bool {
 	return version > 0 && version < machineRecordsSince
 }
 
-// clearCutOffsForOlderDC deletes [view.RemoteCutOffAttr] from each remote node that is connected and has been
-// unfenced. A DC with an older release leaves that attribute in place. At the next cold start, the cluster would
-// then mistake the node's resources for stale copies that survived a fencing. The XPath of the write checks the
-// node's state again, so a delayed write changes nothing.
+// clearCutOffsForOlderDC deletes [view.RemoteCutOffAttr] from each remote node that is connected and has been unfenced.
+// A DC with an older release leaves that attribute in place. If the attribute remained until the next cold start, the
+// cluster would wrongly treat the node's resources as leftovers from before a fencing. The XPath of the write checks
+// the node's state again, so a delayed write changes nothing.
 func (l *Node) clearCutOffsForOlderDC() {
 	for _, name := range l.Remotes() {
 		if !l.IsRemoteCutOff(name) || document.Get(l.NodeState(name), "in_ccm") != "true" {

@@ -187,10 +187,10 @@ func (l *machine) whyKeepFailedStop(rsc string) string {
 	return ""
 }
 
-// keepsGuestKnown reports whether a resource's history must be kept so that the scheduler does
-// not lose track of a guest node that still runs resources. Deleting a history is normally
-// harmless, because a probe rebuilds it. However, a resource that has been removed from the
-// configuration is never probed. The result is therefore true for:
+// keepsGuestKnown reports whether a resource's history must not be deleted. The scheduler needs some histories to keep
+// track of a guest node that still runs resources. Deleting a history is normally harmless, because a probe rebuilds
+// it. However, a resource that has been removed from the configuration is never probed. The result is therefore true
+// for:
 //
 //   - the guest's container, if it has been removed from the configuration;
 //   - the guest's connection, even if it is still configured, because it may be removed before the next probe.
@@ -247,9 +247,9 @@ func (l *machine) forgetFailure(rsc string, then func(cib.Version, error)) {
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, then)
 }
 
-// OnExpired removes an expired failure from the local history, so that the next join does not write the failure to
-// the CIB again. If a monitor is still failing, its failure is kept. The monitor might have failed again after the
-// scheduler decided to clear the expired failure, and the executor would not report the new failure a second time.
+// OnExpired removes an expired failure from the local history, so that the next join does not write the failure to the
+// CIB again. If a monitor is still failing, its failure is kept. The scheduler decided to clear only the old failure,
+// and the monitor might have failed again since that decision. The executor reports the new failure only once.
 func (l *Node) OnExpired(e *wire.Expired) {
 	m := l.machine
 	if r := l.remotes[e.Node]; r != nil {

@@ -54,9 +54,8 @@ func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined 
 // mayLeaveBeforeFirstPlan reports whether this node may shut down before the first scheduler
 // run. That run is delayed until all nodes have joined or dc-deadtime has passed.
 //
-// If any member runs resources, the node normally has to wait for that run. Only the DC can
-// keep stops on different nodes in the right order, and even an idle node can make the others
-// lose quorum by leaving.
+// If any member runs resources, the node normally has to wait for that run. There are two reasons. Only the DC can
+// order stops across nodes, and the departure of even an idle node can cost the other nodes their quorum.
 //
 // The node does not wait in maintenance mode. It also does not wait without quorum, because a
 // node with active resources would be reset or fenced in the meantime.
@@ -86,10 +85,10 @@ func (l *Node) stopsWithoutQuorum() bool {
 		l.Options.Text("no-quorum-policy") == "stop"
 }
 
-// isFrozen reports whether three conditions hold: quorum is lost, no-quorum-policy is "freeze", and fencing is
-// enabled. If this node started a resource in that state, the resource could end up running twice. The partition
-// with quorum would not see the start, and might already consider this node down or fenced. That partition would
-// fence only the node on which it last saw the resource, and would then start a second copy.
+// isFrozen reports whether three conditions hold: quorum is lost, no-quorum-policy is "freeze", and fencing is enabled.
+// This node must not start a resource in that state, or the resource could run twice. The partition with quorum does
+// not see the start, and might already consider this node down or fenced. That partition fences only the node on which
+// it last saw the resource, and then starts a second copy.
 func (l *machine) isFrozen() bool {
 	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && l.Options.Bool("stonith-enabled")
 }

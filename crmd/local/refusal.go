@@ -18,8 +18,8 @@ import (
 // This file handles operations that an executor did not accept. A refusal counts as a failure of the
 // resource only if trying again cannot help.
 
-// A refused operation is withdrawn only after refusalDelay. The delay limits the rate of retries, because
-// the withdrawal changes the CIB and makes the DC order the operation again at once.
+// A refused operation is withdrawn only after refusalDelay. The withdrawal changes the CIB, which makes the DC order
+// the operation again at once. The delay therefore limits the rate of retries.
 const (
 	refusalDelay = time.Second
 	timerRefused = "refused " // followed by the name of the machine

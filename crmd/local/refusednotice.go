@@ -28,8 +28,8 @@ type refusalNotice struct {
 // scheduler does not know that a node refuses starts, and keeps assigning resources to the
 // node.
 //
-// Call ShowRefusal after each event. It needs no timer of its own, because timerRecords fires
-// regularly for as long as starts can be refused.
+// Call ShowRefusal after each event. The method needs no timer of its own, because timerRecords fires regularly
+// whenever this node might refuse starts.
 func (l *Node) ShowRefusal() {
 	r, why := &l.watchdog.notice, ""
 	if l.Root == nil || l.joined == 0 {

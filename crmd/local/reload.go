@@ -41,10 +41,10 @@ func (l *machine) holdReload(m *wire.Invoke) bool {
 	return true
 }
 
-// refuseAfterFailure refuses a reload that the DC might have planned before the resource
-// failed. The refusal carries a CIB version that includes the failure, so that the DC can plan
-// with the failure in view. To obtain that version, the method makes a CIB write that changes
-// nothing. If the DC orders the reload again, the node accepts the new order.
+// refuseAfterFailure refuses a reload that the DC might have planned before the resource failed. The refusal carries a
+// CIB version that includes the failure, so that the DC's next plan takes the failure into account. To obtain that
+// version, the method makes a CIB write that changes nothing. If the DC orders the reload again, the node accepts the
+// new order.
 func (l *machine) refuseAfterFailure(rsc, key string) {
 	delete(l.newFailures, rsc)
 	unchanged := cib.Request{

@@ -78,10 +78,10 @@ func (l *Node) ensureAttached(name string) *remote {
 	return l.attach(name, conn.Given)
 }
 
-// attachAfterMonitor attaches a remote node after a recurring monitor of its connection has
-// succeeded. The scheduler takes that success to mean that a lost connection is working again.
-// This holds even if the connection's last operation is still the failure that
-// [Node.failConnection] recorded, so the method attaches the node in that case too.
+// attachAfterMonitor attaches a remote node after a recurring monitor of its connection has succeeded. The scheduler
+// takes that success to mean that a lost connection is working again. The scheduler does so even if the connection's
+// last one-shot operation is still the failure that [Node.failConnection] recorded. The method therefore attaches the
+// node in that case too.
 func (l *Node) attachAfterMonitor(name string) {
 	conn := l.history.Resource(name)
 	if l.ensureAttached(name) == nil && conn != nil && document.Get(conn.Last(), "operation") == "asyncmon" {
@@ -257,10 +257,9 @@ func (l *Node) detachBeforeAction(name, action string) {
 	}
 }
 
-// isDrained reports whether a connected remote node has asked to shut down and runs no
-// resources. Stopping the connection resource of a drained node always lets that node shut
-// down. This holds even if the CIB also shows the connection as active on another cluster
-// node, such as one that is waiting to be fenced.
+// isDrained reports whether a connected remote node has asked to shut down and runs no resources. Stopping the
+// connection resource of a drained node always lets that node shut down. The node may shut down even if the CIB also
+// shows the connection as active on another cluster node, for example on a node that is waiting to be fenced.
 func (l *Node) isDrained(r *remote) bool {
 	return r.live && l.Seen.Attr(r.name, "shutdown") != "" && l.IsRemoteIdle(r.name)
 }
@@ -315,8 +314,8 @@ func (l *Node) detach(r *remote, why string) {
 
 // interruptedResult returns the result for an operation that was running when the session with a remote node ended. A
 // monitor or probe changes nothing, so it counts as canceled. Any other operation counts as failed. If the connection
-// resource has failed too, the status is "not connected", which makes the scheduler fence the node instead of
-// reconnecting to learn the real result.
+// resource has failed too, the result has the status "not connected". The scheduler then fences the remote node, and
+// does not reconnect to learn the real result.
 func (l *Node) interruptedResult(r *remote, op lrmd.Op, err error) lrmd.Result {
 	res := refusedResult(op, err, l.Now.Wall)
 	switch {
@@ -370,9 +369,8 @@ func (l *Node) onUnreachable(r *remote, why string, taken bool) {
 // recording a failure. That is the case if the connection resource is in maintenance and a
 // failure would lead to fencing.
 //
-// If fencing is disabled, only guest nodes are spared. For other remote nodes it is then
-// better to record the failure, because the scheduler would disregard the history of a
-// disconnected remote node.
+// If fencing is disabled, the result can be true only for a guest node. For any other remote node, the failure is then
+// recorded, because the scheduler disregards the history of a remote node that is merely disconnected.
 func (l *Node) isSparedByMaintenance(r *remote) bool {
 	if l.Root == nil || !r.guest && !l.Options.Bool("stonith-enabled") {
 		return false

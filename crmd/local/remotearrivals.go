@@ -20,10 +20,10 @@ import (
 // To cover this gap, the expected arrival is recorded both in the status section and in the
 // executor (see [machine.expectArrival]). However, either record can be missing.
 
-// forgetArrivals erases the history of each resource that might have migrated to a remote node
-// unnoticed, which forces a probe. This applies to a resource that was migrating to the node
-// when the node was cut off from its storage, or when the previous session ended. If the
-// status section has lost the node's history, it applies to every inactive resource.
+// forgetArrivals erases the history of each resource that might have migrated to a remote node unnoticed, which forces
+// a probe. A resource qualifies if it was migrating to the node at either of two moments: when the node was cut off
+// from its storage, or when the previous session ended. If the status section has lost the node's history, every
+// inactive resource qualifies.
 func (l *Node) forgetArrivals(r *remote, snap lrmd.Snapshot) {
 	state := l.NodeState(r.name)
 	lrm := document.Child(state, "lrm")
@@ -46,11 +46,10 @@ func (l *Node) forgetArrivals(r *remote, snap lrmd.Snapshot) {
 	}
 }
 
-// forgetOnRemote erases a resource's history in a remote executor, which also cancels the
-// resource's monitors. The remote node's state is written to the CIB only after the executor
-// has confirmed the erasure. If the state were written first and the erasure never happened,
-// the next attachment would find a history in the CIB and would therefore trust the executor's
-// old results.
+// forgetOnRemote erases a resource's history in a remote executor, which also cancels the resource's monitors. The
+// remote node's state is written to the CIB only after the executor has confirmed the erasure. The order matters
+// because the erasure might never happen. If the state were already in the CIB, the next cluster node to connect would
+// find a history there and trust the executor's old results.
 func (l *Node) forgetOnRemote(r *remote, rsc string) {
 	r.history.Forget(rsc)
 	r.erasures++

@@ -223,11 +223,10 @@ func (l *Node) noteFailedConnect(name string) {
 	}
 }
 
-// failBundleContainer records a failure of a bundle's container when the remote daemon in the container shuts
-// down. The container exits together with the daemon, but the container's monitor might take a minute to notice
-// the exit. If the failure were not recorded at once, one node after another would fail to connect during that
-// minute, and each would be banned from running the connection. In the end, no node would be allowed to connect to
-// the recovered container.
+// failBundleContainer records a failure of a bundle's container when the remote daemon in the container shuts down. The
+// container exits together with the daemon, but the container's monitor might take a minute to notice the exit. Without
+// an immediate failure record, one cluster node after another would try to connect during that minute. Each failed
+// attempt bans a node from running the connection, so in the end no node could connect to the recovered container.
 func (l *Node) failBundleContainer(r *remote) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {

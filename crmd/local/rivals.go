@@ -14,11 +14,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// mayHaveUninformedRival reports whether other nodes could miss this node's latest CIB writes
-// and form a quorum among themselves. Those nodes might never see that this node has retracted
-// its self-fencing record (see selffence.go), and would still expect this node to reset
-// itself. If the result is true, this node must therefore remain able to reset itself even
-// after the retraction.
+// mayHaveUninformedRival reports whether other nodes could miss this node's latest CIB writes and form a quorum among
+// themselves. If this node retracts its self-fencing record (see selffence.go), those nodes might not see the
+// retraction, and might still expect this node to reset itself. A true result therefore means that this node must stay
+// able to reset itself after the retraction.
 //
 // The callback isInformed reports whether an online peer has received this node's latest CIB
 // writes.
@@ -129,13 +128,13 @@ func (l *Node) mayHaveDeviceRival(isInformed func(*peer.Node) bool) bool {
 // mayJoinDeviceRival reports whether node n could miss this node's CIB writes and still get
 // quorum from the quorum device. The answer depends on the state of n:
 //
-//   - A fenced node could, because it might be running. It might have rebooted, or it might have been idle and
-//     therefore never reset by its watchdog.
-//   - A ring member whose CIB daemon is not running could, because it misses writes too.
-//   - A node that left cleanly is assumed not to. Otherwise, stopping a cluster in maintenance mode would always reset
-//     the node that is stopped last.
-//   - With wait_for_all, a node outside the ring could not, because it cannot regain quorum alone. The option makes no
-//     difference for ring members, which already have quorum and can keep it.
+//   - For a fenced node, the result is true, because the node might be running. It might have rebooted, or it might
+//     have been idle and therefore never reset by its watchdog.
+//   - For a ring member whose CIB daemon is not running, the result is true, because that member misses writes too.
+//   - For a node that left cleanly, the result is false. Otherwise, stopping a cluster in maintenance mode would always
+//     reset the node that is stopped last.
+//   - For a node outside the ring, the result is false if wait_for_all is set, because the node cannot regain quorum
+//     alone. The option makes no difference for ring members, which already have quorum and can keep it.
 func (l *Node) mayJoinDeviceRival(n messaging.Node, isInformed func(*peer.Node) bool) bool {
 	p := l.Peers.Find(n.ID)
 	switch {

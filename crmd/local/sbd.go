@@ -28,9 +28,9 @@ import (
 
 const (
 	timerVouch = "vouch"
-	// maxQuorumProofAge is how recently a node without its SBD disks must have confirmed that
-	// a quorum of nodes receives its messages. If the confirmation is older, the node no
-	// longer counts as healthy, and its watchdog resets it.
+	// maxQuorumProofAge applies to a node that has lost its SBD disks. Such a node must keep confirming that a quorum
+	// of nodes receives its messages. If the last confirmation is older than maxQuorumProofAge, the node no longer
+	// counts as healthy, and its watchdog resets it.
 	//
 	// That reset must happen before SBD considers a poison pill delivered, which is after
 	// msgwait regardless of the ring's timeouts. The sum of maxQuorumProofAge, feedDelay and
@@ -53,10 +53,9 @@ type sbdState struct {
 	lastOutOfRisk     time.Duration // the last time at which all such orders were known to have ended
 	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
 	pills             []sentPill
-	// peersIgnoreQuorum is set if the absent nodes can be assumed to use
-	// no-quorum-policy=ignore too. This requires that this controller has had quorum at some
-	// point since the policy was last set to "ignore". Without quorum, the absent nodes might
-	// have missed the setting or changed it.
+	// peersIgnoreQuorum is set if the absent nodes can be assumed to use no-quorum-policy=ignore too. The assumption is
+	// safe only if this controller has had quorum since the policy was last set to "ignore". Otherwise the absent nodes
+	// might have missed the setting or changed it.
 	peersIgnoreQuorum bool
 }
 
@@ -172,21 +171,19 @@ func (l *Node) haveMissedOrdersEnded() bool {
 	return m.lastOutOfRisk > m.lastPartitionRisk || l.Now.Mono > m.lastPartitionRisk+m.longest
 }
 
-// noteEndOfPartitionRisk records the current time if every order to fence this node that
-// another partition might have issued must have timed out by now. Without the recorded time,
-// those orders would count as pending again if the fencing timeouts were raised later. The
-// method does nothing while the local CIB might be outdated, because another partition might
-// have raised the timeouts already.
+// noteEndOfPartitionRisk records the time at which this node is known to be safe from fencing by another partition. The
+// node is safe once all fencing orders that it might have missed have timed out. The time is recorded so that those
+// orders do not count as pending again if the fencing timeouts are raised later. The method does nothing while the
+// local CIB might be outdated, because another partition might have raised the timeouts already.
 func (l *Node) noteEndOfPartitionRisk() {
 	if m := &l.mailbox; m.wanted && l.haveMissedOrdersEnded() && !l.Stale && !l.mayLackWrites() {
 		m.lastOutOfRisk = l.Now.Mono
 	}
 }
 
-// hasPendingFencing reports whether the fencing history shows an unfinished fencing of this
-// node. The history is the only reliable source. This controller might have missed the DC's
-// command to run the fence device, and it cannot simply wait out the configured fencing
-// delays, because a client can request a longer delay.
+// hasPendingFencing reports whether the fencing history shows an unfinished fencing of this node. The history is the
+// only reliable source. This controller might have missed the DC's command to run the fence device. Waiting for the
+// configured fencing delays to pass is not enough either, because a client can request a longer delay.
 func (l *Node) hasPendingFencing() bool {
 	return slices.ContainsFunc(l.Fences.History(l.name), func(e fencing.Event) bool {
 		return e.State == fencing.StatePending && e.Action != "on"
@@ -202,10 +199,9 @@ func (l *Node) NoteMissedOrders() { l.mailbox.lastPartitionRisk = l.Now.Mono }
 // NoteReturningMembers checks whether a member that returns from another partition might have
 // begun to fence this node. Call it for each membership change of the process group.
 //
-// If one change lists a member as both leaving and joining, that member has been in another
-// ring in between. The method assumes that the other ring has begun to fence this node, unless
-// that ring certainly lacked the quorum to do so. That is certain if fencing requires quorum,
-// and the members that stayed with this node have quorum even without a quorum device.
+// If one change lists a member as both leaving and joining, that member has been in another ring in between. The method
+// normally assumes that the other ring has begun to fence this node. It rules that out only if two conditions hold:
+// fencing requires quorum, and the members that stayed with this node have quorum even without a quorum device.
 func (l *Node) NoteReturningMembers(cc *messaging.ConfigChange) {
 	var returned bool
 	var stayedVotes uint32
@@ -320,8 +316,9 @@ func (l *Node) checkSBDWatcher(d fencing.Device, target string, sawOrder bool) e
 	return nil
 }
 
-// mayPeersSurviveWithoutDisks reports whether the absent nodes could keep running after they have lost the SBD disks. They
-// do so if they have quorum and believe that no other partition can fence them; see [Node.notePartitionRisk].
+// mayPeersSurviveWithoutDisks reports whether the absent nodes could keep running after they have lost the SBD disks.
+// They keep running if they have quorum and believe that no other partition can fence them; see
+// [Node.notePartitionRisk].
 func (l *Node) mayPeersSurviveWithoutDisks() bool {
 	q := &l.Quorum
 	return !q.Quorate && !slices.Contains(q.Flags, "2Node") && !l.mailbox.peersIgnoreQuorum && l.mayHaveQuorumWithout(q.TotalVotes)

@@ -117,8 +117,8 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 // takes the same values as a self-fencing record, except that a duration stands for the
 // watchdog's timeout.
 //
-// A node that leaves with active resources retracts its promise at once. Such a node makes no
-// allowance for nodes that might miss the retraction; see [Node.mayHaveVotingRival].
+// A node that leaves with active resources retracts its promise at once. It does so even if other nodes might miss the
+// retraction; see [Node.mayHaveVotingRival].
 func (l *Node) wantedPromise(m method) string {
 	timeout := cmp.Or(l.watchdog.armed, l.watchdog.promised)
 	switch {
@@ -183,8 +183,8 @@ func (l *Node) writeRecord(key recordKey, value string) {
 // A node with quorum refuses starts if the other nodes rely on a self-fencing method that does
 // not work on this node.
 //
-// A node without quorum cannot retract its self-fencing records, so that rule does not apply.
-// The node follows no-quorum-policy instead, but still refuses starts in three cases:
+// A node without quorum follows no-quorum-policy instead, because such a node cannot retract its self-fencing records.
+// It still refuses starts in three cases:
 //
 //   - The node's watchdog is armed or is going to be armed.
 //   - The policy is "ignore", fencing is enabled, and the other nodes expect this node's watchdog to be armed. If they

@@ -33,10 +33,10 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	if n == nil || n.RemoteFenced || isFenced || l.IsRemoteCutOff(r.name) {
 		return names
 	}
-	// The CIB does not show that the node was fenced. It might have been fenced anyway,
-	// because the record is missing if the DC ran an older release or if a backup of the CIB
-	// was restored. If the cluster has recovered one of the node's resources elsewhere, the
-	// node must have been fenced. Return only such resources.
+	// The CIB does not show that the node was fenced. The node might have been fenced anyway. The record of a fencing
+	// is missing if the DC ran an older release, or if a backup of the CIB was restored. If the cluster has recovered
+	// one of the node's resources elsewhere, the node must have been fenced. Return only the resources that were
+	// recovered elsewhere.
 	known := history.NewNode(r.name, r.name)
 	known.Restore(snap, nil)
 	return slices.DeleteFunc(names, func(id string) bool {

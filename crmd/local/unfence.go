@@ -11,11 +11,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Before a DC fences a node, the DC waits for any fence agent that is still unfencing that node. Any controller
-// can become the DC, so every controller has to know of each running unfencing. Sending the unfencing order to all
-// nodes is not enough. The ring could deliver the order to the node that has to run the agent, and then break
-// before the other nodes receive the order. A node therefore starts the agent only after all other controllers
-// have acknowledged the order.
+// Before a DC fences a node, the DC waits for any fence agent that is still unfencing that node. Any controller can
+// become the DC, so every controller has to know of each running unfencing. Sending the unfencing order to all nodes is
+// not enough. The node that has to run the agent might receive the order, and the ring might then break before the
+// other nodes receive it. A node therefore starts the agent only after all other controllers have acknowledged the
+// order.
 
 // askWitnesses asks the other controllers to acknowledge an unfencing order, and returns those
 // controllers.

@@ -55,11 +55,10 @@ func (l *Node) mayHaveUnmanaged() bool {
 		slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool { return value.True(l.Seen.Attr(n.UUID(), "maintenance")) })
 }
 
-// DCIdle handles the announcement that the DC is idle. If no resource is unmanaged any longer,
-// this node stops assuming that an administrator might have started services by hand. That is
-// safe because an idle DC has run any probes that the administrator requested before ending
-// the maintenance. The announcement is ignored if this partition has no quorum, because the
-// nodes in the other partition might still be in maintenance.
+// DCIdle handles the announcement that the DC is idle. If no resource is unmanaged any longer, this node stops assuming
+// that an administrator might have started services by hand. That is safe, because the administrator may have requested
+// probes before ending the maintenance, and an idle DC has finished those probes. The announcement is ignored if this
+// partition has no quorum, because the nodes in the other partition might still be in maintenance.
 func (l *Node) DCIdle() {
 	if l.hasQuorum() && !l.Stale {
 		l.unmanaged.recent = l.mayHaveUnmanaged()
@@ -69,10 +68,10 @@ func (l *Node) DCIdle() {
 // mayMissManualStart reports whether this node might be running a service that an administrator started by hand,
 // while other nodes rely on this node's watchdog.
 //
-// A peer that has left cleanly is assumed not to rely on this node's watchdog, so that a cluster can be stopped
-// one node at a time. The assumption is safe because a leaving peer retracts this node's self-fencing record if
-// any resource is unmanaged; see [Node.retractsOnDeparture]. A fenced peer has had no chance to retract the
-// record. It is therefore assumed to rely on the watchdog if a quorum device could give it quorum.
+// A peer that has left cleanly is assumed not to rely on this node's watchdog, so that a cluster can be stopped one
+// node at a time. The assumption is safe because a leaving peer retracts this node's self-fencing record if any
+// resource is unmanaged; see [Node.retractsOnDeparture]. A fenced peer has had no chance to retract the record. Such a
+// peer is therefore assumed to rely on this node's watchdog if the peer could get quorum from a quorum device.
 func (l *Node) mayMissManualStart() bool {
 	if !l.unmanaged.recent || l.storedRecord(byWatchdog, l.uuid) == recordRetracted && !l.hasQuorum() {
 		return false
@@ -105,9 +104,9 @@ func (l *Node) warnOfUnguardedResources() {
 //   - An administrator might have started a service there by hand. No watchdog protects that service if the absent
 //     node has no running cluster stack or no quorum.
 //
-// A node is not added while it is being fenced, so that a fencing that began before the
-// maintenance can complete. A node is not removed when a CIB merge turns maintenance mode off,
-// because the other partition might have been in maintenance earlier during this cold start.
+// A node is not added to the list while it is being fenced. This lets a fencing complete if it began before the
+// maintenance. A node stays on the list even if a CIB merge turns maintenance mode off, because the other partition
+// might have been in maintenance earlier during this cold start.
 func (l *Node) noteUnseenNodes() {
 	for _, n := range l.Peers.All() {
 		switch id := n.UUID(); {
@@ -125,11 +124,10 @@ func (l *Node) wasUnseenInMaintenance(n *peer.Node) bool {
 	return l.unmanaged.unseen[n.UUID()] && !l.mayLackWrites()
 }
 
-// retractsOnDeparture reports whether this controller, before it exits, must retract the
-// watchdog self-fencing record of node n. That is necessary if too few controllers would
-// remain to retract the record later. Otherwise, node n could stop its cluster stack and
-// disarm its watchdog while an unmanaged resource keeps running. The nodes that had already
-// left would not learn of this, and would keep relying on the watchdog of n.
+// retractsOnDeparture reports whether this controller, before it exits, must retract the watchdog self-fencing record
+// of node n. That is necessary if too few controllers would remain to retract the record later. Without the retraction,
+// node n could later stop its cluster stack and disarm its watchdog while an unmanaged resource keeps running. The
+// nodes that have already left cannot learn of this, and would keep relying on the watchdog of n.
 //
 // The result can be true even if node n is itself shutting down with active resources. Node n
 // then retracts its own record, but might do so only after this controller has left.
@@ -161,10 +159,10 @@ func (l *Node) lagsBehindShutdownOrder() bool {
 	return !l.Stale && l.Record(l.Peers.Get(l.Cfg.Self)).Is(nodes.Stopping) && !l.requestsShutdown(l.uuid)
 }
 
-// mayBeRetractedByPeers reports whether peers that are shutting down might have retracted this
-// node's self-fencing record for the watchdog; see [Node.retractsOnDeparture]. If so, this
-// node must not set the record again yet. The peers must leave with the retraction in their
-// copies of the CIB, so this node waits until its writes can no longer reach them.
+// mayBeRetractedByPeers reports whether peers that are shutting down might have retracted this node's self-fencing
+// record for the watchdog; see [Node.retractsOnDeparture]. If so, this node must not set the record again yet. The
+// retraction must still be in the peers' copies of the CIB when they leave. This node therefore waits until its writes
+// can no longer reach those peers.
 func (l *Node) mayBeRetractedByPeers() bool {
 	votes, othersLeave := l.votesOfControllers(l.Cfg.Self, func(p *peer.Node) bool { return !l.requestsShutdown(p.UUID()) })
 	return othersLeave && l.areTooFew(votes) && l.mayHaveUnmanaged()

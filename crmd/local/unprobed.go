@@ -17,8 +17,8 @@ import (
 // would never learn that the resource is active. The node therefore cancels the monitor, and the scheduler orders
 // the monitor again after the probe.
 //
-// If a reload was in flight when the history was erased, the node discards the reload's result. A record of the
-// reload would prevent the probe in the same way, and would make a promoted instance count as unpromoted.
+// If a reload was in flight when the history was erased, the node discards the reload's result. Like a monitor's
+// record, a record of the reload would prevent the probe. It would also make a promoted instance count as unpromoted.
 
 // expectsActive reports whether op is a recurring operation of a resource that the DC considers active.
 func expectsActive(op lrmd.Op) bool {

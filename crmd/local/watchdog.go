@@ -59,10 +59,9 @@ type watchdog struct {
 	// The field "orders" lists the DC's commands to fence this node by its watchdog. A command is removed when the
 	// command expires, or when the reason for the fencing no longer exists.
 	orders []watchdogOrder
-	// timedOutWaits lets a watchdog fencing continue its wait across attempts, because the
-	// required wait may be longer than the timeout of one attempt. It maps the target of each
-	// timed-out attempt to the time at which this node began to wait. The next attempt counts
-	// from that time. An entry is removed when its target returns.
+	// timedOutWaits lets a new fencing attempt resume the wait for a target's watchdog. This is needed because the wait
+	// can be longer than the timeout of one attempt. The map holds the time at which this node began to wait for each
+	// target whose attempt has timed out. An entry is removed when its target returns.
 	timedOutWaits map[string]time.Duration
 	lastView      messaging.QuorumView // the quorum view at the last check of the waits
 	published     *watchdogReport      // what this controller last wrote to the CIB, or nil
@@ -85,9 +84,10 @@ func (w *watchdog) countsDown() bool { return w.armed > 0 || w.failedArmed }
 // hasFailed reports whether the watchdog is known to be unusable.
 func (w *watchdog) hasFailed() bool { return w.armed == 0 && w.note != "" }
 
-// A watchdogOrder is a command to stop feeding this node's watchdog. The command expires once the fencing has
-// timed out and the watchdog should already have fired. The expiry is needed because a node is not always reset,
-// for example if its watchdog was not armed yet. Without the expiry, such a node would never return to service.
+// A watchdogOrder is a command to stop feeding this node's watchdog. The command expires once the fencing has timed out
+// and the watchdog should already have fired. The expiry is needed because the command does not always lead to a reset.
+// For example, the watchdog might not have been armed yet. Without the expiry, such a node would never return to
+// service.
 type watchdogOrder struct {
 	run     wire.FenceRun
 	expires time.Duration
@@ -146,11 +146,10 @@ func (l *Node) isArmed() bool {
 // wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog
 // should have.
 //
-// The node retracts the record before it changes the watchdog's timeout, because the watchdog
-// ends up disarmed if the device rejects the new timeout. The change is postponed while the
-// node is being fenced, or while another partition could miss the retraction (see
-// [Node.mayHaveUninformedRival]). The node then keeps both the record and the old timeout, so
-// that the other nodes can still fence it.
+// The node retracts the record before it changes the watchdog's timeout. The reason is that the device might reject the
+// new timeout, which leaves the watchdog disarmed. The change is postponed while the node is being fenced, or while
+// another partition could miss the retraction (see [Node.mayHaveUninformedRival]). The node then keeps both the record
+// and the old timeout, so that the other nodes can still fence it.
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
 	changesTimeout := w.armed > 0 && w.armed != timeout && !w.isBeingFenced() && !l.mayHaveUninformedRival(l.receivesWrites)
@@ -204,8 +203,8 @@ func (l *Node) watchdogTick() {
 //     the nodes in the other partition would then still expect a reset.
 //   - Feeding the watchdog of an idle node that believes that it has quorum. An order to start a resource might be on
 //     its way.
-//   - Arming the watchdog. Otherwise a node that boots without quorum, and finds a resource that it cannot stop, would
-//     be reset after every boot.
+//   - Arming the watchdog. A node might boot without quorum and find a resource that it cannot stop. If that node armed
+//     its watchdog, it would be reset after every boot.
 func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
@@ -240,10 +239,10 @@ func (l *Node) logWithheldFeed(why string) {
 	}
 }
 
-// mustAwaitOffer reports whether a restarted controller must wait for the DC's join offer before the controller
-// feeds a watchdog that is already armed. If every new controller fed the watchdog at once, a node whose
-// controller keeps crashing could never be fenced. The DC sends no offer to a controller that keeps crashing, so
-// the watchdog resets that node.
+// mustAwaitOffer reports whether a restarted controller has to wait for the DC's join offer before it feeds the
+// watchdog. The rule applies only if the watchdog is already armed. If every new controller fed the watchdog at once, a
+// node whose controller keeps crashing could never be fenced. The DC sends no offer to a controller that keeps
+// crashing, so the watchdog resets that node.
 //
 // No offer can arrive while there is no DC or the ring delivers no messages. In those cases the wait ends after
 // maxElectionWait, or sooner if the watchdog's timeout is short. The controller then feeds the watchdog as long as its
@@ -288,7 +287,7 @@ func (l *Node) Fed(ev step.Fed) {
 		if w.note != ev.Err.Error() {
 			l.Log(step.Error, "this node cannot be fenced by its watchdog", "why", ev.Err.Error())
 		}
-		w.armed, w.note = 0, ev.Err.Error() // The promise stands until the other nodes know of the failure.
+		w.armed, w.note = 0, ev.Err.Error() // Keep w.promised until the other nodes know of the failure.
 	}
 	w.failedArmed = ev.Timeout > 0 && w.armed == 0 && (wasArmed > 0 || w.failedArmed)
 	if w.armed != wasArmed && !l.leaving {
@@ -507,9 +506,9 @@ func (l *Node) notePartitionRisk() {
 	}
 }
 
-// isAnyNodeAbsent reports whether a node is missing from the ring. Without a nodelist, the quorum view lists only
-// the members, so an absent node shows up only as missing votes. The missing votes could also belong to a quorum
-// device, so they count only if this controller also knows of a node that is outside the ring.
+// isAnyNodeAbsent reports whether a node is missing from the ring. Without a nodelist, the quorum view lists only the
+// members, so an absent node shows up only as missing votes. Missing votes could also be those of a quorum device. They
+// therefore indicate an absent node only if this controller knows of a node that is outside the ring.
 func (l *Node) isAnyNodeAbsent() bool {
 	q := &l.Quorum
 	return slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return !n.Member }) ||

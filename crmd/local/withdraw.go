@@ -34,8 +34,8 @@ var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because
 //     administrator might have started that resource on this node. If the node left, a later refresh would report
 //     success without having probed this node.
 //
-// The second case does not apply if the DC is waiting for an action on the node, or believes
-// that a managed resource runs there. Withdraw then treats the node as if it had active
+// A node without active resources is not always allowed to stay. The DC might be waiting for an action on the node, or
+// might believe that a managed resource runs there. In either case, Withdraw treats the node as if it had active
 // resources.
 func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
@@ -117,8 +117,8 @@ func (l *Node) mayHoldResources() bool { return len(l.accepted) > 0 || l.needsWa
 // needsWatchdog reports whether a resource might be active on this node or is about to start. Unlike
 // mayHoldResources, it ignores probes and monitors that are in progress, because those operations start nothing.
 //
-// If probes counted, the watchdog would reset an idle node that runs a slow probe without quorum. In a cold start,
-// that could happen to the first node that boots.
+// If probes were included, an idle node without quorum would be reset by its watchdog during a slow probe. In a cold
+// start, that could happen to the first node that boots.
 func (l *Node) needsWatchdog() bool {
 	for _, op := range l.accepted {
 		if op.Action != "monitor" {

@@ -11,11 +11,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// onWatchdogUse arranges for renew to be called whenever the node would be reset if this
-// controller stalled. It does so by wrapping two functions in cfg. The first wrapper calls
-// renew after the watchdog has been fed. The second wrapper calls renew if the executor
-// reports that it is watching SBD disks. Whenever those disks are slow, the executor needs the
-// controller's reports to avoid a reset.
+// onWatchdogUse arranges for renew to be called whenever the node would be reset if this controller stalled. It does so
+// by wrapping two functions in cfg. The first wrapper calls renew after the watchdog has been fed. The second wrapper
+// calls renew if the executor reports that it is watching SBD disks. A stall matters in that case too: while those
+// disks are slow, the executor resets the node unless the controller keeps reporting that the node is healthy.
 func onWatchdogUse(cfg *engine.Config, renew func()) {
 	feed, vouch := cfg.Feed, cfg.Vouch
 	cfg.Feed = func(ctx context.Context, timeout time.Duration) (string, error) {

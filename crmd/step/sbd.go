@@ -8,9 +8,8 @@ import "time"
 // Vouch tells the executor whether this node may keep running without its SBD disks. The
 // result arrives as a [Vouched] event.
 type Vouch struct {
-	// The Sound field is set if this node is certainly not being fenced. The controller's I/O
-	// code clears the field before passing it to the executor, unless the messaging daemon
-	// confirms that the node has quorum.
+	// The Sound field is set if this node is certainly not being fenced. The controller's I/O code passes a true value
+	// on to the executor only if the messaging daemon confirms that the node has quorum.
 	Sound bool
 	// DecidedAt is when the controller's state machine created this action. The code that executes the action must
 	// drop the action if this time is too long ago.

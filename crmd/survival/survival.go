@@ -110,9 +110,9 @@ type Regression struct {
 	Resources []string
 }
 
-// Regressions finds the failures that a configuration change would make harmful. It returns each failure that a
-// resource survives with the current CIB but would not survive with the changed CIB. Resources that the change
-// deliberately stops or makes unmanaged are ignored.
+// Regressions finds the failures that a configuration change would make harmful. It returns a failure if some resource
+// survives that failure with the current CIB, but not with the changed CIB. Resources that the change deliberately
+// stops or makes unmanaged are ignored.
 func Regressions(in Input, next *etree.Element) ([]Regression, error) {
 	before, err := newBaseline(in)
 	if err != nil {

@@ -62,10 +62,9 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 // have not been unfenced yet. The list is sent to all controllers. If a listed node is running
 // resources, that node resets itself.
 //
-// The list omits a node that has lost its disk access without being fenced. Such a node does
-// not need to reset itself, because the CIB still has its resource history. The DC can
-// therefore see which resources are running there, and postpones the unfencing until they have
-// stopped.
+// A node can also lose its disk access without being fenced, and the list omits such a node. That node does not need to
+// reset itself, because the CIB still has its resource history. The DC can therefore see which resources are running
+// there, and postpones the unfencing until they have stopped.
 func (c *Cluster) AwaitingUnfencing() []string {
 	var names []string
 	for _, n := range c.Peers.All() {

@@ -47,8 +47,8 @@ func (c *Cluster) CIBWaitLeft() time.Duration {
 // DistrustsCIB reports whether the DC's copy of the CIB might be outdated. If so, the DC must not start or promote
 // resources, and must not fence nodes.
 //
-// If the cluster is allowed to run without a majority of its nodes, the result becomes false again after cibWait.
-// Such a cluster already accepts the risk of an outdated CIB whenever the other nodes are switched off.
+// If the cluster is allowed to run without a majority of its nodes, the result becomes false again after cibWait. Such
+// a cluster also runs when the other nodes are switched off, so it accepts the risk of an outdated CIB anyway.
 func (c *Cluster) DistrustsCIB() bool {
 	return c.CIBCheck.failedSince.Set && (c.CIBWaitLeft() > 0 || c.needsMajority())
 }

@@ -58,9 +58,9 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 //   - The target has rebooted, but a poison pill prevents the target from starting its controller.
 //   - This partition is known to lack quorum, so it recovers no resources on the basis of the result. When quorum
 //     returns, the partition marks its information about other nodes as unverified.
-//   - This node had quorum when the fencing was ordered, and watchdog fencing is not configured. Another partition
-//     must fence this node before it starts any resource. This controller is still running, so that has not happened.
-//     The argument does not hold for watchdog fencing, which leaves an idle node running.
+//   - This node had quorum when the fencing was ordered, and watchdog fencing is not configured. Another partition must
+//     fence this node before it starts any resource. This controller is still running, so no other partition has fenced
+//     this node. That reasoning fails for watchdog fencing, which leaves an idle node running.
 func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 	devices := c.Devices("")
 	switch {
@@ -77,10 +77,9 @@ func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 // the ring, but has not started its controller yet. A poison pill prevents a booting node from
 // starting its controller; see [nodes.Report.CoversReturn].
 //
-// The caller must accept such a fencing as successful. Normally the caller would reject it,
-// because the target's return to the ring can look like a merge with a partition that had
-// quorum. But a retry would only write another poison pill and leave the target in the same
-// state, so the fencing could never succeed.
+// The caller must accept the fencing of such a node as successful. The node's return to the ring can look like a merge
+// with a partition that had quorum, which normally invalidates a fencing result. But a retry only writes another poison
+// pill and leaves the node in the same state, so no retry could ever succeed.
 func (c *Cluster) isHeldByPill(e fencing.Event) bool {
 	n := c.Peers.ByName(e.Target)
 	orderedAt, ordered := c.Fences.OrderedAt(e.ID)

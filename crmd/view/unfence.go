@@ -54,11 +54,10 @@ func (c *Cluster) EndsCutOff(e fencing.Event) bool {
 		(strings.HasPrefix(e.Client, fencing.Controller) || c.CutsOff(e.Device) && c.isPresent(e.Target))
 }
 
-// HasCutOff reports whether a successful fencing might only have revoked the target's storage
-// or network access, and left the target running. The result is true if the fencing level
-// includes any storage or network fencing device. Other devices in the level do not change the
-// result, because the configuration does not show whether they power off the machine or merely
-// check a condition.
+// HasCutOff reports whether a successful fencing might only have revoked the target's storage or network access, and
+// left the target running. The result is true if the fencing level includes any storage or network fencing device. This
+// holds even if the level has other devices too. The configuration does not show whether those devices power off the
+// machine or merely check a condition.
 func (c *Cluster) HasCutOff(e fencing.Event) bool { return len(c.cuttingLevels(e)) > 0 }
 
 // cuttingLevels returns the storage or network fencing levels that might have produced the fencing result e. A
@@ -103,11 +102,10 @@ func (c *Cluster) Rival() string {
 	return ""
 }
 
-// isOutOfAction reports whether an absent node is certainly not using the shared disks. The
-// result is true for a node that was shut down or switched off. Such a node might have booted
-// again in another partition, but it cannot have regained its disk access. It has to assume
-// that this partition is running resources, and therefore does not unfence itself; see
-// [Cluster.Rival].
+// isOutOfAction reports whether an absent node is certainly not using the shared disks. The result is true for a node
+// that was shut down or switched off. Such a node might have booted again in another partition, but it cannot have
+// regained its disk access. The node has to assume that this partition is running resources, so the node does not
+// unfence itself; see [Cluster.Rival].
 func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	switch r := c.Record(n); {
 	case !r.ExpectedDown():
@@ -129,9 +127,9 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 // reservation of another node. A device is assumed to use reservations if its "on" action has to run on the target
 // node.
 //
-// Second, all current members must have been running when the fenced node left. The fenced node cannot know about
-// a member that started later, and might believe that this member is still shut down. The fenced node could then
-// wrongly conclude that unfencing itself is safe.
+// Second, all current members must have been running when the fenced node left. If a member started later, the fenced
+// node might believe that this member is still shut down. The fenced node could then wrongly conclude that it is safe
+// to restore its own disk access.
 func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
 	cameLater := func(n *peer.Node) bool { return n.Online() && !c.Record(n).SawLeave(r) }
 	return c.usedReservation(r.Report().Event) && !slices.ContainsFunc(c.Peers.All(), cameLater)
@@ -146,11 +144,10 @@ func (c *Cluster) usedReservation(e fencing.Event) bool {
 	return len(levels) > 0 && !slices.ContainsFunc(levels, lacksReservation)
 }
 
-// MayHaveLostRace reports whether this partition might have lost a storage fencing race. The
-// argument e is this partition's attempt to fence another node. If the quorum rules let two
-// partitions fence each other, the other node might have revoked this partition's disk access
-// at the same time. That is ruled out if the attempt has revoked the other node's disk
-// reservation; see [Cluster.wonRaceAgainst].
+// MayHaveLostRace reports whether this partition might have lost a storage fencing race. The argument e is this
+// partition's attempt to fence another node. If the quorum rules let two partitions fence each other, the other node
+// might have revoked this partition's disk access at the same time. This partition cannot have lost if the attempt has
+// revoked the other node's disk reservation; see [Cluster.wonRaceAgainst].
 func (c *Cluster) MayHaveLostRace(e fencing.Event) bool {
 	return e.Action != "on" && c.MayHaveRivals() &&
 		(e.State == fencing.StateFailed || e.State == fencing.StateSuccess && !c.usedReservation(e))

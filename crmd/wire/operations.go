@@ -20,10 +20,9 @@ type JoinConfirm struct {
 	// version after that write.
 	Written bool
 	Version string
-	// The Unfenced field holds the transient attributes that record the member's last
-	// unfencing. The DC uses the field to restore these attributes if the CIB has lost them.
-	// The member sets the field only if it can ask each of its unfencing devices whether it
-	// has been fenced since.
+	// The Unfenced field holds the transient attributes that record the member's last unfencing. The DC uses the field
+	// to restore these attributes if the CIB has lost them. The member sets the field only if it can verify its own
+	// disk access by querying each of its unfencing devices.
 	Unfenced *Unfencing `codec:",omitempty"`
 }
 

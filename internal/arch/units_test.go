@@ -126,7 +126,8 @@ func TestMessagingDaemonGetsMinimalPrivileges(t *testing.T) {
 		partition = "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4-part1"
 	)
 	disk := func(path, more string) string {
-		return "quorum {\n  device {\n    model: disk\n    disk {\n      interval: 500\n      path: " + path + " \n    }\n" + more + "  }\n}\nlogging {\n  path: /dev/sda\n}\n"
+		return "quorum {\n  device {\n    model: disk\n    disk {\n      interval: 500\n      path: " + path + " \n    }\n" +
+			more + "  }\n}\nlogging {\n  path: /dev/sda\n}\n"
 	}
 	for _, c := range []struct{ conf, capabilities, want string }{
 		{"totem {\n  version: 2\n}\n", every, ""},

@@ -24,10 +24,9 @@ import (
 // The controller therefore holds a file lock during the drain, and the other daemons wait for
 // that lock before they stop. The kernel releases the lock when the controller exits.
 
-// drainPollInterval is how often a daemon checks whether the drain has ended. At each check,
-// the daemon also asks systemd to extend its stop timeout. The interval is short because
-// reloading systemd discards the extension. A new request must already be queued when the
-// reload ends, or the timeout could expire.
+// drainPollInterval is how often a daemon checks whether the drain has ended. At each check, the daemon also asks
+// systemd to extend its stop timeout. The interval is short because a reload of systemd discards the extension. The
+// daemon's next request for an extension must already be queued when the reload ends, or the stop timeout could expire.
 const drainPollInterval = 20 * time.Millisecond
 
 func (e *Env) drainLock() string { return filepath.Join(e.Paths.RunDir(), "draining") }

@@ -66,14 +66,13 @@ func (n *notifier) sendWaiting(waitsFor string) {
 	n.send(fmt.Sprintf("STATUS=%s\nEXTEND_TIMEOUT_USEC=%d", text, StopExtension.Microseconds()))
 }
 
-// KillIfHung starts a timer that kills the process if it goes slightly longer than one
-// watchdog interval without passing its health check. It does nothing if no systemd watchdog
-// is configured. Call it at startup, because the daemon may hang before it is told to stop.
+// KillIfHung starts a timer that kills the process if the health check stops succeeding. The timer fires slightly more
+// than one watchdog interval after the last successful check. KillIfHung does nothing if no systemd watchdog is
+// configured. Call it at startup, because the daemon may hang before it is told to stop.
 //
-// The timer detects hangs during shutdown in a daemon that has a long stop timeout. systemd's
-// own watchdog cannot do that, because systemd turns it off when the unit begins to stop, and
-// again at every reload. A short stop timeout that the daemon keeps extending would not work
-// either, because a reload discards the extension.
+// The timer detects hangs during shutdown in a daemon that has a long stop timeout. systemd's own watchdog cannot do
+// that, because systemd turns it off when the unit begins to stop, and again at every reload. Nor can the daemon use a
+// short stop timeout and keep extending it, because a reload discards the extension.
 func (e *Env) KillIfHung() {
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil || interval == 0 {

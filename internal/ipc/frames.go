@@ -384,10 +384,10 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
-		// Take the timestamp after the write rather than before it. The next message is
-		// batched only if it follows this timestamp closely. The write can wake a
-		// high-priority reader that preempts this thread. If that pause were included in the
-		// interval, the messages of a burst would seem far apart and would not be batched.
+		// Take the timestamp after the write rather than before it. The next message is batched only if it follows this
+		// timestamp closely. The write can wake a high-priority reader that preempts this thread. A timestamp from
+		// before the write would add that pause to the gap between messages. The messages of a burst would then seem
+		// too far apart to be batched.
 		w.last = time.Now()
 	}
 	defer w.mu.Unlock()

@@ -26,8 +26,8 @@ type quickConn struct {
 	blocking bool // the current write waits until the socket has room
 }
 
-// The constant "short" is the size limit in bytes for a transfer that uses a raw system call. The size of a read
-// is not known in advance, so the size of the previous read is compared with the limit instead.
+// The constant "short" is the size limit in bytes for a transfer that uses a raw system call. The size of a read is not
+// known in advance, so a read uses a raw system call if the previous read was within the limit.
 const short = 16 << 10
 
 // A transfer is a read or write in progress.

@@ -40,11 +40,10 @@ const (
 	// unknown is recorded in place of a node's key if an unfencing with a new key has begun and has not succeeded
 	// yet.
 	unknown Key = "unknown"
-	// unknownPosition is recorded in place of a node's key if the node was unfenced after it
-	// had moved to another position in the nodelist. The key is derived from the position, so
-	// the node's new key used to belong to another node. If that key already holds the disk
-	// reservation, fence_scsi silently skips the registration. It is therefore unknown whether
-	// the unfencing registered the new key.
+	// unknownPosition is a placeholder for a node's key. It is recorded if the node moves to another position in the
+	// nodelist and is then unfenced. The key is derived from the position, so the node's new key used to belong to
+	// another node. If that key already holds the disk reservation, fence_scsi silently skips the registration. It is
+	// therefore unknown whether the unfencing registered the new key.
 	unknownPosition = positionPrefix + unknown
 )
 
@@ -144,9 +143,8 @@ func (r Record) Complete(u Use, configured []Use) {
 	}
 }
 
-// NeedsUnfencing reports whether the node has registered an outdated key that another
-// unfencing would replace. A key is outdated if no configured device would revoke it when
-// fencing the node.
+// NeedsUnfencing reports whether the node has registered an outdated key, and a new unfencing can replace that key. A
+// key is outdated if no configured device would revoke it when fencing the node.
 func (r Record) NeedsUnfencing(configured []Use) bool {
 	for _, u := range configured {
 		for _, disk := range u.Disks {
@@ -159,10 +157,9 @@ func (r Record) NeedsUnfencing(configured []Use) bool {
 	return false
 }
 
-// Check returns an error if a fencing would try to revoke the wrong key, that is, a key that the node has not
-// registered. If the record does not list a disk, the disk's name might be another path to a listed disk. Check
-// therefore accepts any of the node's recorded keys for such a disk. If the record is empty, Check accepts every
-// key.
+// Check returns an error if the node has not registered the key in u. A fencing with u would then try to revoke the
+// wrong key. If the record does not list a disk, the disk's name might be another path to a listed disk. Check
+// therefore accepts any of the node's recorded keys for such a disk. If the record is empty, Check accepts every key.
 func (r Record) Check(u Use) error {
 	for _, disk := range u.Disks {
 		registered := slices.Sorted(maps.Values(r))

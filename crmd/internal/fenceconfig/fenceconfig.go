@@ -32,11 +32,10 @@ type Tracker struct {
 	announced map[messaging.MemberID]cib.Version
 }
 
-// Observe records the local CIB, and reports whether the caller has to announce the CIB's
-// version to the other controllers. An announcement is needed if the fencing configuration has
-// changed. It is also needed if the CIB has gone back to a version below the last announced
-// one. Without a new announcement, the other controllers would keep waiting for the discarded
-// version.
+// Observe records the local CIB, and reports whether the caller has to announce the CIB's version to the other
+// controllers. An announcement is needed if the fencing configuration has changed. An announcement is also needed if
+// the CIB has been rolled back to a version that is older than the last announced version. Without a new announcement,
+// the other controllers would keep waiting for the discarded version.
 func (t *Tracker) Observe(root *etree.Element, version cib.Version) bool {
 	version.NumUpdates = 0
 	maps.DeleteFunc(t.announced, func(_ messaging.MemberID, v cib.Version) bool { return v.Compare(version) <= 0 })
@@ -61,8 +60,8 @@ func (t *Tracker) Announced(from messaging.MemberID, version, local cib.Version)
 	t.announced[from] = version
 }
 
-// KeepOnly deletes the announcements of the controllers that are not among the given members. The CIB version that
-// such a controller announced might never reach this node.
+// KeepOnly keeps the announcements of the given members and deletes all others. Once a controller has left, this node
+// might never receive the CIB version that the controller announced.
 func (t *Tracker) KeepOnly(members []messaging.MemberID) {
 	maps.DeleteFunc(t.announced, func(m messaging.MemberID, _ cib.Version) bool { return !slices.Contains(members, m) })
 }

@@ -47,9 +47,9 @@ func (c *crashHistory) beginGrace(now time.Duration) {
 
 func (c *crashHistory) joined() { c.unjoined, c.grace = 0, Mark{} }
 
-// GrantGrace starts a grace period for a node that is in the ring, but whose controller has not been seen. A new
-// DC calls this method because it might have missed a recent crash. The node's controller might have died just
-// before the DC's own controller started.
+// GrantGrace starts a grace period for a node that is in the ring, but whose controller has not been seen. A new DC
+// calls this method because the node's controller might have crashed just before the DC's own controller started. The
+// DC would not have seen such a crash.
 func (r *Record) GrantGrace(now time.Duration) {
 	if r.Is(Pending, Booting) && r.inRing {
 		r.crashes.beginGrace(now)
@@ -99,10 +99,10 @@ func (r *Record) NoteOperations(summary string) (changed bool) {
 //   - The controller has died at least twice without completing a join in between, and the grace period has expired.
 //   - The controller has died crashLimit times within crashWindow.
 //
-// If fencing is disabled, the second case is handled differently. The DC first evacuates the
-// node, that is, moves all resources away. The crash loop begins only if the evacuation stops
-// making progress. The evacuation is skipped if the last controller ran for longer than the
-// grace period, because the DC then has enough time to manage the node between crashes.
+// If fencing is disabled, crashLimit deaths within crashWindow do not begin a crash loop at once. The DC first
+// evacuates the node, that is, moves all resources away. The crash loop begins only if the evacuation stops making
+// progress. The evacuation is skipped if the last controller ran for longer than the grace period, because the DC then
+// has enough time to manage the node between crashes.
 func (r *Record) CheckCrashLoop(now, grace time.Duration, fencing bool) (next Mark) {
 	c := &r.crashes
 	switch {

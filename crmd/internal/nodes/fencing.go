@@ -29,15 +29,14 @@ type Report struct {
 	// NeedsUnfencing is set if any device of the fencing level only revokes access, so the machine may still be
 	// running.
 	NeedsUnfencing bool
-	// ProvesIdle is set if the fencing result proves that no resources are running on the node, even if the
-	// machine was not reset. With such a result, the fencing can be confirmed while the node stays in the ring,
-	// provided that the node has no controller.
+	// ProvesIdle is set if the fencing result proves that no resources are running on the node, even if the machine was
+	// not reset. Such a fencing can be confirmed even while the node stays in the ring, as long as the node has no
+	// controller.
 	ProvesIdle bool
-	// CoversReturn is set if the fencing is still valid although the node has returned to the
-	// ring. This is the case if a poison pill was in the node's SBD slot when the node
-	// returned. A node that finds a pill at boot does not start its controller until the fence
-	// agent has finished, so it cannot have started resources. The fencing stays valid only as
-	// long as the node has no controller.
+	// CoversReturn is set if the fencing is still valid although the node has returned to the ring. This is the case if
+	// a poison pill was in the node's SBD slot when the node returned. If a node finds a pill at boot, it does not
+	// start its controller until the fence agent has finished. The node therefore cannot have started resources. The
+	// fencing stays valid only as long as the node has no controller.
 	CoversReturn bool
 	// LeaveBy is the deadline for the node to leave the ring. A machine that was really
 	// switched off leaves before this time. A node that leaves later has survived the fencing,
@@ -83,10 +82,9 @@ func (r *Record) hasLaterController() bool {
 	return r.hasController() && r.controller != r.report.controller
 }
 
-// endReport stops treating the node as fenced if the node's controller started after the fence
-// device reported success. Call it whenever a DC might have allowed that new controller to
-// join. A DC that did not know of the fencing might have unfenced the node and started
-// resources there.
+// endReport stops treating the node as fenced if the node's controller started after the fence device reported success.
+// Call it whenever a DC might have allowed that new controller to join. That DC might not have known of the fencing,
+// and might have unfenced the node and started resources on it.
 func (r *Record) endReport(now time.Duration) {
 	if r.hasLaterController() {
 		r.Apply(readmitted, now)
@@ -123,9 +121,9 @@ func (r *Record) Depart(in Input, now time.Duration) {
 	}
 }
 
-// confirmReport confirms an earlier fencing report. An unverified record stays unverified,
-// because the report says nothing about what happened later. Since the report, the node might
-// have joined another partition and been lost again, which would require a new fencing.
+// confirmReport confirms an earlier fencing report. If the node's record is marked as unverified, the mark stays,
+// because the report says nothing about later events. After the report, the node might have joined another partition
+// and then been lost again. In that case the node needs a new fencing.
 func (r *Record) confirmReport(in Input, now time.Duration) {
 	unverified, outdated := r.isUnverified, r.isOutdated
 	r.Apply(in, now)

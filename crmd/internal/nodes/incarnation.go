@@ -73,11 +73,10 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	if in.Run != "" {
 		id.run = in.Run
 	}
-	// The node's transient attributes are kept if the node returns with the controller process
-	// named in previousRun. They should also be kept if a newer controller has already joined
-	// another partition, because they are valid there. If that might have happened, store the
-	// current controller in previousRun. Do this only if the node reports a boot ID, because
-	// the DC needs the ID to detect attributes from an earlier boot.
+	// The DC keeps a returning node's transient attributes only if the node's controller process matches previousRun.
+	// But the node might have joined another partition with a newer controller, and its attributes are then valid too.
+	// In that case, store the current controller in previousRun, so that the attributes are kept. This requires a boot
+	// ID from the node, because the DC needs the ID to detect attributes from an earlier boot.
 	if !id.isAway || id.mayHaveRejoined && in.Boot != "" {
 		id.previousRun, id.mayHaveRejoined = id.run, false
 	}
@@ -133,9 +132,8 @@ func (r *Record) Recovered(now time.Duration) bool {
 // LastBoot returns the boot ID that the node reported last, or "" if it reported none.
 func (r *Record) LastBoot() string { return r.identity.boot }
 
-// Boot returns the ID of the node's current boot. If fencing were requested now, this is the boot that the fencing
-// would end. Boot returns "" if the ID is unknown, for example because the node has reentered the ring and has not
-// reported its identity yet.
+// Boot returns the ID of the node's current boot. A fencing that is requested now applies to this boot. Boot returns ""
+// if the ID is unknown, for example because the node has reentered the ring and has not reported its identity yet.
 func (r *Record) Boot() string {
 	if r.identity.bootIDStale && r.inRing && r.identity.enteredAt >= r.Isolated.At {
 		return ""
@@ -145,9 +143,9 @@ func (r *Record) Boot() string {
 
 // BootedAt returns the time of the node's last known reboot, or 0.
 //
-// Without boot IDs this is a guess: a node that leaves the ring and returns with a new
-// controller may have rebooted. The guess can only make the cluster disregard a fencing
-// result. It never confirms a fencing.
+// If the node reports no boot ID, the time is a guess: the node is assumed to have rebooted if it leaves the ring and
+// returns with a new controller. A wrong guess is safe, because it can only make the cluster disregard a fencing
+// result. The guess is never used to confirm a fencing.
 func (r *Record) BootedAt() time.Duration {
 	id := r.identity
 	if id.boot == "" && id.isAway && r.hasController() && r.inRing && !id.voted {

@@ -17,8 +17,8 @@ import "time"
 // the node counts as fenced. This is safe under both explanations, because the node runs no
 // resources. In all other cases the node is fenced again.
 
-// lateAnswerLimit is how long after the loss of the target node a fence device may report
-// success and still count as the cause of the loss.
+// lateAnswerLimit is the longest allowed time between the loss of a node and a fence device's report of success. If the
+// report comes later, the device does not count as the cause of the loss.
 const lateAnswerLimit = 5 * time.Second
 
 // A lateReport is a successful result that arrived after its target had rebooted.
@@ -35,11 +35,10 @@ func (r *Record) MayGetResources(now time.Duration) { r.usedAt, r.usedBoot = now
 // own operations, the migration can continue after this node has rebooted.
 func (r *Record) MayGetMigration(now time.Duration) { r.migrationAt = now }
 
-// BeginProbe records that the DC has told the node to run a probe. If the node has rebooted
-// and rejoined since the last call of [Record.MayGetResources], BeginProbe undoes that call,
-// so the node again counts as having no resources. This is safe because the reboot has stopped
-// all resources on the node, and because a DC that orders a probe no longer relies on the old
-// operation history.
+// BeginProbe records that the DC has told the node to run a probe. The node may have rebooted and rejoined since the
+// last call of [Record.MayGetResources]. In that case BeginProbe undoes that call, and the node again counts as having
+// no resources. This is safe for two reasons. The reboot has stopped all resources on the node, and the probe shows
+// that the DC no longer relies on the old operation history.
 func (r *Record) BeginProbe() {
 	if r.Outlived(r.usedBoot) && !r.Away() {
 		r.usedAt = 0

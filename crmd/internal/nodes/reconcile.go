@@ -51,8 +51,8 @@ func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	}
 }
 
-// isContradicted reports whether to believe the CIB when this record shows the node as down
-// and the CIB entry does not.
+// isContradicted reports whether the CIB entry should override this record. It is called if the record shows the node
+// as down but the entry does not.
 func (r *Record) isContradicted(e Entry, replaced bool) bool {
 	if e.Remote && e.Up && r.recordedAsDown {
 		return true

@@ -55,8 +55,8 @@ type Record struct {
 	// isUnverified is set if the node may have joined another partition since the
 	// last change of state.
 	isUnverified bool
-	// isOutdated is set if other nodes may have had quorum without this controller since the last change of state. Such
-	// a record is also unverified.
+	// isOutdated is set if other nodes may have formed a quorum without this controller after the record's state last
+	// changed. Such a record is also unverified.
 	isOutdated bool
 	// goneAt is when the node's last controller left the group, or 0 if this controller has not seen that.
 	goneAt time.Duration
@@ -104,9 +104,8 @@ func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fence
 // down with no active resource, and the node cannot have joined another partition since.
 func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.isUnverified }
 
-// WasFenced reports whether the node was fenced and has not completed a join since. This
-// cannot be derived from the record's [State]. If a fenced node enters the ring and leaves
-// again, its state changes to [Stopped].
+// WasFenced reports whether the node was fenced and has not completed a join since. The record's [State] does not show
+// this, because the state changes to [Stopped] if a fenced node enters the ring and leaves again.
 func (r *Record) WasFenced() bool { return r.wasFenced }
 
 // SawLeave reports whether the controller of node r has witnessed the latest departure of the

@@ -34,14 +34,13 @@ func UnmanagedOrphans(cib *etree.Element, host Node, now time.Time) []string {
 	return ids
 }
 
-// controlID names a dummy resource without constraints that [NeverProbed] adds to the configuration. If the scheduler
-// does not probe even this resource, it cannot probe anything on the node.
+// controlID is the ID of a dummy resource that [NeverProbed] adds to the configuration as a control case. The resource
+// has no constraints. If the scheduler plans no probe for it, the scheduler cannot probe any resource on the node.
 const controlID = "self-stop-control"
 
-// NeverProbed returns the subset of ids that the scheduler would not probe on a node, even if
-// the node had no operation history. The node is normally "host". If "remote" is not empty,
-// the node is the remote node of that name, and its connection resource must be running on
-// "host".
+// NeverProbed returns the subset of ids that the scheduler would not probe on a node, even if the node had no operation
+// history. The node in question is "host", unless "remote" names a remote node. In that case, the remote node's
+// connection resource must be running on "host".
 //
 // The result is nil if the scheduler fails, or if it cannot probe anything on the node.
 func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now time.Time) []string {
