@@ -144,7 +144,7 @@ type QuorumView struct {
 	Nodes         []Node // members and configured nodes, sorted by ID
 	WaitForAll    bool   // quorum is withheld despite enough votes, until all nodes have been seen
 	Flags         []string
-	DeviceVotes   uint32 // the part of ExpectedVotes that belongs to the quorum device, whether or not it is cast
+	DeviceVotes   uint32 // the quorum device's share of ExpectedVotes, even if the device is not voting
 }
 
 // A Node is a ring member or a node in the configuration.

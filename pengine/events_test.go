@@ -46,7 +46,11 @@ func randomEvent(t *rapid.T, root *etree.Element) string {
 	case "ticket":
 		inject(simulate.Injections{Revoke: []string{"T"}})
 	case "standby", "shutdown", "health":
-		set := map[string][2]string{"standby": {"standby", "true"}, "shutdown": {"shutdown", "1799999000"}, "health": {"#health-disk", pick(t, "colour", "red", "yellow", "green")}}[kind]
+		set := map[string][2]string{
+			"standby":  {"standby", "true"},
+			"shutdown": {"shutdown", "1799999000"},
+			"health":   {"#health-disk", pick(t, "colour", "red", "yellow", "green")},
+		}[kind]
 		setTransient(simulate.NodeState(root, node, ""), set[0], set[1])
 	case "operation":
 		failOperation(t, c, inject)
@@ -55,7 +59,8 @@ func randomEvent(t *rapid.T, root *etree.Element) string {
 			pick(t, "option", "stop-all-resources", "maintenance-mode", "symmetric-cluster"), pick(t, "on", "true", "false"))
 	case "meta":
 		if p := somePrimitive(t, root); p != nil {
-			set := pick(t, "attribute", "target-role=Stopped", "target-role=Started", "is-managed=false", "maintenance=true", "priority=7", "allow-migrate=true")
+			set := pick(t, "attribute", "target-role=Stopped", "target-role=Started",
+				"is-managed=false", "maintenance=true", "priority=7", "allow-migrate=true")
 			for i := range set {
 				if set[i] == '=' {
 					setPair(p, "meta_attributes", document.ID(p)+"-meta", set[:i], set[i+1:])

@@ -108,11 +108,11 @@ func (w *clusterGenerator) states() string {
 		crmd, join := "online", "member"
 		member := true
 		switch rapid.IntRange(1, 10).Draw(w.t, "state") {
-		case 8: // never seen
+		case 8: // the node has never been seen
 			continue
-		case 9: // shut down cleanly
+		case 9: // the node has shut down cleanly
 			member, crmd, join = false, "offline", "down"
-		case 10: // lost
+		case 10: // the node was lost
 			member = false
 		}
 		fmt.Fprintf(&b, `<node_state id="%d" uname="%s" in_ccm="%t" crmd="%s" join="%s" expected="%s"/>`, i+1, n, member, crmd, join, join)
@@ -206,7 +206,7 @@ func (w *clusterGenerator) resources() string {
 			fmt.Fprintf(&b, `<primitive id="%s" class="ocf" provider="pacemaker" type="remote">%s<operations><op id="%s-mon" name="monitor" interval="10s"/></operations></primitive>`,
 				id, nvpairsXML("instance_attributes", id+"-i", "reconnect_interval", pick(t, "reconnect", "", "60s")), id)
 			w.inner = append(w.inner, id)
-			continue // connections get no constraints
+			continue // the generator creates no constraints for remote connections
 		}
 		w.tops = append(w.tops, id)
 	}
@@ -256,7 +256,8 @@ func (w *clusterGenerator) bundle(id string) string {
 		network = fmt.Sprintf(`<network control-port="%d"/>`, 9000+len(w.inner))
 	}
 	w.promoted[id] = promoted != ""
-	return fmt.Sprintf(`<bundle id="%s">%s<podman image="i" replicas="%s"%s/>%s%s</bundle>`, id, w.metaAttributes(id), pick(t, "replicas", "1", "2", "3"), promoted, network, inside)
+	return fmt.Sprintf(`<bundle id="%s">%s<podman image="i" replicas="%s"%s/>%s%s</bundle>`, id,
+		w.metaAttributes(id), pick(t, "replicas", "1", "2", "3"), promoted, network, inside)
 }
 
 func (w *clusterGenerator) score() string {
@@ -288,7 +289,8 @@ func (w *clusterGenerator) constraints() string {
 			fmt.Fprintf(&b, `<rsc_colocation id="%s" rsc="%s" with-rsc="%s" score="%s"%s%s%s/>`, id, z, a, w.score(),
 				w.maybeRole(a, ` with-rsc-role="Promoted"`), w.maybeRole(z, ` rsc-role="Promoted"`), pick(t, "attribute", "", "", "", ` node-attribute="rack"`))
 		case kind == "order":
-			fmt.Fprintf(&b, `<rsc_order id="%s" first="%s" then="%s" kind="%s"%s%s/>`, id, a, z, pick(t, "strict", "Mandatory", "Mandatory", "Mandatory", "Optional", "Serialize"),
+			fmt.Fprintf(&b, `<rsc_order id="%s" first="%s" then="%s" kind="%s"%s%s/>`, id, a, z,
+				pick(t, "strict", "Mandatory", "Mandatory", "Mandatory", "Optional", "Serialize"),
 				pick(t, "symmetrical", "", "", "", ` symmetrical="false"`), w.maybeRole(a, ` first-action="promote" then-action="start"`))
 		case kind == "set":
 			tag := pick(t, "set of", "rsc_colocation", "rsc_order")
@@ -303,9 +305,8 @@ func (w *clusterGenerator) constraints() string {
 	return b.String()
 }
 
-// maybeRole randomly decides whether a constraint gets a role attribute, whose XML is given in
-// "text". It returns that XML half of the time if the resource is promotable. In all other
-// cases it returns "".
+// maybeRole randomly decides whether a constraint gets a role attribute. The parameter "text" holds the attribute's
+// XML. If the resource is promotable, maybeRole returns that XML half of the time. In all other cases it returns "".
 func (w *clusterGenerator) maybeRole(rsc, text string) string {
 	if w.promoted[rsc] && oneIn(w.t, 2, "role") {
 		return text

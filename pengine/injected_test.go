@@ -67,7 +67,8 @@ const (
 func TestInvariantsDetectInjectedBugs(t *testing.T) {
 	for name, p := range map[string]injectedBug{
 		"an unmanaged resource is stopped": {
-			invariant: "managed", resources: strings.Replace(plainA, "/>", `><meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes></primitive>`, 1),
+			invariant: "managed", resources: strings.Replace(plainA, "/>",
+				`><meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes></primitive>`, 1),
 			states: historyXML("a", "start"), fault: insertAction("a", "stop", "node1"),
 		},
 		"a resource starts on a standby node":             {invariant: "node", resources: plainA, fault: insertAction("a", "start", "node3")},
@@ -89,19 +90,37 @@ func TestInvariantsDetectInjectedBugs(t *testing.T) {
 			invariant: "role", fault: insertAction("a", "promote", "node1"),
 			resources: `<clone id="c"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/></meta_attributes>` + plainA + `</clone>`,
 		},
-		"an ordered start runs too early":  {invariant: "order", resources: plainA + plainB, constraints: bAfter, fault: runFirst("b_start_0")},
-		"an ordered stop runs too early":   {invariant: "order", options: `<nvpair id="o2" name="stop-all-resources" value="true"/>`, resources: plainA + plainB, constraints: bAfter, states: historyXML("a", "start", "b", "start"), fault: runFirst("a_stop_0")},
+		"an ordered start runs too early": {invariant: "order", resources: plainA + plainB, constraints: bAfter, fault: runFirst("b_start_0")},
+		"an ordered stop runs too early": {
+			invariant:   "order",
+			options:     `<nvpair id="o2" name="stop-all-resources" value="true"/>`,
+			resources:   plainA + plainB,
+			constraints: bAfter,
+			states:      historyXML("a", "start", "b", "start"),
+			fault:       runFirst("a_stop_0"),
+		},
 		"a member of a group starts first": {invariant: "order", resources: `<group id="g">` + plainA + plainB + `</group>`, fault: runFirst("b_start_0")},
 		"a resource starts without its colocation primary": {
-			invariant: "colocation", resources: plainA + plainB, constraints: `<rsc_colocation id="l" rsc="b" with-rsc="a" score="INFINITY"/><rsc_location id="l2" rsc="a" node="node1" score="100"/>`,
-			fault: insertAction("b", "start", "node2"),
+			invariant: "colocation", resources: plainA + plainB,
+			constraints: `<rsc_colocation id="l" rsc="b" with-rsc="a" score="INFINITY"/><rsc_location id="l2" rsc="a" node="node1" score="100"/>`,
+			fault:       insertAction("b", "start", "node2"),
 		},
 		"a resource starts despite an anti-colocation": {
 			invariant: "apart", resources: plainA + plainB, states: historyXML("a", "start"),
 			constraints: `<rsc_colocation id="l" rsc="b" with-rsc="a" score="-INFINITY"/>`, fault: insertAction("b", "start", "node1"),
 		},
-		"a resource starts without its ticket": {invariant: "ticket", resources: plainA, constraints: `<rsc_ticket id="t" rsc="a" ticket="T"/>`, fault: insertAction("a", "start", "node1")},
-		"a resource starts without quorum":     {invariant: "quorum", resources: plainA, options: `<nvpair id="q" name="no-quorum-policy" value="stop"/>`, fault: insertAction("a", "start", "node1")},
+		"a resource starts without its ticket": {
+			invariant:   "ticket",
+			resources:   plainA,
+			constraints: `<rsc_ticket id="t" rsc="a" ticket="T"/>`,
+			fault:       insertAction("a", "start", "node1"),
+		},
+		"a resource starts without quorum": {
+			invariant: "quorum",
+			resources: plainA,
+			options:   `<nvpair id="q" name="no-quorum-policy" value="stop"/>`,
+			fault:     insertAction("a", "start", "node1"),
+		},
 		"a node is overloaded": {
 			invariant: "capacity", options: `<nvpair id="p" name="placement-strategy" value="utilization"/>`, fault: insertAction("a", "start", "node2"),
 			resources: strings.Replace(plainA, "/>", `><utilization id="u"><nvpair id="u1" name="cpu" value="9"/></utilization></primitive>`, 1),
@@ -128,7 +147,8 @@ func TestInvariantsDetectInjectedBugs(t *testing.T) {
 				if i == 1 {
 					lrm = `<lrm id="1"><lrm_resources>` + p.states + `</lrm_resources></lrm>`
 				}
-				fmt.Fprintf(&states, `<node_state id="%d" uname="node%d" in_ccm="%t" crmd="online" join="member" expected="member">%s</node_state>`, i, i, i != 4, lrm)
+				fmt.Fprintf(&states, `<node_state id="%d" uname="node%d" in_ccm="%t" crmd="online" join="member" expected="member">%s</node_state>`,
+					i, i, i != 4, lrm)
 			}
 			root := parse(t, fmt.Sprintf(`<cib have-quorum="%d" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o">%s<nvpair id="o1" name="enable-startup-probes" value="false"/></cluster_property_set></crm_config>`+
 				`<nodes>%s</nodes><resources><primitive id="fence" class="stonith" type="fence_dummy"/>%s</resources><constraints>%s</constraints></configuration><status>%s</status></cib>`,

@@ -158,7 +158,8 @@ func checkLimit(w *walk, a *graph.Action, r *status.Resource) string {
 		for p, role := range roles {
 			same := p.rsc == historyName(r) || top.Is(status.Unique) && status.StripInstance(p.rsc) == r.XMLID()
 			ends := w.plan.leaving[p] || w.c.FindNode(p.node).Unclean
-			if same && role >= least && (least == status.RolePromoted || !ends) && (a.Operation != "migrate_from" || p.node != a.Attr("CRM_meta_migrate_source")) {
+			if same && role >= least && (least == status.RolePromoted || !ends) &&
+				(a.Operation != "migrate_from" || p.node != a.Attr("CRM_meta_migrate_source")) {
 				n++
 			}
 		}
@@ -278,7 +279,8 @@ func checkOrder(w *walk, a *graph.Action, r *status.Resource) string {
 				if node != "" && n != node || on.Maintenance || w.plan.migrated[placement{historyName(m), n}] && m.Top(false).Variant == status.Clone {
 					continue
 				}
-				if m.Is(status.Managed) && !m.Is(status.Blocked) && on.Online && !on.Unclean && !w.c.FindNode(n).Unclean && !w.unsure[placement{historyName(m), n}] {
+				if m.Is(status.Managed) && !m.Is(status.Blocked) && on.Online && !on.Unclean &&
+					!w.c.FindNode(n).Unclean && !w.unsure[placement{historyName(m), n}] {
 					return fmt.Sprintf("%s stops before %s (%s)", r.ID, m.ID, o.id)
 				}
 			}
@@ -408,11 +410,10 @@ func checkQuorum(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// checkCapacity checks that starting a resource never exceeds a node's capacity. It ignores
-// the utilization of unmanaged resources, because the scheduler can overlook that utilization.
-// Like Pacemaker, the scheduler assigns resources one at a time. A resource that is assigned
-// before an unmanaged resource can therefore take capacity that the unmanaged resource is
-// already using.
+// checkCapacity checks that starting a resource never exceeds a node's capacity. It ignores the utilization of
+// unmanaged resources, because the scheduler can overlook that utilization. Like Pacemaker, the scheduler assigns
+// resources one at a time. If the scheduler assigns a managed resource first, it does not yet count the capacity that
+// an unmanaged resource is using. It can therefore give that capacity to the managed resource.
 func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || !isActivation(a) || w.c.Options.Placement == "default" {
 		return ""
@@ -441,7 +442,8 @@ func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 
 // checkFinalState checks the invariants that must hold after a graph has been executed completely.
 func (w *walk) checkFinalState() string {
-	if w.aborted || len(w.unfiredSynapses()) > 0 || slices.ContainsFunc(primitives(w.c), func(r *status.Resource) bool { return r.Is(status.Blocked) || !isFullyManaged(r) }) {
+	if w.aborted || len(w.unfiredSynapses()) > 0 || slices.ContainsFunc(primitives(w.c),
+		func(r *status.Resource) bool { return r.Is(status.Blocked) || !isFullyManaged(r) }) {
 		return "" // a blocked or unmanaged resource can block others
 	}
 	for _, r := range primitives(w.c) {
@@ -494,5 +496,6 @@ func (w *walk) isControllable(node string) bool {
 	if n == nil || !n.Online || n.Unclean || n.Maintenance || n.Pending || w.lacksNodeState(node) {
 		return false
 	}
-	return n.Connection == nil || n.Connection.Is(status.Managed) && !slices.ContainsFunc(n.Connection.ActiveOn, func(h *status.Node) bool { return !w.isControllable(h.Name) })
+	return n.Connection == nil || n.Connection.Is(status.Managed) &&
+		!slices.ContainsFunc(n.Connection.ActiveOn, func(h *status.Node) bool { return !w.isControllable(h.Name) })
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// A resourceKind is a resource and one of its actions, for use as either the "first" or the
-// "then" side of an ordering constraint.
+// A resourceKind holds a resource and the name of one of its actions. The tests use it as the "first" or the "then"
+// side of an ordering constraint.
 type resourceKind struct {
 	name, xml, action string
 	last              string // the ID of the last primitive

@@ -39,11 +39,19 @@ type pairConstraint struct {
 }
 
 func readConstraints(w *walk) *constraintModel {
-	p := &constraintModel{bans: map[string]map[string]bool{}, tickets: map[string][]string{}, startNodes: map[string][]string{}, promoting: map[string][]string{}, leaving: map[placement]bool{}, migrated: map[placement]bool{}}
+	p := &constraintModel{
+		bans:       map[string]map[string]bool{},
+		tickets:    map[string][]string{},
+		startNodes: map[string][]string{},
+		promoting:  map[string][]string{},
+		leaving:    map[placement]bool{},
+		migrated:   map[placement]bool{},
+	}
 	for e := range document.Children(document.At(w.before.Root, "configuration", "constraints"), "") {
 		switch e.Tag {
 		case "rsc_location":
-			if id, node := document.Get(e, "rsc"), document.Get(e, "node"); document.Get(e, "score") == "-INFINITY" && document.Get(e, "role") == "" && node != "" {
+			if id, node := document.Get(e, "rsc"), document.Get(e, "node"); document.Get(e, "score") == "-INFINITY" &&
+				document.Get(e, "role") == "" && node != "" {
 				if p.bans[id] == nil {
 					p.bans[id] = map[string]bool{}
 				}
@@ -125,10 +133,9 @@ func (p *constraintModel) parseColocation(e *etree.Element) {
 	}
 }
 
-// parseOrder parses an rsc_order element. The invariants check only mandatory orderings, but
-// parseOrder records optional orderings too, because an optional ordering can disable a
-// mandatory one. As in Pacemaker, if two orderings link the same two actions, only the first
-// one in the CIB takes effect.
+// parseOrder parses an rsc_order element. The invariants check only mandatory orderings. Even so, parseOrder records
+// optional orderings too, because an optional ordering can disable a mandatory one. This happens if both orderings link
+// the same two actions. As in Pacemaker, only the ordering that comes first in the CIB then takes effect.
 func (p *constraintModel) parseOrder(e *etree.Element) {
 	if document.Get(e, "kind") != "Mandatory" {
 		p.orders = append(p.orders, pairConstraint{a: document.Get(e, "first"), b: document.Get(e, "then")})

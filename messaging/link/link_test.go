@@ -70,7 +70,12 @@ func runLine(t *testing.T, b *strings.Builder, c *Core, now *time.Duration, f []
 		configure(t, c, f[1:])
 	case "beat":
 		for _, word := range f[3:] {
-			show(b, *now, c.Beat(*now, peer, n[1], Beat{Seq: nextSeq(c, peer, n[1]), Hears: strings.HasPrefix(word, "yes"), Well: strings.HasSuffix(word, "!"), Group: strings.HasSuffix(word, "+")}))
+			show(b, *now, c.Beat(*now, peer, n[1], Beat{
+				Seq:   nextSeq(c, peer, n[1]),
+				Hears: strings.HasPrefix(word, "yes"),
+				Well:  strings.HasSuffix(word, "!"),
+				Group: strings.HasSuffix(word, "+"),
+			}))
 		}
 	case "group":
 		for range n[2] {
@@ -258,9 +263,9 @@ func TestPausedProcessDoesNotDeclarePeersDead(t *testing.T) {
 	}
 }
 
-// This test checks that a peer's daemon gets time to restart if the daemon has died but its machine is up. The
-// peer must not be reported down during that grace period, even if the normal timeout for a silent peer is
-// shorter.
+// This test checks that a peer's daemon gets time to restart after a crash. The peer's machine stays up. The link
+// monitor must not report the peer as down during the grace period for the restart, even if the normal timeout for a
+// silent peer is shorter.
 func TestCrashedPeerGetsTimeToRestart(t *testing.T) {
 	for _, token := range []time.Duration{500 * time.Millisecond, 5 * time.Second} {
 		t.Run(token.String(), func(t *testing.T) { checkRestartGrace(t, DefaultConfig(token)) })

@@ -40,16 +40,15 @@ const (
 	//   - At least enoughBeats heartbeats have arrived, and the loss rate is below
 	//     stayLossPercent (if the peer is up) or returnLossPercent (if the peer is down).
 	//
-	// A link fails the check at heavyLossPercent. stayLossPercent is far below that rate, so
-	// that two equally bad links cannot get opposite results by chance.
+	// A link fails the check at heavyLossPercent. The limit for passing (stayLossPercent) is far below the limit for
+	// failing. Random variation therefore cannot make one link pass while an equally bad link fails.
 	cleanRun          = 16
 	enoughBeats       = 32
 	stayLossPercent   = 40
 	returnLossPercent = 50
-	// A link fails the loss check if its loss rate is at least heavyLossPercent when the check
-	// ends. If no peer at all has passed the check, the higher limit extremeLossPercent
-	// applies instead. The whole network might then be congested, in which case leaving the
-	// ring would not help.
+	// A link fails the loss check if its loss rate is at least heavyLossPercent when the check ends. If no peer at all
+	// has passed the check, the higher limit extremeLossPercent applies instead. The reason is that the whole network
+	// might be congested, and this node would then gain nothing by leaving the ring.
 	heavyLossPercent   = 65
 	extremeLossPercent = 85
 	// maxSample limits the number of heartbeats in a lossSample. Beyond the limit, the counts are halved, so that
@@ -99,7 +98,7 @@ type lossCheck struct {
 	isOpen    bool          // the peer has yet to pass
 	wasHeard  bool          // a packet has arrived since the check began
 	wasSilent bool          // the peer has been silent for half of Config.NodeLimit during the check
-	probed    time.Duration // how long the peer has been sent probes
+	probed    time.Duration // how long this node has been sending probes to the peer
 }
 
 // unusualSilence returns how long a peer must be silent before this node suspects a fault.
@@ -206,8 +205,8 @@ func (ps *peerState) bestSample() (best lossSample) {
 	return best
 }
 
-// hasLossyPeer reports whether at least one peer has a loss rate of the given percentage or more. It ignores a
-// peer that has already passed the loss check, or that has not been measured for long enough.
+// hasLossyPeer reports whether the packet loss of any peer is at least the given percentage. It ignores peers that have
+// already passed the loss check. It also ignores peers whose loss has not been measured for long enough.
 func (c *Core) hasLossyPeer(percent int) bool {
 	return slices.ContainsFunc(c.order, func(id messaging.NodeID) bool {
 		s := c.peers[id].bestSample()
@@ -235,14 +234,15 @@ func (c *Core) endLossCheck(out []Action) []Action {
 	switch {
 	case slices.ContainsFunc(c.order, c.isSilent):
 		if slices.ContainsFunc(c.order, c.isBarelyHeard) {
-			out = c.dropLossyPeers(out) // The silence may be due to loss too.
+			out = c.dropLossyPeers(out) // The silence of a peer might also be caused by packet loss.
 		}
 	case !c.hasLossyPeer(limit):
 	case !c.isRechecking && (hasGoodPeer || len(c.order)-len(c.Down()) == 1):
-		// Repeat the check before declaring any peer down, because the packet loss might have
-		// ended, or might have spread to the peers that passed. There is no second check if
-		// several peers are up and none of them has passed. The fault is then probably on this
-		// node, and waiting longer would stall the ring for all of those peers.
+		// Repeat the loss check before declaring any peer down. The packet loss might have ended by now, or might have
+		// spread to the peers that passed the first check.
+		//
+		// The check is not repeated if several peers are up and none of them has passed. In that case the fault is
+		// probably on the local node, and a second check would keep the ring stalled for all of those peers.
 		c.beginLossCheck(true)
 		return out
 	default:
@@ -260,9 +260,9 @@ func (c *Core) endLossCheck(out []Action) []Action {
 // the loss check is declared down if half of its heartbeats were lost, or if it was silent for
 // half of Config.NodeLimit.
 //
-// These thresholds are deliberately low. If packets from several peers are lost, the fault is
-// probably on this node. The other nodes can recognize that only if this node reports all of
-// the affected peers, rather than a random subset.
+// These thresholds are deliberately low. If packets from several peers are lost, the fault is probably on the local
+// node. The other nodes can identify the local node as faulty only if it reports all affected peers as down. With
+// higher thresholds, it would report only a random subset of those peers.
 func (c *Core) dropLossyPeers(out []Action) []Action {
 	for _, id := range c.order {
 		s := c.peers[id].bestSample()

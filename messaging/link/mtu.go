@@ -174,11 +174,10 @@ func (c *Core) MTU(peer messaging.NodeID, link int) (size int, settled bool) {
 	return p.mtu.size, p.mtu.settled
 }
 
-// SafeMTU returns the largest packet size, including all headers, that should be sent to a
-// peer on a link without splitting. The result is normally the path MTU, which is confirmed by
-// periodic probes. If those probes go unanswered, the result drops to [FloorMTU], even though
-// the probes might only be delayed. On a slow path, waiting until they are known to be lost
-// could take longer than the token timeout.
+// SafeMTU returns the largest packet size, including all headers, that should be sent to a peer on a link without
+// splitting. The result is normally the path MTU, which is confirmed by periodic probes. If those probes go unanswered,
+// the result drops to [FloorMTU], even though the probes might only be delayed. SafeMTU does not wait until the probes
+// are certainly lost, because on a slow path that wait can exceed the token timeout.
 func (c *Core) SafeMTU(peer messaging.NodeID, link int) int {
 	if p := c.path(peer, link); p != nil && p.mtu.isInDoubt {
 		return FloorMTU

@@ -93,7 +93,10 @@ func TestLinkSelectionAfterFaultsAndRepairs(t *testing.T) {
 		p.downs = 0
 		for range rapid.IntRange(0, 6).Draw(t, "changes") {
 			side, l := rapid.IntRange(0, 1).Draw(t, "side"), rapid.IntRange(0, links-1).Draw(t, "link")
-			w := way{loss: rapid.SampledFrom([]float64{0, 0, .6, 1}).Draw(t, "loss"), mtu: rapid.SampledFrom([]int{576, 700, 1280, 1499, 1500, 9000}).Draw(t, "mtu")}
+			w := way{
+				loss: rapid.SampledFrom([]float64{0, 0, .6, 1}).Draw(t, "loss"),
+				mtu:  rapid.SampledFrom([]int{576, 700, 1280, 1499, 1500, 9000}).Draw(t, "mtu"),
+			}
 			if l == works {
 				w.loss = 0
 			}

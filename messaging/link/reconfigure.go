@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Reconfigure changes the configuration of a running link monitor. Each link keeps its count of how long it has
-// been silent.
+// Reconfigure changes the configuration of a running link monitor. The change does not reset the time for which each
+// link has been silent.
 func (c *Core) Reconfigure(cfg Config) error {
 	if err := cfg.validate(); err != nil {
 		return err

@@ -40,7 +40,7 @@ type rank uint8
 
 const (
 	silent rank = iota // nothing is heard
-	oneWay             // heard, but not recently, or the peer does not hear us
+	oneWay             // the link has recently gone quiet, or the peer does not hear this node
 	lossy              // works in both directions, but is slow or loses many heartbeats
 	good               // works in both directions with almost no loss
 )
@@ -65,9 +65,9 @@ type quality struct {
 	good  bool
 }
 
-// recordHeartbeat records the sequence number of a received heartbeat, and updates the link's
-// quality. The least parameter is the number of heartbeats, received or lost, that must be
-// observed before the link can count as good.
+// recordHeartbeat records the sequence number of a received heartbeat, and updates the link's quality. The link can
+// become good only after a minimum number of heartbeats, whether they were received or lost. The parameter "least" sets
+// that minimum.
 func (q *quality) recordHeartbeat(seq uint32, least int) {
 	step := int32(seq - q.last)
 	switch {
@@ -191,9 +191,10 @@ func (c *Core) Alive(peer messaging.NodeID) []int {
 // Choose returns the links on which to send a packet to a peer. The slice is valid until the
 // next method call.
 //
-// Most packets use the links from [Core.Route]. Two kinds of packets use all links that are
-// alive (see [Core.Alive]): packets for which vital is true, and the token while any link
-// shows signs of packet loss. The token could otherwise time out, as in this example:
+// Most packets use the links from [Core.Route]. Two kinds of packets are sent on all links that are alive (see
+// [Core.Alive]). The first kind is any packet for which the argument "vital" is true. The second kind is the token, but
+// only while some link shows signs of packet loss. If the token used a single link, it could time out, as in this
+// example:
 //
 //  1. One network starts losing packets for all nodes. After a quarter of the token
 //     timeout, node 1 finds that its token was lost and retransmits it on all links.

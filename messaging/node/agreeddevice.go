@@ -33,10 +33,10 @@ const formerClusterDevice = math.MaxUint64
 // load returns the ID and votes of the quorum device that the file records. It returns the
 // zero value if the file does not exist.
 //
-// If the cluster has been renamed, load returns an ID that matches no device, so that the
-// renaming counts as a change of the device. Nodes that still have the old name cannot
-// communicate with the renamed nodes. An arbitration server would treat the two groups as
-// separate clusters, and could vote for both.
+// If the cluster has been renamed, load returns an ID that matches no device. The caller then takes the same
+// precautions as after a change of the quorum device. The precautions are needed because renamed nodes cannot
+// communicate with nodes that still use the old cluster name. An arbitration server treats the two groups as separate
+// clusters, and can give its vote to both.
 func (f deviceFile) load() (quorum.DeviceTerms, error) {
 	var r deviceRecord
 	data, err := os.ReadFile(f.path)

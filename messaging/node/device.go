@@ -134,7 +134,8 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 	checkLimit := d.Heuristics.Timeout.Millis(cfg.Device.Timeout / 2)
 	cfg.Device.Failover = core.Failover()
 	if len(checks.Checks) > 0 {
-		cfg.Device.Failover += checkLimit // a failing leader might not resign until its heuristics time out
+		// A failing leader of the quorum disk might not resign until its heuristics time out.
+		cfg.Device.Failover += checkLimit
 	}
 	if cfg.Device.Failover > cfg.Device.SyncTimeout {
 		s.Log.Warn("the quorum disk's failover time exceeds the membership change timeout: raise quorum.device.sync_timeout",
@@ -147,9 +148,8 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 	})
 }
 
-// quorumHold returns the longest time for which message delivery may pause after a ring change. A
-// new ring pauses while it waits for the quorum device, or for the quorum leases of lost nodes to
-// expire.
+// quorumHold returns the longest time for which message delivery may pause after a ring change. Delivery pauses while
+// the new ring waits for the quorum device's vote, or while it waits for the quorum leases of lost nodes to expire.
 func quorumHold(cfg *engine.Config) time.Duration {
 	lease := quorum.NewLease(cfg.Lease, 0)
 	return max(cfg.Lease+lease.Margin(), min(cfg.Device.Failover, cfg.Device.SyncTimeout))
@@ -218,7 +218,8 @@ func newNetClient(s Source, c *conf.Config, cfg *engine.Config, checks *heuristi
 	syncCheckLimit := d.Heuristics.SyncTimeout.Millis(cfg.Device.SyncTimeout / 2)
 	cfg.Device.Failover = time.Duration(qnetd.SilentFactor * float64(core.Heartbeat))
 	if core.Checks != qdevice.Off {
-		cfg.Device.Failover += syncCheckLimit // The server waits for the heuristics of all partitions.
+		// Before the arbitration server votes, it waits for the heuristics results of all partitions.
+		cfg.Device.Failover += syncCheckLimit
 	}
 	dir := s.Abs(cert.NodeDir)
 	return client.New(client.Config{

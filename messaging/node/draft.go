@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// maxDisagreements is the maximum number of differing keys that a node reports when its configuration file does
-// not match the file of another node.
+// maxDisagreements limits the length of an error report. If a node's configuration file differs from another node's
+// file, the report lists at most this many differing keys.
 const maxDisagreements = 8
 
 // A Reader rereads the configuration of a running node. It is safe for concurrent use.
@@ -29,7 +29,7 @@ type Reader struct {
 
 	mu      sync.Mutex
 	running *conf.Config  // guarded by mu
-	links   []engine.Link // guarded by mu; the running links
+	links   []engine.Link // guarded by mu; the links that are in use
 	key     uint64        // guarded by mu; ID of the running key
 }
 
@@ -108,9 +108,9 @@ func (r *Reader) refreshSource(ctx context.Context) (Source, error) {
 	return s, err
 }
 
-// checkAddresses rejects a new local address if the machine does not have it, because the
-// node would become unreachable. An address that is already in use is always accepted,
-// because the interface may be down only temporarily.
+// checkAddresses rejects a new local address if the machine does not have it, because the node would become
+// unreachable. The function always accepts an address that the link is already using, even if the machine lacks that
+// address now. The network interface might be down only temporarily.
 func checkAddresses(m conf.Machine, c *conf.Config, running []engine.Link, cfg *engine.Config) error {
 	for _, l := range cfg.Links {
 		isSameLink := func(r engine.Link) bool { return r.Number == l.Number && r.Local == l.Local }

@@ -38,7 +38,8 @@ func TestHostNamesResolveToSameIPVersion(t *testing.T) {
 		if tc.version != "" {
 			text += " ip_version: " + tc.version + "\n"
 		}
-		text += fmt.Sprintf("}\nnodelist {\n node {\n ring0_addr: %s\n nodeid: 1\n name: node1\n }\n node {\n ring0_addr: %s\n nodeid: 2\n name: node2\n }\n}\n", tc.first, tc.second)
+		text += fmt.Sprintf("}\nnodelist {\n node {\n ring0_addr: %s\n nodeid: 1\n name: node1\n }\n"+
+			" node {\n ring0_addr: %s\n nodeid: 2\n name: node2\n }\n}\n", tc.first, tc.second)
 		s := newTestSource(t, t.TempDir(), "node1", text, 1)
 		s.Machine.Resolve = func(name string) (out []netip.Addr, err error) {
 			for a := range strings.FieldsSeq(hosts[name]) {
@@ -65,7 +66,8 @@ func TestHostNamesResolveToSameIPVersion(t *testing.T) {
 }
 
 func TestBuildAppliesLinkSettings(t *testing.T) {
-	text := confText(9, 2, " link_mode: active\n netmtu: 9000\n knet_pmtud_interval: 7\n ip_dscp: ef\n interface {\n linknumber: 0\n knet_link_priority: 0\n }\n interface {\n linknumber: 3\n knet_link_priority: 200\n }\n")
+	text := confText(9, 2, " link_mode: active\n netmtu: 9000\n knet_pmtud_interval: 7\n ip_dscp: ef\n"+
+		" interface {\n linknumber: 0\n knet_link_priority: 0\n }\n interface {\n linknumber: 3\n knet_link_priority: 200\n }\n")
 	s := newTestSource(t, t.TempDir(), "node1", text, 1)
 	c, err := Load(s)
 	if err != nil {
@@ -76,7 +78,8 @@ func TestBuildAppliesLinkSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	l := cfg.Link
-	if l.Mode != link.Active || l.Priority[0] != 0 || l.Priority[1] != link.DefaultPriority || l.Priority[3] != 200 || l.MTU != 9000 || l.ProbeEvery != 7*time.Second {
+	if l.Mode != link.Active || l.Priority[0] != 0 || l.Priority[1] != link.DefaultPriority ||
+		l.Priority[3] != 200 || l.MTU != 9000 || l.ProbeEvery != 7*time.Second {
 		t.Errorf("links %+v", l)
 	}
 	if w := wireLinks(c, &cfg); len(w) != 1 || w[0].DSCP != 46 {

@@ -36,7 +36,7 @@ type Source struct {
 	ConfPath string
 	KeyPath  string              // default path of the key
 	StateDir string              // default state directory
-	Abs      func(string) string // relocates the paths that appear in the file
+	Abs      func(string) string // maps a path in corosync.conf to the actual path
 	Machine  conf.Machine
 	Clock    clock.Clock
 	Log      *slog.Logger
@@ -140,8 +140,9 @@ func configureNodes(s Source, c *conf.Config, cfg *engine.Config) error {
 		n := &c.Nodes[i]
 		name := n.Name
 		if name == "" {
-			// This nodelist entry has no name. If its address is a host name, use that. Otherwise, the local node
-			// gets the machine's host name, and any other node stays unnamed.
+			// This nodelist entry has no name. If the entry's address is a host name, use the host name as the node
+			// name. If the address is numeric, name the local node after the machine's host name, and leave any other
+			// node unnamed.
 			if _, err := netip.ParseAddr(n.Addrs[0]); err != nil {
 				name = n.Addrs[0]
 			} else if n == local {
@@ -344,9 +345,9 @@ func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
 }
 
 // knetFrame is the size of a knet frame in bytes. With the knet transport, corosync interprets window_size and
-// max_messages as numbers of knet frames. Quorate counts packets instead, and its packets are smaller because they
-// must fit the network MTU. Quorate therefore increases both settings in proportion, but never beyond its own
-// defaults, which are safe on any network.
+// max_messages as numbers of knet frames. Quorate counts packets instead, and its packets are smaller because they must
+// fit the network MTU. To allow a similar number of bytes, Quorate scales both settings up by the ratio of the two
+// sizes. It never raises a setting above Quorate's own default, which is safe on any network.
 const knetFrame = 64 << 10
 
 func quorumConfig(s Source, c *conf.Config, self messaging.NodeID) quorum.Config {

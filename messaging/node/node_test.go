@@ -201,7 +201,8 @@ func TestKnetFlowControlSettingsAreScaled(t *testing.T) {
 }
 
 func TestBuildAppliesConfiguredTimers(t *testing.T) {
-	s := newTestSource(t, t.TempDir(), "node2", confText(32, 4, " token: 5000\n consensus: 7000\n join: 60\n window_size: 80\n max_messages: 20\n netmtu: 9000\n token_coefficient: 0\n"), 1)
+	s := newTestSource(t, t.TempDir(), "node2",
+		confText(32, 4, " token: 5000\n consensus: 7000\n join: 60\n window_size: 80\n max_messages: 20\n netmtu: 9000\n token_coefficient: 0\n"), 1)
 	c, err := Load(s)
 	if err != nil {
 		t.Fatal(err)
@@ -214,7 +215,8 @@ func TestBuildAppliesConfiguredTimers(t *testing.T) {
 		t.Errorf("self %d %q, %d nodes, %d votes", cfg.Self, cfg.Name, len(cfg.Nodes), cfg.Quorum.ExpectedVotes)
 	}
 	tc := cfg.Totem
-	if tc.Token != 5*time.Second || tc.Consensus != 7*time.Second || tc.Join != 60*time.Millisecond || tc.Window != 80 || tc.MaxMessages != 20 || tc.MTU != 8192 {
+	if tc.Token != 5*time.Second || tc.Consensus != 7*time.Second ||
+		tc.Join != 60*time.Millisecond || tc.Window != 80 || tc.MaxMessages != 20 || tc.MTU != 8192 {
 		t.Errorf("totem %+v", tc)
 	}
 	if cfg.Link.Limit != 3*time.Second {

@@ -38,8 +38,8 @@ type Outputs struct{ Stderr, Syslog slog.Level }
 // to_syslog applies and to_stderr is ignored, so that no line appears twice. The syslog socket is
 // then used only for a non-default facility, because standard error cannot carry a facility.
 //
-// Without the journal, syslog is used only if corosync.conf enables it explicitly. A daemon that is
-// started by hand therefore does not write to syslog by default.
+// If standard error does not go to the journal, syslog is used only if corosync.conf enables it explicitly. A daemon
+// that is started by hand therefore does not write to syslog by default.
 //
 // Errors always go to standard error, because the last error message might explain why the daemon exited.
 func OutputsOf(l conf.Logging, journal bool, started slog.Level) Outputs {

@@ -143,7 +143,10 @@ func TestReloadRequiresValidMatchingFilesOnAllNodes(t *testing.T) {
 	}
 	// The effective token timeout is the configured 2500 ms plus 100 ms for the third node.
 	cs, err := w.Next(t.Context())
-	if err != nil || cs[0] != (messaging.CmapChange{Event: messaging.CmapModified, Entry: messaging.CmapEntry{Key: "runtime.config.totem.token", Type: "u32", Value: "2600"}}) {
+	if err != nil || cs[0] != (messaging.CmapChange{
+		Event: messaging.CmapModified,
+		Entry: messaging.CmapEntry{Key: "runtime.config.totem.token", Type: "u32", Value: "2600"},
+	}) {
 		t.Errorf("%+v, %v", cs, err)
 	}
 	if l := <-a.logging; l.Timestamp != "hires" {

@@ -89,7 +89,11 @@ func TestAllowedHeartbeatFailuresDetermineTokenTimeout(t *testing.T) {
 }
 
 func TestTokenWarningIsPercentageOfTokenTimeout(t *testing.T) {
-	for lines, want := range map[string]time.Duration{"": 600 * time.Millisecond, " token: 3000\n token_warning: 50\n": 1500 * time.Millisecond, " token_warning: 0\n": 0} {
+	for lines, want := range map[string]time.Duration{
+		"":                                   600 * time.Millisecond,
+		" token: 3000\n token_warning: 50\n": 1500 * time.Millisecond,
+		" token_warning: 0\n":                0,
+	} {
 		if cfg, _ := buildTestConfig(t, lines); cfg.TokenWarning != want {
 			t.Errorf("%q: %s, want %s", lines, cfg.TokenWarning, want)
 		}
@@ -103,7 +107,8 @@ func TestCompressionFollowsConfiguration(t *testing.T) {
 		{" knet_compression_model: lzma\n", "zstd", "lzma is not supported: zstd is used instead"},
 	} {
 		cfg, log := buildTestConfig(t, " transport: knet\n"+tc.lines)
-		if e, ok := cfg.Cmap.Get("runtime.config.totem.knet_compression_model"); !ok || e.Value != tc.model || (cfg.Packer != nil) != (tc.model != "none") || !strings.Contains(log, tc.log) {
+		if e, ok := cfg.Cmap.Get("runtime.config.totem.knet_compression_model"); !ok || e.Value != tc.model ||
+			(cfg.Packer != nil) != (tc.model != "none") || !strings.Contains(log, tc.log) {
 			t.Errorf("%q: %v, packer %t, log %s", tc.lines, e, cfg.Packer != nil, log)
 		}
 	}

@@ -68,8 +68,9 @@ type Ring struct {
 	Members []uint32
 }
 
-// A Stalled event reports that the node cannot use the vote, for example because it cannot form a
-// ring. The client disconnects until the next [Ring] event, so that other nodes can get the vote.
+// A Stalled event reports that the node cannot use the arbitration server's vote, for example because the node cannot
+// form a ring. The client then disconnects from the server until the next [Ring] event, so that the server can give its
+// vote to other nodes.
 type Stalled struct{}
 
 // A Quorum event reports the node's quorum state.

@@ -31,7 +31,7 @@ type Core struct {
 	since   time.Duration // when the current phase began
 	seq     uint32
 	secured bool
-	leased  time.Duration            // when the last answered request was sent
+	leased  time.Duration            // send time of the latest request that the server has answered
 	echoes  map[uint32]time.Duration // send times of unanswered heartbeats
 	beat    time.Duration            // when the next heartbeat is due
 	reply   time.Duration            // when the last heartbeat reply arrived
@@ -183,9 +183,9 @@ func (c *Core) onDisconnected(why string) {
 		text = "lost the connection to the server"
 	}
 	c.emit(&Notice{Warn: true, Text: text, Args: []any{"reason", why}})
-	// Always drop the vote, because the server might give the vote to another partition once the connection is
-	// gone. In contrast, corosync-qdevice keeps the vote after a disconnect if it uses the lms algorithm with
-	// wait_for_all. The server then does not know that the vote is still in use.
+	// Always drop the vote, because the server might give the vote to another partition once the connection is gone. In
+	// contrast, corosync-qdevice keeps the vote after a disconnect if the lms algorithm is combined with wait_for_all.
+	// That behavior is unsafe, because the server does not know that the node is still using the vote.
 	c.setVote(false)
 }
 

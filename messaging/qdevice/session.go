@@ -51,10 +51,11 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 	}
 }
 
-// applyServerVote applies the vote in a message from the arbitration server. A grant (ACK)
-// takes effect only if it refers to the current ring. A withdrawal (NACK) for an earlier ring
-// also takes effect until the server has voted on the current ring, because the node relies on
-// the earlier ring's quorum until then.
+// applyServerVote applies the vote in a message from the arbitration server. A grant (ACK) takes effect only if it
+// refers to the current ring. A withdrawal (NACK) takes effect if it refers to the current ring.
+//
+// Until the server has voted on the current ring, the node still relies on the quorum of its previous ring. During that
+// time, a NACK for an earlier ring therefore takes effect too.
 func (c *Core) applyServerVote(m *qnet.Message) {
 	isCurrent := c.ringReported && m.Ring.Value == c.ring
 	switch {

@@ -218,7 +218,7 @@ func (c *Core) dropClient(cl *client, orderly bool) {
 		k.staleHolders[cl.node] = max(k.staleHolders[cl.node], cl.heard+cl.maxSilence())
 	}
 	cl.cluster = nil
-	c.decide(k) // if k is now empty, Core.expire removes it later
+	c.decide(k) // if the cluster has no clients left, Core.expire removes the cluster later
 }
 
 // reply sends a reply with the sequence number of its request.

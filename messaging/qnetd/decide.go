@@ -34,9 +34,9 @@ func (k *cluster) byNode(id uint32) *client {
 	return k.clients[i]
 }
 
-// earliestGrant returns the earliest time at which the server may grant its vote. Before that time, a disconnected
-// node might still be using an earlier grant. The result also allows for grants that were made before the server
-// restarted.
+// earliestGrant returns the earliest time at which the server may grant its vote. Before that time, a disconnected node
+// might still be using an earlier grant. A restarted server does not remember its earlier grants, so the result also
+// includes a waiting period after the server's start.
 func (k *cluster) earliestGrant(c *Core) (until time.Duration) {
 	for _, cl := range k.clients {
 		until = max(until, c.start+cl.maxSilence())
@@ -136,10 +136,9 @@ func (r *clientReports) matches(other *clientReports) bool {
 // contenders returns the partitions that compete for the vote. The boolean result is false if
 // their nodelists differ. Two kinds of partitions are left out:
 //
-//   - Partitions whose nodelist differs from that of the nodes that were last given the
-//     vote, provided that one of those nodes is still connected. A node that was removed
-//     from the cluster still has the old nodelist, so it can neither get the vote nor
-//     block other nodes.
+//   - Partitions with an outdated nodelist. The reference is the nodelist of the nodes that last got the vote, and it
+//     applies only while one of those nodes is connected. This rule keeps a node that was removed from the cluster from
+//     getting the vote or blocking other nodes.
 //   - With ffsplit, partitions that have fewer than half of the configured nodes.
 func contenders(k *cluster) (parts []*partition, ok bool) {
 	parts = partitions(k)
@@ -151,7 +150,7 @@ func contenders(k *cluster) (parts []*partition, ok bool) {
 	return parts, !slices.ContainsFunc(parts, func(p *partition) bool { return !p.hasSameNodelist(parts[0]) })
 }
 
-// nodelist returns the nodes that are listed in the configuration of the partition's clients.
+// nodelist returns the cluster's configured nodes, as reported by the first client in the partition.
 func (p *partition) nodelist() []qnet.Node { return p.clients[0].reports.config }
 
 func (p *partition) hasSameNodelist(other *partition) bool {
@@ -169,7 +168,7 @@ func has(nodes []qnet.Node, id uint32) bool {
 	return slices.ContainsFunc(nodes, func(n qnet.Node) bool { return n.ID == id })
 }
 
-// A partition is a membership reported by at least one client.
+// A partition is a group of nodes that form one ring, according to the membership report of at least one client.
 type partition struct {
 	ring    qnet.RingID
 	members []qnet.Node

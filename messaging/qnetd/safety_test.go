@@ -15,8 +15,8 @@ import (
 )
 
 // A modelClient simulates a correct arbitration client. It drops the vote when its ring changes, when the server
-// withdraws the vote, or when its connection ends. It also drops the vote if the server has not answered any
-// request that was sent in the last 1.25 heartbeat intervals.
+// withdraws the vote, or when its connection ends. The vote also expires. It lasts for 1.25 heartbeat intervals,
+// counted from when the client sent the last request that got an answer.
 type modelClient struct {
 	id      uint32
 	conn    Client

@@ -141,9 +141,8 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 	c.reply(cl, m, answer)
 }
 
-// replaceUnauthenticated lets a new client that has presented the cluster's certificate take
-// over a node ID. It disconnects any client that uses the same node ID without the
-// certificate.
+// replaceUnauthenticated resolves a conflict between two clients that use the same node ID. If the new client has
+// presented the cluster's certificate and the existing client has not, the method disconnects the existing client.
 func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	k := c.clusters[cl.name]
 	if k == nil || !cl.isAuthenticated() || cl.cluster != nil {

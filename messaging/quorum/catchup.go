@@ -31,9 +31,9 @@ func (c *Core) CatchUp(cfg Config) []Action {
 	return out
 }
 
-// A reloadProgress holds the two fields of a member's [Memory] that show whether the member
-// has applied a reload. They are stored separately because they can change between membership
-// changes.
+// A reloadProgress shows whether a member has applied a configuration reload. It holds copies of the fields Full and
+// CaughtUp from the member's [Memory]. The copies are stored separately because the two values can change while the
+// membership stays the same.
 type reloadProgress struct {
 	full     uint32
 	caughtUp bool
@@ -46,9 +46,9 @@ func (in Info) reloadProgress() reloadProgress {
 	return reloadProgress{in.Memory.Full, in.Memory.CaughtUp}
 }
 
-// finishCatchingUp lowers the expected votes to the configured value once a member has applied
-// a missed reload. The reload itself is not enough, because any ring that forms while some
-// node still has the old configuration raises the expected votes again.
+// finishCatchingUp lowers the expected votes to the configured value once a member has applied a missed reload.
+// Lowering the expected votes at the time of the reload is not enough. While some node still has the old configuration,
+// each new ring raises the expected votes again.
 //
 // The method therefore waits until all nodes are present and have announced the same total
 // votes. All members see that condition become true at the same point in the message order.

@@ -55,9 +55,9 @@ type Config struct {
 	// AllowDownscale lowers the expected votes when a node leaves cleanly, but not below
 	// the configured value. It implies the option Tracking.
 	AllowDownscale bool
-	// The Tracking field enables expected_votes_tracking. With that option, a node remembers across restarts the
-	// highest value that the expected votes have had. The caller must save the value whenever it gets a [Track]
-	// action. At the next start, the caller passes the saved value in the Tracked field.
+	// The Tracking field enables expected_votes_tracking. With that option, a node remembers its highest number of
+	// expected votes, even across restarts. The caller must save the value whenever it gets a [Track] action. At the
+	// next start, the caller passes the saved value in the Tracked field.
 	Tracking bool
 	Tracked  uint32
 	// Device is the quorum device. An empty name means that there is none.

@@ -196,9 +196,9 @@ func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 		}
 		n := *c.nodes[id]
 		if n.info.Memory != nil && c.informed && !c.round.uninformed {
-			// The member may have restarted and announced Memory.Informed as false when the
-			// ring was formed. That value is outdated, because all members have since
-			// confirmed a quorum rule, which makes them informed.
+			// A member that has restarted announces Memory.Informed as false when the ring forms. That announcement is
+			// outdated by now. All members have since confirmed a quorum rule, and a member that has confirmed the
+			// current rule counts as informed.
 			memory := *n.info.Memory
 			memory.Informed = true
 			n.info.Memory = &memory

@@ -23,10 +23,11 @@ type DeviceTerms struct {
 	// ID identifies the quorum device's configuration: the arbitration server or quorum disk, the number of votes
 	// and the algorithm. "No quorum device" has its own ID.
 	ID uint64
-	// Votes is normally the number of votes that the device has. Other nodes use it to judge
-	// whether the announcing node could be quorate in another partition. A node with
-	// last_man_standing or allow_downscale can be quorate even when it is alone, so it
-	// announces MaxVotes to make the other nodes assume the worst.
+	// Votes is normally the number of votes that the device has. Other nodes use the number to judge whether the
+	// announcing node could be quorate in another partition.
+	//
+	// A node with last_man_standing or allow_downscale announces MaxVotes instead. Such a node can be quorate even when
+	// it is alone, and the high number makes the other nodes take that possibility into account.
 	Votes uint32
 }
 
@@ -43,8 +44,8 @@ func (*Unconfirmed) action() {}
 
 // A deviceChange tracks whether the other nodes have switched to the quorum device that this node uses.
 type deviceChange struct {
-	agreed      DeviceTerms        // the terms that the cluster was last known to use
-	formerVotes uint32             // the most votes that the device of an unconfirmed node can have
+	agreed      DeviceTerms        // the quorum device that the cluster was last known to use
+	formerVotes uint32             // upper bound on the votes of any unconfirmed node's device
 	unconfirmed []messaging.NodeID // the nodes that may still use another device
 }
 
@@ -73,8 +74,8 @@ func newDeviceChange(cfg Config) deviceChange {
 //
 //   - A reload by an administrator counts as an assertion that the absent nodes are
 //     down, so they need not confirm.
-//   - If this node is catching up with a missed reload, the absent nodes must confirm,
-//     unless another member reports that all nodes already have.
+//   - If this node is catching up with a missed reload, the absent nodes must confirm. The exception is when another
+//     member reports that the whole cluster has already adopted the new device.
 func (c *Core) reloadDevice(cfg Config, by origin) {
 	d := &c.deviceChange
 	if len(cfg.NodeVotes) > 0 {
@@ -132,9 +133,9 @@ func (c *Core) announcesAgreement(id messaging.NodeID) bool {
 // A member with the same device is removed from the list. If that member also reports that the
 // whole cluster has adopted the device, the entire list is cleared.
 //
-// A member with a different device is added to the list if the cluster has not adopted the
-// local node's device yet, or if the member claims that the cluster has adopted the member's
-// device. Otherwise the member is assumed to be merely out of date.
+// A member with a different device is added to the list in two cases. In the first case, the cluster has not adopted
+// the local node's device yet. In the second, the member claims that the cluster has adopted the member's device. In
+// all other cases, the member is assumed to be merely out of date.
 func (c *Core) compareDevices(announcers []messaging.NodeID) {
 	d, isAgreed := &c.deviceChange, c.isDeviceAgreed()
 	if slices.ContainsFunc(announcers, c.announcesAgreement) {
@@ -157,14 +158,15 @@ func (c *Core) confirmAbsentNodes() {
 	d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(id messaging.NodeID) bool { return !slices.Contains(c.members, id) })
 }
 
-// saveAgreedDevice records that the cluster has adopted this node's quorum device, once all
-// other nodes are known to use that device. It appends an [Agreed] action to save the device
-// and a [Tell] action to announce it. A node that has never saved a device does neither while
-// it is alone and inquorate.
+// saveAgreedDevice records that the cluster has adopted this node's quorum device, once all other nodes are known to
+// use that device. It appends an [Agreed] action to save the device and a [Tell] action to announce it. It appends no
+// action if this node is alone, is inquorate and has never saved a device.
 func (c *Core) saveAgreedDevice(out []Action) []Action {
 	d, terms := &c.deviceChange, c.cfg.deviceTerms()
 	if c.peersMayShrink {
-		terms.Votes = MaxVotes // The next start needs the safeguards too.
+		// Other nodes might lower the expected votes. Saving MaxVotes makes this node keep its safeguards against that
+		// after a restart (see shrinkingpeers.go).
+		terms.Votes = MaxVotes
 	}
 	if terms.ID == 0 || d.agreed == terms || len(d.unconfirmed) > 0 || d.agreed.ID == 0 && len(c.members) == 1 && !c.quorate {
 		return out

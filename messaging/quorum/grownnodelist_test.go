@@ -31,7 +31,8 @@ func TestNoSplitBrainAfterRestartWithLongerNodelist(t *testing.T) {
 					for _, device := range []Device{{}, {Name: "device", Votes: 2}} {
 						g := growth{size, restarted, split, reloads, device}
 						if device.Name != "" && !reloads {
-							continue // This is a known limit, because clusters with a device have no quorum rules.
+							// Skip a known limitation: clusters with a quorum device do not use quorum rules.
+							continue
 						}
 						if sides := g.quorateSides(t); len(sides) > 1 {
 							t.Errorf("%+v: both of %v have quorum", g, sides)
@@ -47,7 +48,7 @@ func TestNoSplitBrainAfterRestartWithLongerNodelist(t *testing.T) {
 type growth struct {
 	size      messaging.NodeID
 	restarted int // a bit for each member that restarts with the longer nodelist
-	split     int // a bit for each node on the first side, which gets the device's vote
+	split     int // bit mask of the nodes on the side that gets the device's vote
 	reloads   bool
 	device    Device
 }

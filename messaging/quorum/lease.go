@@ -84,9 +84,9 @@ func (l *Lease) Token(now time.Duration) { l.before, l.last = l.last, now }
 // The Part method records that the node has left its ring to form a new one. Later tokens belong to
 // the next ring.
 //
-// The method also saves the time at which the old ring's last token arrived. If the next ring lacks some of the
-// old members, that time determines when their leases expire. The method saves the time even if the old ring never
-// became quorate on this node, because the ring might have become quorate on other members.
+// The method also saves the time at which the old ring's last token arrived. If the next ring lacks some of the old
+// members, that time determines when their leases expire. The method saves the time even if this node never saw the old
+// ring become quorate. Other members might have seen that, and might therefore hold leases.
 func (l *Lease) Part() {
 	if l.gone {
 		return
@@ -149,10 +149,10 @@ const SettledTokens = 2
 // lose that quorum, because their own leases expire at about the same time as the failed
 // member's lease.
 //
-// The caller must first check with [Core.KeepsQuorum] that the survivors have enough votes for
-// quorum. Extending the lease is then safe, because a rival partition can become quorate only
-// if a survivor moves to it. That survivor would wait for all leases of its former ring to
-// expire, including the extended ones, before the rival partition could use its quorum.
+// The caller must first check with [Core.KeepsQuorum] that the survivors have enough votes for quorum. Extending the
+// lease is then safe. A rival partition can reach quorum only if one of the survivors joins it. Before that survivor
+// lets the rival partition use its quorum, it waits until all leases of its former ring have expired. That wait covers
+// the extended leases too.
 //
 // Extend does nothing once the lease has expired, because another partition may have taken
 // over by then.

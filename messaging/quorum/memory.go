@@ -8,8 +8,8 @@ import "github.com/quorate/quorate/messaging"
 // Memory holds a node's knowledge of the quorum rules (see [Rule]). The knowledge is lost when the
 // node restarts.
 type Memory struct {
-	// The Rule field is the latest rule that this node knows to be in effect. The Next field is a
-	// rule that has been proposed to replace it, and that may already be in effect on other nodes.
+	// The Rule field is the latest quorum rule that this node knows to be in effect. The Next field is the proposed
+	// replacement for that rule. The replacement might already be in effect on other nodes.
 	Rule, Next Rule
 	// The Informed flag is true if the node's knowledge of the quorum rules can be trusted. The flag is false
 	// after a restart, because the node has forgotten any rule that it confirmed earlier. The flag becomes true
@@ -117,9 +117,9 @@ func (c *Core) adoptLatestRules(latest Info) {
 	}
 }
 
-// restrictVoters creates a quorum [Rule] that keeps newly configured nodes from voting. It acts only if the
-// cluster has no rule yet, this partition is quorate, and some member's nodelist has more votes than the partition
-// expects.
+// restrictVoters creates a quorum [Rule] that keeps newly configured nodes from voting. It acts only if three
+// conditions hold. The cluster has no rule yet, and this partition is quorate. In addition, the votes in some member's
+// nodelist add up to more than the partition's expected votes.
 //
 // This situation arises when an administrator adds nodes to the configuration file, and one member restarts before
 // the cluster reloads the file. Without a rule, the restarted member and the added nodes could form a quorate
@@ -138,7 +138,8 @@ func (c *Core) restrictVoters() {
 func (c *Core) ruleOfOlderRelease(in Info) Rule {
 	r := Rule{ID: RuleID{Ring: in.Epoch}, Expected: in.Expected}
 	if c.cfg.AutoTieBreaker {
-		r.Tie = in.Tie // Older releases announce a tie breaker even if they do not use it.
+		// Older Quorate releases announce a tie breaker node even if auto_tie_breaker is off.
+		r.Tie = in.Tie
 	}
 	if in.Base == 0 {
 		return r

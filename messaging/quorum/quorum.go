@@ -42,10 +42,9 @@ type Core struct {
 	mixed      bool
 	caughtUp   bool
 
-	// olderTie is used during a rolling upgrade. Nodes with an older Quorate release choose a
-	// tie breaker without recording it in a [Rule]. olderTie is the node that they chose in
-	// the most recent quorate ring, or 0 if that ring had no such members. It is reset to 0
-	// once the current ring has quorum.
+	// olderTie is used during a rolling upgrade. Nodes with an older Quorate release choose a tie breaker without
+	// recording it in a [Rule]. olderTie is the tie breaker that those nodes chose in the most recent quorate ring. It
+	// is 0 if that ring had no node with an older release. It is also reset to 0 once the current ring has quorum.
 	olderTie messaging.NodeID
 
 	accepted bool // this partition satisfies the quorum rules, or an administrator has overridden them
@@ -215,10 +214,10 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
 		// This node has no quorum rule, so adopt the sender's rule, if there is one.
 		//
-		// A sender that has reloaded its configuration later than the other members can be the
-		// only one with a rule. That rule still contains the sender's votes from before the
-		// reload, and must be replaced. Only the member with the lowest ID proposes new rules
-		// (see proposeIfNeeded), so that member has to learn of the outdated rule.
+		// The sender can be the only member with a rule if it reloaded its configuration later than the other members.
+		// Its rule is then outdated, because the rule contains the votes from before the reload. Only the member with
+		// the lowest ID can propose a replacement (see proposeIfNeeded), and that member must first know of the
+		// outdated rule.
 		c.rule = in.Memory.Rule
 	}
 	out = c.finishCatchingUp(out)
@@ -229,9 +228,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	return c.recalculate(out)
 }
 
-// shouldRestoreExpected reports whether the expected votes should be reset to the configured value after a reload.
-// They can be higher than configured if an administrator has given a node extra votes at run time. The reload
-// removes those extra votes, so the higher value is not needed afterwards.
+// shouldRestoreExpected reports whether the expected votes should be reset to the configured value after a reload. The
+// expected votes can exceed the configured value if an administrator has given a node extra votes at run time. The
+// reload removes those extra votes, so the expected votes can return to the configured value.
 func (c *Core) shouldRestoreExpected() bool {
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {

@@ -56,7 +56,9 @@ func (b *testCluster) finishRounds(ids []messaging.NodeID, actions map[messaging
 
 // runRounds delivers the proposals and confirmations of quorum rules, as finishRounds does, but it can drop
 // messages. For each message, it calls the function "receivers" to find out which nodes get the message.
-func (b *testCluster) runRounds(ids []messaging.NodeID, actions map[messaging.NodeID][]Action, receivers func() []messaging.NodeID) map[messaging.NodeID][]Action {
+func (b *testCluster) runRounds(
+	ids []messaging.NodeID, actions map[messaging.NodeID][]Action, receivers func() []messaging.NodeID,
+) map[messaging.NodeID][]Action {
 	type message struct {
 		from   messaging.NodeID
 		action Action
@@ -210,7 +212,8 @@ func ids(words []string) (out []messaging.NodeID) {
 func show(s *strings.Builder, b *testCluster, nodes []messaging.NodeID, acts map[messaging.NodeID][]Action) {
 	for _, id := range nodes {
 		r := b.cores[id].Result()
-		fmt.Fprintf(s, "%d: quorate=%v expected=%d highest=%d total=%d quorum=%d flags=%v", id, r.Quorate, r.ExpectedVotes, r.Highest, r.TotalVotes, r.Quorum, r.Flags)
+		fmt.Fprintf(s, "%d: quorate=%v expected=%d highest=%d total=%d quorum=%d flags=%v",
+			id, r.Quorate, r.ExpectedVotes, r.Highest, r.TotalVotes, r.Quorum, r.Flags)
 		if r.Device.Name != "" {
 			for _, m := range b.views[id] {
 				fmt.Fprintf(s, " %d:%s", m, r.Devices[m].DeviceText())
@@ -294,7 +297,10 @@ func drawSafeConfig(t *rapid.T) (cfg Config, nodes int) {
 		cfg.AutoTieBreaker = true
 		cfg.TieHighest = rapid.Bool().Draw(t, "highest")
 		if rapid.Bool().Draw(t, "list") {
-			cfg.TieBreakers = []messaging.NodeID{messaging.NodeID(rapid.IntRange(1, n).Draw(t, "first")), messaging.NodeID(rapid.IntRange(1, n).Draw(t, "second"))}
+			cfg.TieBreakers = []messaging.NodeID{
+				messaging.NodeID(rapid.IntRange(1, n).Draw(t, "first")),
+				messaging.NodeID(rapid.IntRange(1, n).Draw(t, "second")),
+			}
 		}
 	case "last man":
 		cfg.LastManStanding, cfg.WaitForAll = true, true

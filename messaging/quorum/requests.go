@@ -46,12 +46,12 @@ func (c *Core) SetExpected(v uint32) []Action {
 	return c.saveAgreedDevice(c.setExpected(nil, v, byAdministrator))
 }
 
-// setExpected changes the expected votes to v. A partition must normally also satisfy the
-// quorum [Rule], which prevents a second quorate partition. The method waives that requirement
-// if the request implies that the absent nodes are down, which it does in two cases:
+// setExpected changes the expected votes to v. A partition must normally also satisfy the quorum [Rule], which prevents
+// a second quorate partition. The method waives that requirement if the request implies that the absent nodes are down.
+// A request implies this in two cases:
 //
-//   - An administrator lowers the expected votes. A node that lowers them because it is
-//     catching up with a missed reload gets no waiver.
+//   - An administrator lowers the expected votes. This case does not cover a node that lowers the expected votes while
+//     it catches up with a missed reload.
 //   - The new value does not exceed the total votes of the current members.
 func (c *Core) setExpected(out []Action, v uint32, by origin) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected
@@ -64,7 +64,9 @@ func (c *Core) setExpected(out []Action, v uint32, by origin) []Action {
 	c.accepted = c.accepted || v < before && by == byAdministrator || v <= present
 	out = c.recalculate(out)
 	if c.quorate && v < before && c.usesRules() && !c.rule.exists() {
-		c.rule = Rule{Expected: before} // if the ring breaks before all members confirm, the old value applies
+		// Save the old expected votes in a rule. The old value then still applies if the ring breaks before all members
+		// have confirmed the new value.
+		c.rule = Rule{Expected: before}
 	}
 	return c.proposeIfNeeded(out)
 }
@@ -129,10 +131,9 @@ func (c *Core) reconfigure(cfg Config, by origin) []Action {
 		c.cfg.TwoNode = cfg.TwoNode
 	}
 	c.reloadDevice(cfg, by)
-	// If the reload turns last_man_standing off, for example by giving a node two votes, apply
-	// that change at once. The option is safe only while all nodes also use wait_for_all. The
-	// new configuration no longer implies wait_for_all, so a node that restarts would run
-	// without it.
+	// If the reload turns last_man_standing off, apply that change at once. For example, giving a node two votes turns
+	// the option off. The option is safe only while all nodes also use wait_for_all. Without last_man_standing, the new
+	// configuration no longer implies wait_for_all, so any node that restarts will run without wait_for_all.
 	c.cfg.LastManStanding = c.cfg.LastManStanding && cfg.LastManStanding
 	// If the reload turns auto_tie_breaker on, apply that change. For example, [Config.Normalize] disables the
 	// option while the total number of votes is odd, and a reload that adds a node can make the total even.
@@ -141,9 +142,9 @@ func (c *Core) reconfigure(cfg Config, by origin) []Action {
 	c.accepted = c.accepted || !c.usesRules()
 	c.applyNodeVotes(cfg)
 	self := c.nodes[c.cfg.Self]
-	// The expected votes have changed if the configured value differs, but also if the value in use is lower than
-	// the configured value. The second case arises if this node restarted after the configuration file was edited.
-	// The node read the new value at startup, but then adopted the old value from the other members.
+	// Update the expected votes in two cases: the configured value has changed, or the value in use is lower than the
+	// configured value. The second case arises if this node restarted after the configuration file was edited. The node
+	// read the new value at startup, but then adopted the old value from the other members.
 	changed := c.cfg.ExpectedVotes != cfg.ExpectedVotes || self.info.Expected < cfg.ExpectedVotes && !c.canShrink()
 	c.cfg.Votes, self.info.Votes = cfg.Votes, cfg.Votes
 	c.settling, c.reloadedBy = true, by
@@ -163,9 +164,8 @@ func (c *Core) reconfigure(cfg Config, by origin) []Action {
 // members have confirmed the change, a ring needs enough votes under both the old and the new
 // nodelist. The current ring is exempt if it was already quorate before the reload.
 //
-// The method also saves the old votes if the reload adds nodes. Otherwise, if only a minority
-// of the members applied the reload, that minority could reach quorum together with the added
-// nodes.
+// The method also saves the old votes in a rule if the reload adds nodes. This guards against a reload that reaches
+// only a minority of the members. Without the rule, that minority could reach quorum together with the added nodes.
 func (c *Core) applyNodeVotes(cfg Config) {
 	if c.usesRules() && len(c.rule.Voters) == 0 && (cfg.ChangesVotesOf(c.cfg) || c.quorate && cfg.addsNodesTo(c.cfg)) {
 		c.rule.Voters = c.withMemberVotes(c.cfg.NodeVotes)

@@ -42,9 +42,9 @@ func (c *Core) proposeIfNeeded(out []Action) []Action {
 	if p := c.participants(); len(p) == 0 || p[0] != c.cfg.Self {
 		return out
 	}
-	// If a ring change interrupted an earlier proposal, first propose the interrupted rule again, as in Paxos. The
-	// interrupted rule must not be forgotten, because absent nodes might already be using it. Proposing a
-	// different rule would overwrite it, because each node stores only one proposal.
+	// If a ring change interrupted an earlier proposal, first propose the interrupted rule again, as in Paxos. Absent
+	// nodes might already be using the interrupted rule, so the members must not forget it. Each node stores only one
+	// proposal, so proposing a different rule now would erase the interrupted rule.
 	r := c.next
 	if !r.exists() {
 		r = c.wantedRule()
@@ -73,9 +73,9 @@ func (c *Core) wantedRule() Rule {
 	return r
 }
 
-// wantedVoters returns the Voters map for a new quorum rule: the nodes whose votes count, and how many votes each
-// has. The map always covers the current members. It covers absent nodes only if adding their votes would not exceed
-// the expected votes.
+// wantedVoters returns the Voters map for a new quorum rule: the nodes whose votes count, and how many votes each has.
+// The map always covers the current members. The map includes absent nodes only if the sum of all its votes then stays
+// within the expected votes.
 func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	present, _ := c.nodeVotes()
 	listed, previous := c.withMemberVotes(c.cfg.NodeVotes), c.withMemberVotes(c.rule.Voters)
@@ -91,7 +91,8 @@ func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	case len(c.rule.Voters) == 0:
 		return nil
 	case len(c.cfg.NodeVotes) == 0 && expected > c.rule.Expected && expected >= c.highestFullVotes():
-		return nil // the cluster has grown, and without a nodelist the new nodes are unknown, so let any node vote
+		// The cluster has grown. Without a nodelist, the IDs of the new nodes are unknown, so let any node vote.
+		return nil
 	case sumOf(previous) <= uint64(expected):
 		return previous
 	}
@@ -101,9 +102,9 @@ func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 // mayReplaceVoter reports whether the next quorum [Rule] might change the set of voting nodes, by admitting a
 // current member in place of an absent node.
 //
-// If so, the caller must update [Info.Base] immediately, without waiting for the new rule to be confirmed. The
-// update is for nodes with an older Quorate release, which read Base instead of the Rule. Those nodes count a
-// member's votes as soon as the member has been in a quorate ring.
+// If so, the caller must update [Info.Base] immediately, without waiting for the new rule to be confirmed. The update
+// is for nodes with an older Quorate release, which read Base instead of the Rule. Those older nodes do not wait for a
+// confirmation either: they count a member's votes as soon as the member has been in a quorate ring.
 func (c *Core) mayReplaceVoter() bool {
 	isNew := func(id messaging.NodeID) bool {
 		_, isVoter := c.rule.Voters[id]

@@ -46,7 +46,8 @@ func (r Rule) hasSameTerms(other Rule) bool {
 	return r.Expected == other.Expected && r.Tie == other.Tie && maps.Equal(r.Voters, other.Voters)
 }
 
-// newerRule returns the more recent of two rules, or the stricter one if their IDs are equal.
+// newerRule returns the more recent of two quorum rules. If their IDs are equal, it returns the rule with more expected
+// votes, and after that the rule with more voters.
 func newerRule(a, b Rule) Rule {
 	if cmp.Or(a.ID.compare(b.ID), cmp.Compare(a.Expected, b.Expected), cmp.Compare(len(a.Voters), len(b.Voters))) < 0 {
 		return b
@@ -153,8 +154,8 @@ func (c *Core) fullVotes() uint32 {
 // During a rolling upgrade there can be two tie breakers, because nodes with an older Quorate
 // release choose their own (see Core.olderTie). The partition must then contain both.
 //
-// The method consults only the rule, not the local auto_tie_breaker setting. All members
-// therefore get the same result, even while only some of them have that option.
+// The method takes the tie breaker from the quorum rule and ignores the local auto_tie_breaker setting. All members
+// therefore get the same result, even while only some of them have auto_tie_breaker enabled.
 func (c *Core) hasTieBreaker(r Rule) bool {
 	if c.olderTie != 0 && !slices.Contains(c.members, c.olderTie) {
 		return false

@@ -18,9 +18,9 @@ import (
 // keeps the safeguards, even across restarts, until it has seen all nodes in one ring and none
 // of them has either option.
 //
-// Every majority learns that it needs the safeguards. Lowering the expected votes must be
-// confirmed by a majority of the nodes, all of which have then seen a peer with the option.
-// Any other majority includes at least one of those nodes, and that node tells the others.
+// Any majority of the nodes contains at least one node that knows that the safeguards are needed. To lower the expected
+// votes, a majority must confirm the change. Every node in that majority has then seen a peer with last_man_standing or
+// allow_downscale. Any other majority includes at least one of those nodes, and that node informs the other members.
 
 // stoppedShrinking reports whether last_man_standing or allow_downscale has just been removed.
 // That is, the saved state shows that the cluster used one of the options, but this node's
@@ -36,10 +36,10 @@ func (c *Core) PeersMayShrink() bool { return c.peersMayShrink }
 // waitsForAll reports whether wait_for_all is in effect.
 func (c *Core) waitsForAll() bool { return c.cfg.WaitForAll || c.peersMayShrink }
 
-// ignoresRestartedNodes reports whether the votes of freshly restarted members must not count. Such a member might have
-// belonged to another partition before the restart, and might have agreed to lower that partition's expected votes.
-// That partition might still be quorate without the member. If the member's votes counted in the local partition,
-// both partitions could be quorate.
+// ignoresRestartedNodes reports whether the votes of freshly restarted members must not count. Suppose that a member
+// belonged to another partition before its restart, and agreed to lower that partition's expected votes. The other
+// partition can then stay quorate without the member. If the local partition counted the member's votes, both
+// partitions could be quorate.
 //
 // This precaution applies only with wait_for_all. Without that option, a majority of freshly started nodes must be
 // able to reach quorum.
@@ -53,9 +53,9 @@ func (c *Core) ignoresRestartedNodes() bool {
 //   - No member knows of a quorum [Rule].
 //   - The members that have had quorum since they last started hold a majority of the votes.
 //
-// Lowering the expected votes creates a rule that a majority must confirm, so one of those
-// members would know of it. All members compute the same result. A freshly started node that
-// joins such a majority therefore becomes quorate too.
+// To lower the expected votes, a majority must confirm a quorum rule. That majority overlaps with the majority in the
+// second condition, so at least one member would know of such a rule. All members compute the same result. A freshly
+// started node that joins such a majority therefore becomes quorate too.
 func (c *Core) majorityKnowsNoRule() bool {
 	witnesses := slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { return c.nodes[id].info.Epoch == 0 })
 	return !c.rule.exists() && 2*c.votesOf(witnesses) > c.nodes[c.cfg.Self].info.Expected

@@ -68,9 +68,8 @@ func New(size int) *Recorder {
 	return &Recorder{size: max(size, MinSegment)}
 }
 
-// These constants raise a segment's size limit if its state snapshot is large, for example
-// because queues are full. Otherwise the recorder would start new segments often, and would
-// copy the large state each time.
+// These constants raise a segment's size limit if its state snapshot is large, for example because queues are full.
+// Each new segment begins with a copy of the state, so a large state makes frequent new segments expensive.
 //
 // The limit is raised to snapshotFactor times the size of the snapshot, but at most to
 // maxGrowth times the configured size. The upper bound keeps a burst of large messages from

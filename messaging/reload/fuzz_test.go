@@ -25,7 +25,10 @@ func FuzzDeliver(f *testing.F) {
 		votes := map[messaging.NodeID]byte{}
 		for ; len(data) >= 4; data = data[4:] {
 			from, digest := messaging.NodeID(data[0]%5), data[3]
-			m := Message{Kind: Kind(data[1] % 5), Round: Round{Origin: messaging.NodeID(data[2] % 4), Count: uint64(data[2] / 64), Rep: ring.Rep, Seq: ring.Seq}}
+			m := Message{
+				Kind:  Kind(data[1] % 5),
+				Round: Round{Origin: messaging.NodeID(data[2] % 4), Count: uint64(data[2] / 64), Rep: ring.Rep, Seq: ring.Seq},
+			}
 			if digest == 0 {
 				m.Faults = make([]string, data[2])
 			} else {

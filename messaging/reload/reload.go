@@ -90,7 +90,7 @@ type Action interface{ action() }
 type Read struct {
 	Round  Round
 	Theirs []byte
-	Digest []byte // the origin's digest; empty if its file is invalid
+	Digest []byte // digest of the initiating node's settings; empty if its file is invalid
 }
 
 // A Submit action asks the caller to multicast a message in the total order.

@@ -43,7 +43,8 @@ func digestOf(s string) (d Digest) {
 func newCluster(n int, running string) *cluster {
 	c := &cluster{
 		cores: map[messaging.NodeID]*Core{}, ring: map[messaging.NodeID]messaging.RingID{}, reads: map[messaging.NodeID]*Read{},
-		behind: map[messaging.NodeID]*Behind{}, waiting: map[messaging.NodeID]*Patience{}, last: map[messaging.NodeID]Result{}, runs: map[messaging.NodeID]Digest{},
+		behind: map[messaging.NodeID]*Behind{}, waiting: map[messaging.NodeID]*Patience{},
+		last: map[messaging.NodeID]Result{}, runs: map[messaging.NodeID]Digest{},
 	}
 	for id := messaging.NodeID(1); id <= messaging.NodeID(n); id++ {
 		c.cores[id], c.runs[id] = New(id, digestOf(running)), digestOf(running)

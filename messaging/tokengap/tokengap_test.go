@@ -23,7 +23,7 @@ func TestRecommendedTokenTimeout(t *testing.T) {
 		{1000 * ms, 501 * ms, 1050 * ms, false},
 		{1000 * ms, 666 * ms, 1350 * ms, false},
 		{1000 * ms, 667 * ms, 1350 * ms, true},
-		{1000 * ms, 2900 * ms, 5800 * ms, true}, // a gap can exceed the timeout while all members are heard
+		{1000 * ms, 2900 * ms, 5800 * ms, true}, // the timeout is extended while all members send heartbeats
 		{3000 * ms, 900 * ms, 1800 * ms, false},
 	} {
 		if got := Least(tc.worst); got != tc.least {

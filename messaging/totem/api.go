@@ -90,8 +90,8 @@ type Reconfigure struct{ Config Config }
 
 // A Persisted event reports that the ring sequence number Seq has been written to disk, as requested by a
 // [PersistRingSeq] action. A node cannot join a ring until the ring's number is on disk. The state machine requests
-// each write long before it needs the number, so the caller may write in the background and keep delivering other
-// events.
+// each write long before it needs the number. The caller may therefore do the write in the background, and keep passing
+// other events to the state machine in the meantime.
 type Persisted struct{ Seq uint64 }
 
 func (*Persisted) event()      {}

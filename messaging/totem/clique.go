@@ -86,9 +86,9 @@ func (c *Core) deniedNodes() (set nodeSet) {
 	return set
 }
 
-// requestReports asks all nodes for fresh connectivity reports. It is called when a joining node is refused
-// because of a broken connection. The refusal might be based on an outdated report, if the connection has
-// recovered and the newer report was lost.
+// requestReports asks all nodes for fresh connectivity reports. It is called when a joining node is refused because of
+// a broken connection. The refusal might be based on an outdated report. That happens if the connection has recovered
+// but the report of the recovery was lost.
 func (c *Core) requestReports() {
 	if c.now-c.asked < c.cfg.Token && c.asked > 0 {
 		return
@@ -222,10 +222,9 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	}
 	settled := c.trackUnreachable(from)
 	helpsBoth := len(best) > len(c.memb) && (len(best) > len(others) || others.subsetOf(best))
-	// Record which joining nodes are refused. If the merge would not benefit both rings, all
-	// joining nodes are refused. This ring's merge detect packets list the refused nodes, so
-	// that those nodes stop trying to join. They need to be told, because they might lack the
-	// connectivity reports on which the refusal is based.
+	// Record which joining nodes are refused. If the merge would not benefit both rings, all joining nodes are refused.
+	// This ring's merge detect packets list the refused nodes, so that those nodes stop trying to join. A refused node
+	// cannot always work out the refusal itself, because it might lack some of the connectivity reports.
 	refused := all.minus(c.memb)
 	if helpsBoth {
 		refused = refused.minus(best)
@@ -274,9 +273,9 @@ func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bo
 //     then excluded when an accused member declares it failed, or when the consensus
 //     timeout expires.
 //
-// An accusation is accepted at once if a second member also reports that it cannot hear the
-// accused node. The second report would force the accused node out anyway, so excluding the
-// first accuser would only cost the ring another node.
+// This node accepts the accuser's JOIN packet at once if a second member also reports that it cannot hear the accused
+// node. The accused node then has to leave the ring in any case. Excluding the accuser as well would only cost the ring
+// another node.
 func (c *Core) isAccuserInDoubt(from messaging.NodeID, theirFailed nodeSet, repeated bool) bool {
 	if !c.memb.has(from) || theirFailed.has(c.self) {
 		return false

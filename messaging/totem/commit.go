@@ -67,9 +67,9 @@ func commitNodes(ct *wire.Commit) nodeSet {
 func (c *Core) enterCommit(ct *wire.Commit) {
 	ct.Speaks = ct.Speaks.And(c.cfg.Speaks)
 	if !ct.Speaks.Valid() {
-		// Abandon the proposed ring, because two of its members have no protocol version in common. This case is
-		// rare, because incompatible nodes normally report each other as down and therefore stay in separate
-		// rings. It occurs only before the two nodes have made those reports.
+		// Abandon the proposed ring, because two of its members have no protocol version in common. This case is rare,
+		// because incompatible nodes normally report each other as down and therefore stay in separate rings. The case
+		// occurs only if the ring is proposed before the two nodes have reported each other as down.
 		c.notice("no_common_protocol", "", "", "the members of ring "+ct.Ring.String()+" have no protocol version in common")
 		return
 	}

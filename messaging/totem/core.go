@@ -80,7 +80,7 @@ type Core struct {
 	spoke     time.Duration // when this node last sent a message
 	stayEnd   time.Duration // when this node must forward the token, even if it is the only sender
 	held      bool          // the token is held, here or by another node
-	wanted    bool          // a node has asked for the token, so do not hold the next token
+	wanted    bool          // another node has requested the token, so forward it at the next visit
 	stored    []byte        // the last token or commit token sent
 	storedTo  messaging.NodeID
 	storedSeq uint64        // Seq of the stored token
@@ -194,7 +194,9 @@ func (c *Core) reconfigure(cfg Config) {
 		return
 	}
 	if cfg.MTU < c.cfg.MTU {
-		c.queue.Admit(&c.quick) // the smaller MTU may require fragments, which only the regular queue supports
+		// With a smaller MTU, the messages in the priority queue might need to be fragmented. Move them to the regular
+		// queue, because only that queue supports fragments.
+		c.queue.Admit(&c.quick)
 	}
 	c.cfg = cfg
 	if !cfg.HoldForSync {

@@ -126,17 +126,17 @@ func (c *Core) processJoin(from messaging.NodeID, j *wire.Join, repeated bool) {
 	switch {
 	case c.failed.has(from):
 	case c.isAccuserInDoubt(from, failed, repeated):
-		// Halve the consensus timeout, because the new ring must form before the members' quorum leases expire.
-		// Less time than usual is left, because the sender of this JOIN packet has already spent about one token
-		// timeout on detecting the fault.
+		// Halve the consensus timeout, because the new ring must form before the members' quorum leases expire. Part of
+		// the lease time is already used up: the sender of this JOIN packet has spent about one token timeout on
+		// detecting the fault.
 		c.shortenTimer(TimerConsensus, c.cfg.Consensus/2)
 	default:
 		changed = c.mergeJoin(from, proc, failed)
 	}
-	// Restart the membership negotiation, which broadcasts a JOIN packet. If a negotiation is
-	// already in progress, restart it only if this node's proposal has changed, so that two
-	// nodes that disagree do not answer each other's JOIN packets endlessly. They instead wait
-	// for the consensus timeout and then form separate rings.
+	// Restart the membership negotiation, which broadcasts a JOIN packet. If a negotiation is already in progress,
+	// restart it only if this node's proposal has changed. Otherwise two nodes with conflicting proposals would answer
+	// each other's JOIN packets forever. With this condition, the two nodes wait for the consensus timeout and then
+	// form separate rings.
 	if changed || c.state != Gather {
 		c.enterGather("join from " + nodeName(from))
 	}
@@ -165,8 +165,8 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	theirs := theirFailed.minus(failed)
 	switch {
 	case max(len(proc), len(failed)+len(theirs)) > MaxNodes:
-		// Merging the two proposals would list more than MaxNodes nodes, so other nodes would reject this node's JOIN
-		// packets as malformed. Discard the sender's proposal, and treat the sender as failed.
+		// The merged proposal would list more than MaxNodes nodes. Other nodes reject a JOIN packet with so many nodes
+		// as malformed. Discard the sender's proposal, and treat the sender as failed.
 		proc, failed = c.proc, failed.with(from)
 	case theirs.has(c.self):
 		// The sender rejects this node, so the two cannot share a ring.
@@ -364,7 +364,8 @@ func (c *Core) sendMergeDetect() {
 	}
 	c.setTimer(TimerMerge, c.cfg.Merge)
 	if c.penalties.isAnyBlocked(c.now) {
-		return // stay silent, or an evicted node would try to rejoin before its backoff ends
+		// Send no merge detect packet, because it would prompt an evicted node to rejoin before its backoff ends.
+		return
 	}
 	c.broadcastMergeDetect(false)
 }

@@ -24,10 +24,10 @@ type slot struct {
 type msgSet struct {
 	ring      messaging.RingID
 	slots     []slot // ring buffer indexed by sequence number; length is a power of two
-	released  uint64 // all messages up to here have been freed
-	aru       uint64 // all messages up to here have been received
+	released  uint64 // all messages up to this sequence number have been freed
+	aru       uint64 // all messages up to this sequence number have been received
 	high      uint64 // highest sequence number received
-	delivered uint64 // all messages up to here have been delivered or skipped
+	delivered uint64 // all messages up to this sequence number have been delivered or skipped
 }
 
 const firstSlots = 64

@@ -132,7 +132,7 @@ func (c *Core) recoveryVisit(t *wire.Token) {
 // dictates the order of the deliveries and configuration changes here.
 func (c *Core) install() {
 	first := c.oldRing == messaging.RingID{}
-	c.deliverContiguous() // still in the old regular configuration
+	c.deliverContiguous() // these messages are delivered in the old regular configuration
 	left := c.memb.minus(c.transMemb)
 	if !first {
 		c.out.add(&ConfChange{

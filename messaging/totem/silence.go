@@ -44,9 +44,9 @@ func (s *silence) beginRound(now time.Duration, others nodeSet) {
 // heard records a JOIN packet from a node.
 func (s *silence) heard(n messaging.NodeID) { delete(s.since, n) }
 
-// overdue returns the candidates that fell silent in an earlier round of the negotiation and
-// have been silent for at least limit. Candidates that fell silent in the current round are
-// left to the consensus timeout.
+// overdue returns the candidates for the next ring that have sent no JOIN packet for the given time or longer. It
+// returns only candidates whose silence began in an earlier round of the membership negotiation. The consensus timeout
+// handles the candidates whose silence began in the current round.
 func (s *silence) overdue(now, limit time.Duration, candidates nodeSet) nodeSet {
 	return candidates.filter(func(n messaging.NodeID) bool {
 		since, isSilent := s.since[n]

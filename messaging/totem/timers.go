@@ -103,13 +103,13 @@ func (c *Core) detectPause() {
 	}
 	c.stats.Pauses++
 	c.flushUntil = c.now + flushTime
-	c.silence.reset() // This process could not hear anyone during the pause.
+	c.silence.reset() // This process was paused, so the other nodes only seemed to be silent.
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// minPauseAllowance is used when the token timeout is extended after this process was paused.
-// The extension equals the length of the pause, but is capped at minPauseAllowance or one
-// token timeout, whichever is longer.
+// minPauseAllowance helps to determine how far the token timeout is extended after this process was paused. The
+// extension equals the length of the pause, up to a limit. The limit is minPauseAllowance or one token timeout,
+// whichever is longer.
 //
 // The value is several seconds, because suspending or migrating a virtual machine takes that
 // long. If all nodes run on one host and are paused together, the extension keeps their ring

@@ -144,10 +144,9 @@ const (
 	// maxTokenStay limits how long one node may keep the token while it sends messages. The token must circulate
 	// now and then, because a member that has missed the latest message can detect the loss only from the token.
 	maxTokenStay = 20 * time.Millisecond
-	// streamGap is a threshold for the interval between a node's messages. If messages are
-	// submitted closer together than this, the node forwards the token instead of keeping it.
-	// The messages then accumulate until the token returns, and several of them can share a
-	// packet.
+	// streamGap decides whether a node keeps the token between its own messages. If the node's messages are submitted
+	// less than streamGap apart, the node forwards the token instead of keeping it. The messages then accumulate until
+	// the token returns, and several of them can share a packet.
 	streamGap = 30 * time.Microsecond
 )
 
@@ -161,10 +160,10 @@ func (c *Core) isSoleSender(t *wire.Token) bool {
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyIdleRotations is how many rotations the token must make on an idle ring before a node
-// may hold it, if some member is missing messages. That member needs the token to request a
-// retransmission. The number is high because the member waits briefly before it makes the
-// request, and on a fast network the token makes many rotations in that time.
+// lossyIdleRotations applies to an idle ring on which some member is missing messages. On such a ring, the token must
+// make this many rotations before a node may hold it. The token has to keep moving because the member needs it to
+// request a retransmission. The member waits briefly before it makes the request. The number is high because, on a fast
+// network, the token makes many rotations during that wait.
 const lossyIdleRotations = 30
 
 // firstHold is how long a node holds the token when the ring first becomes idle. The hold time doubles with each
@@ -196,7 +195,7 @@ func (c *Core) send(t *wire.Token, s *msgSet) (resent, sent int) {
 	allowed -= resent
 	c.requestMissing(t, s)
 	if s.released+maxUnreleased < t.Seq+uint64(allowed+c.cfg.Window) {
-		allowed = 0 // a member is far behind; wait for it instead of dropping it
+		allowed = 0 // a member is far behind, so stop sending until it catches up
 	}
 	for sent < allowed {
 		packet := c.nextPacket(s, t.Seq+1)
@@ -349,11 +348,11 @@ func (c *Core) sendStored() {
 // normal interval, three nodes with 30% packet loss would form a new ring six times a minute.
 // With 50% loss, they would hardly ever have a ring.
 //
-// A network that has lost one packet is likely to lose more. After a retransmission, a node
-// therefore divides its interval by lossyRetransmitFactor. It returns to the normal interval
-// after lossyVisits token visits without a retransmission. The short interval can also expire
-// while another node is merely holding the token, so retransmissions that might have this
-// cause are not counted. A ring without packet loss always uses the normal interval.
+// A network that has lost one packet is likely to lose more. After a retransmission, a node therefore divides its
+// interval by lossyRetransmitFactor. It returns to the normal interval after lossyVisits token visits without a
+// retransmission. The short interval can also expire while another node is merely holding the token. If a
+// retransmission might have this cause, the node does not treat it as a sign of packet loss. A ring without packet loss
+// always uses the normal interval.
 const (
 	lossyRetransmitFactor = 8
 	lossyVisits           = 32
@@ -435,10 +434,10 @@ func (c *Core) cancelHold() {
 		return
 	}
 	if c.lastMine > 0 && c.lastMine == c.storedSeq {
-		// This node sent the last message, so it would normally hold the token at the next
-		// visit. Prevent that. The HoldCancel packet below makes the other nodes assume that
-		// nobody holds the token. If this node held it anyway, they would not request the
-		// token when they need it, and would have to wait until the hold expires.
+		// This node sent the last message, so it would normally hold the token at the next visit. Make it forward the
+		// token instead. After the HoldCancel packet below, the other nodes assume that nobody holds the token, so they
+		// do not request it. If this node held the token anyway, their messages would be delayed until the hold
+		// expires.
 		c.wanted = true
 	}
 	c.stats.HoldCancels++

@@ -22,8 +22,9 @@ import (
 // than handling the packet. Calls that are expected to take long do notify the scheduler, so
 // that other goroutines can run meanwhile.
 
-// A send call counts as long if it has more than maxShortSendPackets packets. A receive
-// call counts as long if the previous call returned more than maxShortReceiveBytes bytes.
+// These limits determine which system calls are expected to take long. A call to sendmmsg is expected to take long if
+// it sends more than maxShortSendPackets packets. A call to recvmmsg is expected to take long if the previous call
+// returned more than maxShortReceiveBytes bytes.
 const (
 	maxShortSendPackets  = 8
 	maxShortReceiveBytes = 16 << 10

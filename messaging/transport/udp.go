@@ -27,8 +27,8 @@ const (
 	socketBytes = 8 << 20 // socket buffer size per direction
 	// sendTimeout limits how long a full socket may block the sender.
 	sendTimeout = 200 * time.Millisecond
-	// sendRetries limits how often a send is retried when it fails with an error that belongs to an
-	// earlier packet.
+	// sendRetries limits how often a send is retried after an ICMP error. The kernel can fail a send with an ICMP error
+	// that was caused by an earlier packet.
 	sendRetries = 4
 	// rejoinEvery is the interval at which multicast groups are rejoined, in case their
 	// interface was deleted and recreated.
@@ -340,7 +340,8 @@ func (u *UDP) flush(s *socket) {
 		// goroutine by setting a read deadline in the past, so that it drains the error queue.
 		_ = s.conn.SetReadDeadline(longAgo)
 	case wasSplit:
-		s.segment = false // the packets were not too big, so the device lacks offload
+		// The error was not caused by the packet size, so the network device does not support segmentation offload.
+		s.segment = false
 	}
 	clear(s.out)
 	s.out = s.out[:0]

@@ -35,9 +35,9 @@ const (
 )
 
 const (
-	// Most is the upper limit for the number of files in a series. It also applies if the
-	// series is configured as unlimited (a negative limit). Pacemaker, in contrast, lets an
-	// unlimited series grow until the disk is full.
+	// The constant Most is the maximum number of files in a series of archived inputs. It also applies if the series is
+	// configured as unlimited (a negative limit). Pacemaker, in contrast, lets an unlimited series grow until the disk
+	// is full.
 	Most = 5000
 
 	queueSize = 16 // maximum number of inputs waiting to be written
@@ -81,7 +81,7 @@ type Archive struct {
 	clock   clock.Clock
 	log     *slog.Logger
 	jobs    chan job
-	saving  chan struct{} // holds a value while save is running
+	saving  chan struct{} // semaphore that allows one call of Archive.save at a time
 	closing chan struct{}
 	done    chan struct{}
 	free    func(dir string) (free, size uint64, err error)
@@ -181,7 +181,9 @@ func (a *Archive) save(in Item) string {
 		return ""
 	}
 	j := job{Item: in, path: filepath.Join(a.dir, string(in.Series)+"-"+strconv.Itoa(n)+".bz2"), next: n + 1}
-	a.jobs <- j // never blocks: only save sends, and it checked for space while holding mu
+	// This send never blocks. Only this method sends on the channel, and it has checked for free space while holding
+	// a.mu.
+	a.jobs <- j
 	a.next[in.Series], a.last, a.path = n+1, sum, j.path
 	return j.path
 }

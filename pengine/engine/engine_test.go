@@ -63,7 +63,8 @@ func TestComputeArchivesInput(t *testing.T) {
 func TestInputWithoutActionsIsNotArchived(t *testing.T) {
 	dir := t.TempDir()
 	e, _ := start(t, dir)
-	healthy := strings.Replace(empty, "<crm_config/>", `<crm_config><cluster_property_set id="p"><nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>`, 1)
+	healthy := strings.Replace(empty, "<crm_config/>",
+		`<crm_config><cluster_property_set id="p"><nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>`, 1)
 	reply, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(healthy), Reference: "idle"})
 	if err = errors.Join(err, e.Close()); err != nil {
 		t.Fatal(err)

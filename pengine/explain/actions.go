@@ -97,9 +97,9 @@ func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace
 	}
 }
 
-// explainViaOwnAction follows a chain of causes within one resource. It is called when action
-// A is required or unrunnable because of action B, and B belongs to the same resource or to an
-// ancestor such as its group. It continues the search with the causes of B.
+// explainViaOwnAction follows a chain of causes within one resource. Suppose that action B makes action A required or
+// unrunnable. If B belongs to the same resource as A, or to an ancestor such as the resource's group, then B is not a
+// useful explanation. The method therefore continues the search with the causes of B.
 func (x *search) explainViaOwnAction(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {

@@ -23,7 +23,8 @@ import (
 )
 
 func (y *answerStats) String() string {
-	return fmt.Sprintf("%5d questions: %5.1f %% with a cause, %5.1f %% with a change, %5.1f %% with a single one, %5.1f %% with one that removes a cause; %5d changes, %5.1f %% hold; %5.1f %% of %d answers hold",
+	return fmt.Sprintf("%5d questions: %5.1f %% with a cause, %5.1f %% with a change, %5.1f %% with a single one, "+
+		"%5.1f %% with one that removes a cause; %5d changes, %5.1f %% hold; %5.1f %% of %d answers hold",
 		y.questions, percent(y.causes, y.questions), percent(y.changes, y.questions), percent(y.single, y.questions), percent(y.direct, y.questions),
 		y.offered, percent(y.hold, y.offered), percent(y.answersHold, y.answers), y.answers)
 }

@@ -77,7 +77,9 @@ func damageRandomElement(t *rapid.T, root *etree.Element) {
 		}
 	default:
 		if len(e.Attr) > 0 {
-			e.Attr[rapid.IntRange(0, len(e.Attr)-1).Draw(t, "attribute")].Value = rapid.SampledFrom([]string{"", "0", "-INFINITY", "true", "Stopped", "node1", "banana"}).Draw(t, "value")
+			e.Attr[rapid.IntRange(0, len(e.Attr)-1).Draw(t, "attribute")].Value = rapid.SampledFrom([]string{
+				"", "0", "-INFINITY", "true", "Stopped", "node1", "banana",
+			}).Draw(t, "value")
 		}
 	}
 }

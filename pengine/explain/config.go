@@ -112,8 +112,8 @@ func findMetaOwner(r *status.Resource, name string) *status.Resource {
 	return r
 }
 
-// ruleEdits returns edits that change the given node's attributes. The edits cover the attributes that the
-// constraint's rule tests, so each edit might change the result of the rule on that node.
+// ruleEdits returns edits that might change the result of a constraint's rule on the given node. Each edit changes one
+// of the node attributes that the rule tests.
 func (x *search) ruleEdits(k *constraint, node *status.Node) []Edit {
 	var out []Edit
 	for e := range document.All(k.e, "expression") {

@@ -99,10 +99,10 @@ func (e Edit) setScore(cib *etree.Element) bool {
 	return true
 }
 
-// setPair sets an nvpair under the parent element, and reports whether anything changed. The argument "tag"
-// selects the type of attribute block, such as "meta_attributes". setPair first removes the existing nvpairs of
-// that name from all blocks of that type. If the value is not empty, it then adds a new nvpair. The nvpair goes
-// into the first block that has no rule and that no other block overrides.
+// setPair sets an nvpair under the parent element, and reports whether anything changed. The argument "tag" selects the
+// type of attribute block, such as "meta_attributes". setPair first removes the existing nvpairs of that name from all
+// blocks of that type. If the value is not empty, it then adds a new nvpair. The nvpair goes into the first suitable
+// block. A block is suitable if it has no rule and is not overridden by another block.
 func setPair(parent *etree.Element, tag, name, value string) bool {
 	if parent == nil {
 		return false

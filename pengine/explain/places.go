@@ -220,10 +220,10 @@ func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, 
 	x.addUtilizationCause(t.Resource, p.Node)
 }
 
-// suggestHigherScore suggests raising the score of a location constraint on the node that the
-// user asked about. The new score is high enough to beat the node that the scheduler chose.
-// The argument p holds the resource's scores on the user's node, and "best" holds its scores
-// on the chosen node.
+// suggestHigherScore suggests raising the score of a location constraint. The user has asked why a resource does not
+// run on a certain node, and the new score makes that node beat the scheduler's choice. The argument p holds the
+// resource's scores on the node in the question. The argument "best" holds its scores on the node that the scheduler
+// chose.
 func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	need := best.Score - p.Score + 1
 	for i := range p.Steps {

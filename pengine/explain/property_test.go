@@ -39,7 +39,8 @@ func drawScenario(t *rapid.T) *scenario {
 			s.rsc += fmt.Sprintf(`<group id="%s">%s%s</group>`, id, dummy(id+"a", meta), dummy(id+"b", ""))
 		case "clone":
 			parts = []string{id + "c"}
-			s.rsc += fmt.Sprintf(`<clone id="%s"><meta_attributes id="%s-cm">%s</meta_attributes>%s</clone>`, id, id, nvpairs(id+"-cm", pick("max", "", "clone-max=1", "clone-max=2")), dummy(id+"c", meta))
+			s.rsc += fmt.Sprintf(`<clone id="%s"><meta_attributes id="%s-cm">%s</meta_attributes>%s</clone>`,
+				id, id, nvpairs(id+"-cm", pick("max", "", "clone-max=1", "clone-max=2")), dummy(id+"c", meta))
 		}
 		if on := pick("on", "", "node1", "node2"); on != "" {
 			for _, p := range parts {

@@ -193,9 +193,8 @@ func (x *search) changesToManage(edits []Edit) []Change {
 	return out
 }
 
-// changesToLiftBan returns changes that allow the queried resource to run on the node that the
-// user asked about. Such a change is suggested even if the scheduler would still choose
-// another node.
+// changesToLiftBan returns changes that lift the queried resource's ban from the node in the user's question. Such a
+// change is suggested even if the scheduler would still choose another node.
 func (x *search) changesToLiftBan(edits []Edit) []Change {
 	banned := func(v *view, s *subject) bool {
 		for _, t := range s.prims {

@@ -278,7 +278,8 @@ func (c *Client) step(ctx context.Context, ev qdevice.Event) {
 
 // submitVote passes a vote to the engine and waits until it has been applied.
 func (c *Client) submitVote(ctx context.Context, v *qdevice.Vote) {
-	c.publishStatus() // The status must not lag behind a vote that already counts.
+	// Publish the status first, so that the status already shows the vote when the engine counts it.
+	c.publishStatus()
 	ctx, cancel := context.WithTimeout(ctx, pollLimit)
 	defer cancel()
 	ring := messaging.RingID{Rep: messaging.NodeID(v.Ring.Node), Seq: v.Ring.Seq}

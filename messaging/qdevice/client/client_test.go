@@ -309,13 +309,17 @@ func TestServerReportsConnectedClients(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"Cluster \"lab\":\n    Algorithm:\t\tFifty-Fifty split (KAP Tie-breaker)\n", "TLS active:\t\tYes (client certificate verified)", "Vote:\t\t\tACK (ACK)"} {
+	for _, want := range []string{
+		"Cluster \"lab\":\n    Algorithm:\t\tFifty-Fifty split (KAP Tie-breaker)\n",
+		"TLS active:\t\tYes (client certificate verified)", "Vote:\t\t\tACK (ACK)",
+	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in %s", want, text)
 		}
 	}
 	text, err = serve.Ask(t.Context(), s.socket, "status", false, "")
-	if want := fmt.Sprintf("QNetd address:\t\t\t%s\nTLS:\t\t\t\tRequired (client certificate required)\nConnected clients:\t\t2\nConnected clusters:\t\t1\n", s.addr); err != nil || text != want {
+	if want := fmt.Sprintf("QNetd address:\t\t\t%s\nTLS:\t\t\t\tRequired (client certificate required)\n"+
+		"Connected clients:\t\t2\nConnected clusters:\t\t1\n", s.addr); err != nil || text != want {
 		t.Errorf("%s, %v", text, err)
 	}
 	entries := map[string]string{}

@@ -80,13 +80,13 @@ type Core struct {
 
 	// The state of this node's leadership.
 	leading bool
-	chosen  Ring          // the ring that gets the vote; it may be a ring that this node has left
+	chosen  Ring          // the ring that gets the disk's vote, even if this node has left that ring
 	until   time.Duration // when the lease expires
 	claimed uint64        // Seq of the pending claim, or 0
 	claimAt time.Duration // start of the claim's write
 	verify  time.Duration // earliest time to verify the claim; 0 while it is being written
-	// yieldsUntil is the time until which this node prefers any other member as the leader. It is set when this
-	// node's disk access has been too slow to claim or keep the leadership.
+	// yieldsUntil is the time until which this node leaves the leadership of the quorum disk to other members. The
+	// field is set when this node's disk access has been too slow to claim or keep the leadership.
 	yieldsUntil time.Duration
 }
 
@@ -96,7 +96,7 @@ type blockState struct {
 	rec     record
 	ok      bool
 	since   time.Duration // end of the read that first returned this content
-	trusted time.Duration // start of the last read before this content appeared
+	trusted time.Duration // start of the last read that returned the previous content
 	changed bool          // the value is known to have been written recently
 }
 
@@ -123,7 +123,7 @@ func New(cfg Config) *Core {
 // Step processes one event and returns the resulting actions.
 func (c *Core) Step(now time.Duration, ev Event) []Action {
 	c.now, c.out = now, nil
-	c.expire() // expire the lease first, so that no event relies on an outdated one
+	c.expire() // check for an expired lease first, so that no event is handled under an expired lease
 	switch ev := ev.(type) {
 	case *Ring:
 		if !c.known || ev.Rep != c.ring.Rep || ev.Seq != c.ring.Seq {
@@ -164,10 +164,10 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 	return min(c.trustedUntil(), c.earliestTakeover()), true
 }
 
-// earliestTakeover returns the earliest time at which a node of another partition can become
-// the quorum disk's leader. To take over, that node must write a claim to the leader block and
-// then wait for 2 × maxIOTime. The claim cannot be older than the local node's last read that
-// showed no claim. The result is therefore the time of that read plus 2 × maxIOTime.
+// earliestTakeover returns the earliest time at which a node of another partition can become the quorum disk's leader.
+// To take over, that node must write a claim to the leader block and then wait for 2 × maxIOTime. Any such claim was
+// written after the last time that the local node read the block and found no claim. The result is therefore the time
+// of that read plus 2 × maxIOTime.
 func (c *Core) earliestTakeover() time.Duration {
 	unclaimedAt, r := c.lastRead, &c.leader.rec
 	isClaim := c.leader.ok && !r.Lead && r.Node != 0
@@ -274,14 +274,15 @@ func (c *Core) updateBlock(s *blockState, ev *Read, block int, kind uint8) {
 	}
 	rec, ok, _ := decode(data, kind, c.cfg.Cluster)
 	*s = blockState{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
-	// A changed block normally shows that its writer is alive, but only if the previous read
-	// was recent. After a long gap, the change could be an old write that reached the disk
-	// late and overwrote a newer write, which this node never saw.
+	// A change in a block normally shows that the block's writer is alive. That conclusion is valid only if this node's
+	// previous read of the block was recent. After a long gap between reads, the new content could be an old write that
+	// reached the disk late. The old write might have overwritten a newer write before this node could see the newer
+	// one.
 	maxGap := 2 * c.cfg.maxIOTime()
 	if kind == kindSlot {
-		// For a node's slot on the disk, allow more time between two reads than for the leader block. Otherwise a
-		// single slow read would make the leader evict healthy nodes. The longer limit is safe, because only the
-		// leader block can give a node the vote.
+		// The reads of a node's slot may be further apart than the reads of the leader block. With the shorter limit, a
+		// single slow read would make the leader evict healthy nodes. The longer limit is safe for slots, because a
+		// slot cannot give a node the disk's vote. Only the leader block can.
 		maxGap = c.cfg.leaseDuration()
 	}
 	if c.reads == 0 || c.now-c.lastRead >= maxGap {
@@ -308,7 +309,9 @@ func (c *Core) updateLeadership(started time.Duration) {
 		}
 		c.claimed = 0
 		if !c.pass || c.isOutnumbered() {
-			return // After a pause of the disk, the slots of a larger partition may have been written only since the claim.
+			// Give up the claim. A larger partition can go unnoticed until now: if the disk was unresponsive for a
+			// while, that partition's nodes might have written their slots only after this node made its claim.
+			return
 		}
 		c.leading, c.until = true, c.claimAt+c.cfg.leaseDuration()
 		c.emit(&Notice{Text: "this node became the leader of the quorum disk"})
@@ -385,10 +388,9 @@ func (c *Core) isOutnumbered() bool {
 // still form a larger partition than this node's. Those nodes count even if they have not
 // noticed the split yet.
 //
-// While the result is true, the quorum disk's leader does not use the disk's vote for its new
-// ring. Without this wait, the leader could become quorate and fence the other side, only to
-// resign a moment later because the other side is larger. The wait always ends within
-// [Config.Failover].
+// While the result is true, the quorum disk's leader does not use the disk's vote for its new ring. Otherwise the
+// leader could become quorate and fence the other side, and then have to resign because the other side is larger. The
+// wait always ends within [Config.Failover].
 func (c *Core) mayBeOutnumberedSoon() bool {
 	if c.now-c.ringAt >= c.cfg.Failover()-2*c.cfg.Interval {
 		return false
@@ -451,9 +453,9 @@ func (c *Core) yields() bool { return c.now < c.yieldsUntil }
 
 // onWriteDone handles the completion of a write.
 func (c *Core) onWriteDone(ev *Wrote) {
-	// A node that has yielded the leadership keeps yielding as long as its writes take more
-	// than a third of maxIOTime. At that speed it could not become the leader anyway, because
-	// a claim requires one read and two writes within maxIOTime.
+	// A node that has yielded the leadership keeps yielding while its writes take more than a third of maxIOTime. Such
+	// a slow node cannot become the leader anyway. To claim the leadership, a node must complete three operations (one
+	// read and two writes) within maxIOTime.
 	if c.yields() && c.now-ev.Start > c.cfg.maxIOTime()/3 {
 		c.yield()
 	}
@@ -505,9 +507,9 @@ func (c *Core) decideVote() {
 			Args: []any{"node", l.rec.Node},
 		})
 	}
-	// If this node has just joined the leader's partition, the leader block still lists the
-	// members of the leader's previous ring. This node is then missing from the list, but that
-	// does not mean that it was refused the vote.
+	// If this node has just joined the leader's partition, the leader block still lists the members of the leader's
+	// previous ring. This node is then missing from the list only because the list is outdated. Do not treat that as a
+	// refusal of the disk's vote.
 	merging := l.rec.RingSeq < c.ring.Seq && slices.Contains(c.ring.Members, l.rec.Node)
 	switch {
 	case c.evicted || !l.rec.Members.has(c.index) && !merging:
@@ -517,8 +519,8 @@ func (c *Core) decideVote() {
 	case c.cast:
 		c.vote(false)
 	}
-	// If none of the cases above applies, the leader has not written its current ring to the disk yet. Leave the
-	// vote undecided until the leader does so.
+	// In any other case, the quorum disk's leader has not written its current ring to the disk yet. Leave the vote
+	// undecided until the leader does so.
 }
 
 func (c *Core) reportFailure(text string, err error) {

@@ -78,7 +78,7 @@ type simulation struct {
 	sides []int
 	seq   uint64
 	calm  bool
-	odds  int // each kind of fault has a probability of about 1 divided by this number
+	odds  int // each kind of fault has a probability of about 1/odds
 	late  []pendingWrite
 }
 
@@ -171,8 +171,8 @@ func (w *simulation) delay(what string) time.Duration {
 	if w.calm {
 		return tick
 	}
-	// Most operations must be fast. Otherwise no leader would ever be elected, and the
-	// faults would test nothing.
+	// Most simulated disk operations must be fast. With a disk that is always slow, the nodes never elect a leader, and
+	// the test never checks how a leader handles the injected faults.
 	switch k := w.randomBetween(0, w.odds-1); k {
 	case 1, 2, 3:
 		return time.Duration(k) * 80 * time.Millisecond
@@ -269,7 +269,8 @@ func (w *simulation) check() {
 
 func (w *simulation) describe() (out []string) {
 	for i, s := range w.nodes {
-		out = append(out, fmt.Sprintf("node %d side %d ring %v cast %v leading %v evicted %v leader %d of ring %d seen %v ago until %v", s.id, w.sides[i], s.ring, s.cast, s.core.leading,
+		out = append(out, fmt.Sprintf("node %d side %d ring %v cast %v leading %v evicted %v leader %d of ring %d seen %v ago until %v",
+			s.id, w.sides[i], s.ring, s.cast, s.core.leading,
 			s.core.evicted, s.core.leader.rec.Node, s.core.leader.rec.RingSeq, w.clock(s)-s.core.leader.since, s.core.trustedUntil()-w.clock(s)))
 	}
 	return out

@@ -32,7 +32,7 @@ type conn struct {
 	once       sync.Once
 
 	mu     sync.Mutex
-	stream net.Conn // guarded by mu: raw, or TLS over it
+	stream net.Conn // guarded by mu; the plain socket, or a TLS connection on top of it
 }
 
 func newConn(s *Server, id qnetd.Client, raw net.Conn) *conn {
@@ -55,7 +55,7 @@ func (c *conn) send(m *qnet.Message) {
 	case c.out <- m:
 	default:
 		c.s.cfg.Log.Warn("disconnecting a client that does not read its messages", "addr", c.raw.RemoteAddr().String())
-		_ = c.raw.Close() // the reading goroutine reports the close
+		_ = c.raw.Close() // the reading goroutine reports that the connection has closed
 	}
 }
 

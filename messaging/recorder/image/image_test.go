@@ -60,7 +60,10 @@ func TestSerializedValuesCanBeLoadedAgain(t *testing.T) {
 
 func TestSerializationIncludesInterfaceContents(t *testing.T) {
 	images := map[string]any{}
-	for _, v := range []any{nil, error(nil), []any{nil}, []any{&inner{}}, []any{inner{}}, []any{&inner{name: "x"}}, []any{errors.New("x")}, []any{errors.New("y")}} {
+	for _, v := range []any{
+		nil, error(nil), []any{nil}, []any{&inner{}}, []any{inner{}}, []any{&inner{name: "x"}}, []any{errors.New("x")},
+		[]any{errors.New("y")},
+	} {
 		if v == nil {
 			v = []any(nil)
 		}

@@ -16,7 +16,9 @@ import (
 // A method describes a call that changes a state machine.
 type method struct {
 	name string
-	f    any // a method expression; if its first argument is a time, the record's timestamp supplies it
+	// f is a method expression. If the method's first argument is a time, a replay passes the record's timestamp for
+	// that argument.
+	f any
 }
 
 // methods lists all recorded calls. A record identifies its call by the index in this

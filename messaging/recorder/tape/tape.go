@@ -20,8 +20,8 @@ import (
 
 // Cores holds the state machines of one node. Those that are not in use are nil.
 type Cores struct {
-	Ring   *totem.Core `image:"-"` // has its own, faster serialization
-	Groups *cpg.Core   `image:"-"` // serialized separately, before the others
+	Ring   *totem.Core `image:"-"` // serialized by package totem, which is faster
+	Groups *cpg.Core   `image:"-"` // serialized separately, before the other state machines
 	Votes  *quorum.Core
 	Lease  *quorum.Lease
 	Links  *link.Core
@@ -128,9 +128,9 @@ func (t *Tape) Groups(c *cpg.Core) *Groups {
 	return &Groups{c, t}
 }
 
-// Deliver calls [cpg.Core.Deliver] and invalidates the cached snapshot of the process groups.
-// An ordinary multicast from a client does not change the groups, so it leaves the snapshot
-// valid, unless it arrives during a synchronization.
+// Deliver calls [cpg.Core.Deliver] and invalidates the cached snapshot of the process groups. The snapshot stays valid
+// for an ordinary multicast from a client, because such a message does not change the groups. During a synchronization,
+// however, every message invalidates the snapshot.
 func (g *Groups) Deliver(from messaging.NodeID, body []byte) []cpg.Action {
 	if cpg.KindOf(body) != cpg.KindMcast || g.Syncing() {
 		g.t.groups = nil

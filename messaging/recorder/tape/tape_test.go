@@ -248,7 +248,8 @@ func TestAllMutatingCallsAreRecorded(t *testing.T) {
 		}
 	}
 	for core, typ := range map[string]reflect.Type{
-		"votes": reflect.TypeFor[*quorum.Core](), "lease": reflect.TypeFor[*quorum.Lease](), "links": reflect.TypeFor[*link.Core](), "reload": reflect.TypeFor[*reload.Core](),
+		"votes": reflect.TypeFor[*quorum.Core](), "lease": reflect.TypeFor[*quorum.Lease](),
+		"links": reflect.TypeFor[*link.Core](), "reload": reflect.TypeFor[*reload.Core](),
 	} {
 		for m := range typ.Methods() {
 			if !known[core+"."+m.Name] {
@@ -330,7 +331,8 @@ func TestEachRecordedEventHasTextDescription(t *testing.T) {
 	}
 	all := strings.Join(lines, "\n")
 	for _, want := range []string{
-		"start after ring seq 4", "timer join", "submit \"", "recv from 2 join proc=[2]", "suspect [2 3]", "clear 3", "sync done", "reconfigure token 1s window 20", "persisted ring seq 9001",
+		"start after ring seq 4", "timer join", "submit \"", "recv from 2 join proc=[2]", "suspect [2 3]",
+		"clear 3", "sync done", "reconfigure token 1s window 20", "persisted ring seq 9001",
 		"votes.SetVotes(2, 1)", "votes.Update(2, {Votes:2 ", "links.Tick(", "links.Heard(2, 0)", "lease.Install(", "s, true, false)", "reload.Follow({Node:2 ",
 	} {
 		if !strings.Contains(all, want) {

@@ -18,7 +18,10 @@ import (
 func FuzzAnswers(f *testing.F) {
 	members := []messaging.MemberID{{Node: 1, Client: 7}}
 	for _, m := range []proto.Message{
-		FromStatus(messaging.Status{View: messaging.QuorumView{Quorate: true, Nodes: []messaging.Node{{ID: 1, Name: "a"}}}, Links: []messaging.Link{{Number: 1}}}),
+		FromStatus(messaging.Status{
+			View:  messaging.QuorumView{Quorate: true, Nodes: []messaging.Node{{ID: 1, Name: "a"}}},
+			Links: []messaging.Link{{Number: 1}},
+		}),
 		FromGroups([]messaging.GroupInfo{{Name: "g", Members: []messaging.GroupMember{{ID: members[0], PID: 1}}}}),
 		fromConfigChange(&messaging.ConfigChange{Members: members, Joined: []messaging.MemberChange{{Member: members[0], Reason: messaging.ReasonJoin}}}),
 	} {

@@ -11,7 +11,7 @@ type Token struct {
 	Ring     messaging.RingID
 	TokenSeq uint64           // grows by one at each hop
 	Seq      uint64           // the last message sent on the ring
-	Aru      uint64           // every member has all messages up to here
+	Aru      uint64           // every member has all messages up to this sequence number
 	AruAddr  messaging.NodeID // the node that lowered Aru, or 0
 	Backlog  uint32           // total packets queued on all members
 	Fcc      uint32           // packets sent in the last rotation

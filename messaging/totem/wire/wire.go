@@ -86,10 +86,10 @@ func (t Type) String() string {
 
 // The flags in the packet header. Each flag is valid only for one type of packet.
 const (
-	flagRetransmit = 1 << 0 // token: somebody still has old messages to send
-	flagRecovery   = 1 << 1 // mcast: payload is a whole packet of an old ring
-	flagLeave      = 1 << 2 // join: the sender leaves
-	flagAsk        = 1 << 3 // merge detect: a reply is requested
+	flagRetransmit = 1 << 0 // in a token: some member still has old-ring messages to retransmit
+	flagRecovery   = 1 << 1 // in a Mcast: the payload is a whole packet of an old ring
+	flagLeave      = 1 << 2 // in a JOIN: the sender is leaving the ring
+	flagAsk        = 1 << 3 // in a merge detect packet: the sender requests a reply
 )
 
 var le = binary.LittleEndian

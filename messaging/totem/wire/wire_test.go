@@ -101,7 +101,13 @@ func TestJoinRoundTrip(t *testing.T) {
 
 func TestMergeDetectRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := MergeDetect{Ring: genRing(t), Members: genNodes(t, "members"), Deaf: genNodes(t, "deaf"), Refused: genNodes(t, "refused"), Ask: rapid.Bool().Draw(t, "ask")}
+		want := MergeDetect{
+			Ring:    genRing(t),
+			Members: genNodes(t, "members"),
+			Deaf:    genNodes(t, "deaf"),
+			Refused: genNodes(t, "refused"),
+			Ask:     rapid.Bool().Draw(t, "ask"),
+		}
 		packet := want.Append(nil)
 		if len(packet) != want.Size() {
 			t.Fatalf("%d bytes, announced %d", len(packet), want.Size())
@@ -252,7 +258,10 @@ func TestMembershipPacketsAllowTrailingFields(t *testing.T) {
 	}{
 		"join":         {(&Join{RingSeq: 4, Proc: []messaging.NodeID{1, 2}}).Append(nil), func(b []byte) (any, error) { return DecodeJoin(b) }},
 		"merge detect": {(&MergeDetect{Ring: ring, Members: []messaging.NodeID{1}}).Append(nil), func(b []byte) (any, error) { return DecodeMergeDetect(b) }},
-		"commit token": {(&Commit{Ring: ring, Speaks: protocol.Range{Oldest: 1, Newest: 3}, Members: []CommitMember{{Node: 1}}}).Append(nil), func(b []byte) (any, error) { return DecodeCommit(b) }},
+		"commit token": {
+			(&Commit{Ring: ring, Speaks: protocol.Range{Oldest: 1, Newest: 3}, Members: []CommitMember{{Node: 1}}}).Append(nil),
+			func(b []byte) (any, error) { return DecodeCommit(b) },
+		},
 	} {
 		want, err := c.decode(c.packet)
 		if err != nil {
@@ -282,9 +291,21 @@ func seeds() (out [][]byte) {
 	m := Mcast{Ring: ring, Seq: 9, Origin: 2, Payload: []byte("payload")}
 	out = append(out, m.Append(nil))
 	out = append(out, (&Mcast{Ring: ring, Seq: 9, Origin: 2, Recovery: true, Payload: m.Append(nil)}).Append(nil))
-	out = append(out, (&MergeDetect{Ring: ring, Members: []messaging.NodeID{1, 3}, Deaf: []messaging.NodeID{2}, Refused: []messaging.NodeID{9}, Ask: true}).Append(nil))
+	out = append(out, (&MergeDetect{
+		Ring:    ring,
+		Members: []messaging.NodeID{1, 3},
+		Deaf:    []messaging.NodeID{2},
+		Refused: []messaging.NodeID{9},
+		Ask:     true,
+	}).Append(nil))
 	out = append(out, HoldCancel{Ring: ring}.Append(nil))
-	out = append(out, (&Join{RingSeq: 4, Proc: []messaging.NodeID{1, 2, 3}, Failed: []messaging.NodeID{3}, Deaf: []messaging.NodeID{2, 300}, Leave: true}).Append(nil))
+	out = append(out, (&Join{
+		RingSeq: 4,
+		Proc:    []messaging.NodeID{1, 2, 3},
+		Failed:  []messaging.NodeID{3},
+		Deaf:    []messaging.NodeID{2, 300},
+		Leave:   true,
+	}).Append(nil))
 	out = append(out, (&Commit{Ring: ring, Filled: 1, Members: []CommitMember{{Node: 1, Aru: 1, High: 2}, {Node: 2}}}).Append(nil))
 	return out
 }

@@ -12,7 +12,8 @@ import (
 )
 
 func TestTerseNotationIsConvertedToXML(t *testing.T) {
-	root, err := CIB("node n1 attr.a=1\nclone c\n  primitive p stonith:fence_x op.monitor=10s,on-fail=block\norder o c p kind=Optional\nran n1 p monitor rc=1 interval=10s\n")
+	root, err := CIB("node n1 attr.a=1\nclone c\n  primitive p stonith:fence_x op.monitor=10s,on-fail=block\n" +
+		"order o c p kind=Optional\nran n1 p monitor rc=1 interval=10s\n")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,9 +30,9 @@ type fileStore struct {
 	direct bool
 }
 
-// Open opens the shared file or block device, which must already exist and be large enough. Open deliberately does
-// not create a missing file, because the file might be missing only because the shared file system is not mounted.
-// Each node would then create a separate local file and become the leader of that file.
+// Open opens the shared file or block device, which must already exist and be large enough. Open deliberately does not
+// create a missing file. The file might be missing only because the shared file system is not mounted. If Open created
+// the file, each node would get its own local quorum disk and would give itself that disk's vote.
 func Open(path string) (s Store, direct bool, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|unix.O_DSYNC|unix.O_DIRECT, 0)
 	direct = err == nil
