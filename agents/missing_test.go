@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/agents/ocf"
 )
 
-// This test checks the results of a probe and a stop for an agent that does not exist. Whatever the resource's
-// configuration is, the probe must report "not installed" or "not running", and the stop must report "not
-// installed" or success. An execution error would cause the node to be fenced.
+// This test checks the results of a probe and a stop for an agent that does not exist. The probe must report
+// "not installed" or "not running". The stop must report "not installed" or success. Both rules apply however the
+// resource is configured. An execution error would cause the node to be fenced.
 func TestProbeAndStopOfMissingAgentNeverFail(t *testing.T) {
 	none := t.TempDir()
 	classes := map[string]interface {
@@ -41,7 +41,8 @@ func TestProbeAndStopOfMissingAgentNeverFail(t *testing.T) {
 		for name, class := range classes {
 			for action, want := range acceptable {
 				req.Action = action
-				if r := class.Run(context.Background(), req); !slices.Contains(want, r.Exit) || r.Status != agents.StatusDone && r.Status != agents.StatusNotInstalled {
+				if r := class.Run(context.Background(), req); !slices.Contains(want, r.Exit) ||
+					r.Status != agents.StatusDone && r.Status != agents.StatusNotInstalled {
 					t.Errorf("%s of %s: %v, %v: %s", action, name, r.Exit, r.Status, r.Reason)
 				}
 			}

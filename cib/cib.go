@@ -48,9 +48,9 @@ const OpDeleteAttrs Op = "cib_delete_attrs"
 // OpModifyIfCurrent is a conditional [OpModify], which does not exist in Pacemaker. It lets a client read the CIB
 // and write a change without first sending [OpSync].
 //
-// The change takes effect only if two conditions hold. The configuration must still have the version
-// [Request.Base], and the cluster must be certain that this version contains every acknowledged write. Otherwise
-// the request fails with CodeOld. A daemon from an older release refuses the operation with CodeUsage. After
+// The change takes effect only if two conditions hold. First, the configuration must still have the version
+// [Request.Base]. Second, the cluster must be certain that no acknowledged write is missing from this version.
+// Otherwise the request fails with CodeOld. A daemon from an older release refuses the operation with CodeUsage. After
 // either error, the client must send OpSync, read the CIB again and use OpModify.
 const OpModifyIfCurrent Op = "cib_modify_if_current"
 
@@ -122,10 +122,9 @@ type Change struct {
 	// the first change that a watch delivers, and when the document was replaced because
 	// this node joined the cluster or partitions merged.
 	Snapshot []byte
-	// The field Line is an opaque token that identifies an uninterrupted sequence of changes. [WatchAfter] needs
-	// the token to resume a watch after this change. The token is "" if the watch cannot be resumed. The version
-	// alone would not identify the change, because a version number is unique only among the changes that have the
-	// same token.
+	// The field Line is an opaque token that identifies an uninterrupted sequence of changes. [WatchAfter] needs the
+	// token to resume a watch after this change. The token is "" if the watch cannot be resumed. The version alone does
+	// not identify a change, because two different sequences can use the same version number.
 	Line string
 }
 
@@ -229,8 +228,8 @@ type AttrUpdate struct {
 // reason: "disk full", "read-only", "hangs" or "failed".
 const AttrStorage = "cib-not-stored"
 
-// AttrBootID is the name of the transient attribute that holds a node's boot ID. The DC writes this attribute. Its
-// value identifies the boot during which the node's other transient attributes were set.
+// AttrBootID is the name of the transient attribute that holds a node's boot ID. The DC writes this attribute. The
+// value shows in which boot of the node the other transient attributes were set.
 const AttrBootID = "#boot-id"
 
 // AttrDiscarded is the name of a transient attribute that warns of lost configuration changes. When partitions

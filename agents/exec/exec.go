@@ -42,8 +42,8 @@ type Command struct {
 	// /dev/null.
 	Stdin   []byte
 	Timeout time.Duration // 0 means no timeout
-	// Deadline is the time on the [clock.Boottime] clock at which the program is killed, or 0 for no deadline.
-	// Unlike Timeout, Deadline is not postponed by a delay in starting the program. A program that starts after
+	// Deadline is the time on the [clock.Boottime] clock at which the program is killed, or 0 for no deadline. If the
+	// program starts late, the Timeout expires later too, but the Deadline does not move. A program that starts after
 	// the deadline is killed before it receives its standard input.
 	Deadline time.Duration
 	// User is the user to run the program as. If it is nil, the current user is used.
@@ -64,8 +64,8 @@ type Command struct {
 type Outcome struct {
 	Code   int            // exit code, if the program exited normally
 	Signal syscall.Signal // signal that killed the program; not set if Run itself sent the signal
-	// Err says why the program could not be started. A shortage of memory, processes or
-	// file descriptors is reported only after Run has retried for half of the timeout.
+	// Err says why the program could not be started. If the system is short of memory, processes or file descriptors,
+	// Run first retries for half of the timeout, and only then sets Err.
 	Err error
 	// TimedOut and Cancelled report that the process group was killed because the timeout
 	// expired or the context was canceled.

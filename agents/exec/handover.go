@@ -42,8 +42,8 @@ func saveOutcome(file string, c Command, program agents.Process, out Outcome) {
 	}
 }
 
-// takeSavedOutcome reads and removes the handover file of c. It returns the saved outcome if the file was written
-// for a command with the same path and arguments as c.
+// takeSavedOutcome reads and removes the handover file of c. It returns the saved outcome only if the path and the
+// arguments in the file match those of c.
 func takeSavedOutcome(c Command) (Outcome, bool) {
 	b, err := os.ReadFile(c.Subreaper.Handover)
 	if err != nil || os.Remove(c.Subreaper.Handover) != nil {

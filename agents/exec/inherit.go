@@ -14,9 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// preventInheritance keeps child processes from inheriting the file descriptors and
-// ignored signals that this process got from its parent. Descriptors that Go opens are
-// already close-on-exec.
+// preventInheritance stops this process from passing on the file descriptors and the ignored signals that it inherited
+// from its own parent. Descriptors that Go opens are already close-on-exec.
 var preventInheritance = sync.OnceFunc(func() {
 	const firstOther = 3
 	// Ignore errors. If the kernel lacks close_range, child processes inherit the descriptors

@@ -51,8 +51,8 @@ func KillLeftOver(p agents.Process) bool {
 		return false
 	}
 	if killedBefore {
-		// The process has survived an earlier kill, so do not wait for it again. With many unkillable
-		// processes, the waits could add up to minutes.
+		// The process has already survived one kill, so do not wait again for the process to exit. If many processes
+		// are unkillable, waiting for each of them could take minutes in total.
 		return true
 	}
 	for {
@@ -83,9 +83,9 @@ func KillOrphans(p agents.Process, mark string) bool {
 	return true
 }
 
-// FindMarked finds processes that an earlier instance of this program started but did not record. A process must
-// meet three conditions: it is a session leader, its environment contains the given marker (a KEY=value entry),
-// and the callback returns true for it. The result lists the processes in the order of the callback's calls.
+// FindMarked finds processes that an earlier instance of this program started but did not record. It returns each
+// session leader that has the given marker (a KEY=value entry) in its environment and that the callback accepts. The
+// processes are returned in the order in which the callback saw them.
 //
 // If a marked process starts a daemon, the daemon inherits the marker. The callback must therefore return false
 // for daemons.

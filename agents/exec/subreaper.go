@@ -29,9 +29,9 @@ const (
 	// idleName is the name that ps shows for a subreaper whose program has ended.
 	// [IsSupervising] checks for this name, so the name must not change between releases.
 	idleName = "quorate-linger"
-	// These environment variables tell a subreaper its resource and action. Command-line arguments would be
-	// unsafe: resources are often named after their daemons, so an agent that runs "pkill -f" on the
-	// daemon's name would also kill the subreaper.
+	// These environment variables tell a subreaper its resource and action. Passing the resource name on the command
+	// line would be unsafe. A resource often has the same name as its daemon, and some agents kill the daemon with
+	// "pkill -f NAME". That command would match the subreaper too.
 	resourceVariable, actionVariable = "QUORATE_RESOURCE=", "QUORATE_ACTION="
 	handoverVariable                 = "QUORATE_HANDOVER="
 	// cancelSignal makes a subreaper cancel its run.

@@ -146,9 +146,9 @@ func (s *supervisor) run(ctx context.Context, c Command) (Outcome, agents.Proces
 // killProgram kills the program and returns the IDs of the killed process groups. Normally it also kills the
 // sessions that the program created.
 //
-// Those sessions are spared if the run is canceled after the subreaper's caller has exited. In that case the
-// program has not timed out, so one of the sessions might contain a healthy service. A later stop action can shut
-// that service down cleanly.
+// The exception is a run that is canceled after the subreaper's caller has exited. The program has not timed out in
+// that case, and might have started a healthy service in one of its sessions. killProgram leaves those sessions
+// running, so that a later stop action can shut the service down cleanly.
 func (s *supervisor) killProgram(ctx context.Context, leader int) []int {
 	select {
 	case <-s.callerGone:

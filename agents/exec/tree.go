@@ -42,9 +42,10 @@ func killGroups(groups []int) (killed []int) {
 	return killed
 }
 
-// groupsOf returns the process groups of a session leader and its descendants. The leader's own group comes first.
-// The search covers the leader's session and, recursively, every session that a process in a covered session has
-// created. The search misses a daemon that runs in its own session if the daemon's parent has exited.
+// groupsOf returns the process groups of a session leader and its descendants. The leader's own group comes first. The
+// search begins with the leader's session. Whenever a process in a searched session has a child in another session,
+// that other session is searched too. A daemon in its own session is therefore missed if the daemon's parent has
+// exited.
 func groupsOf(leader int, processes map[int]procstate.Stat) []int {
 	groups, sessions := []int{leader}, map[int]bool{leader: true}
 	for before := 0; len(sessions) > before; {

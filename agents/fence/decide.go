@@ -96,9 +96,10 @@ func (o Options) InStatic(node string) bool {
 	return containsFold(o.HostList, node)
 }
 
-// Excludes reports whether the device's parameters forbid using the device to fence a node. A configured host list
-// restricts the device even with pcmk_host_check=status, because a status query can be misleading. A device that
-// controls a single machine always reports the status of that machine, whichever node the query names.
+// Excludes reports whether the device's parameters forbid using the device to fence a node. If a host list is
+// configured, the device may fence only the listed nodes, even with pcmk_host_check=status. A status query is not a
+// reliable check: some devices control a single machine, and report that machine's status no matter which node the
+// query names.
 func (o Options) Excludes(node string) bool {
 	check := o.Check(Info{})
 	return (check == StaticList || check == StatusCheck && len(o.HostList) > 0) && !o.InStatic(node)
@@ -138,9 +139,9 @@ func (o Options) Verb(action string) string {
 	return action
 }
 
-// Timeout returns the timeout that is configured for an action on this device. If none is configured, it returns
-// the default timeout def. For "reboot", the default is raised to the timeout of "off" if that timeout is longer,
-// because the "off" action might run in place of the reboot.
+// Timeout returns the timeout that is configured for an action on this device. If none is configured, it returns the
+// default timeout def. If the "reboot" action has no configured timeout, Timeout returns the longer of def and the
+// timeout of "off". The reason is that "off" might run in place of the reboot.
 func (o Options) Timeout(action string, def time.Duration) time.Duration {
 	if d := o.timeouts[action]; d > 0 {
 		return d
@@ -234,9 +235,10 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 	return []byte(strings.Join(lines, "\n") + "\n"), nil
 }
 
-// SelectsTarget reports whether the call passes its target to the agent, so that the target determines which
-// outlet or machine the agent acts on. If the result is false, the device might act on the same machine for every
-// target. The result is always false for a cluster-glue plugin, because many plugins ignore the target's name.
+// SelectsTarget reports whether the target of the call determines which outlet or machine the agent acts on. That
+// requires the call to pass the target to the agent. If the result is false, the device might act on the same machine
+// for every target. The result is always false for a cluster-glue plugin, because many plugins ignore the target's
+// name.
 func (c Call) SelectsTarget(o Options, i Info) bool {
 	args := o.targetArguments(i)
 	if o.HostArgument == "" && len(args) > 0 {
@@ -262,8 +264,8 @@ func (c Call) hasFixed(param string) bool {
 	return set && !isInternalParam(param) && !strings.EqualFold(v, "dynamic")
 }
 
-// targetArguments returns the names of the parameters that receive the target's port.
-// Agents ignore parameters that they do not know.
+// targetArguments returns the names of the parameters through which the agent is told the target's port. Agents ignore
+// parameters that they do not know.
 func (o Options) targetArguments(i Info) []string {
 	switch {
 	case strings.EqualFold(o.HostArgument, "none"):

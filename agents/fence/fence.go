@@ -130,9 +130,9 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	}
 	cmd.Timeout, cmd.Started = call.Timeout, call.Started
 	if call.Timeout > 0 {
-		// The cluster measures the timeout from the moment of its request, and assumes that the agent does nothing
-		// after the timeout has expired. The timeout therefore includes the time that it takes to read the secrets
-		// and the metadata and to start the agent.
+		// Subtract the time already spent on reading the secrets and the metadata, and set a deadline that also covers
+		// starting the agent. The cluster's timeout began when the cluster made the request, and the cluster assumes
+		// that the agent does nothing after that timeout.
 		if cmd.Timeout -= ck.Now() - began; cmd.Timeout <= 0 {
 			return agents.Failed(agents.GenericError, agents.StatusTimeout,
 				"Fence agent's metadata or secrets could not be read in time; check for a hung disk")
@@ -188,9 +188,9 @@ func (c *Class) buildCommand(ctx context.Context, path string, call Call) (exec.
 	return exec.Command{Path: path, Env: c.env(call.Env), Stdin: input}, err
 }
 
-// The env method returns the environment of an agent. It sets PCMK_service to the name of Pacemaker's fencer,
-// because only that value makes the fence-agents library turn off its own short timeouts. With those short
-// timeouts, an action on a slow device would fail even if a longer timeout were configured in the cluster.
+// The env method returns the environment of an agent. It sets PCMK_service to the name of Pacemaker's fencer. The
+// fence-agents library has short timeouts of its own, and turns them off only if it sees that name. If those timeouts
+// stayed on, an action on a slow device would fail regardless of the timeout configured in the cluster.
 func (c *Class) env(more []string) []string {
 	env := slices.DeleteFunc(slices.Clone(c.cfg.Env), func(entry string) bool {
 		return strings.HasPrefix(entry, "PCMK_service=") || strings.HasPrefix(entry, "HA_service=")

@@ -52,7 +52,8 @@ func TestFenceAgentInputHasExpectedFormat(t *testing.T) {
 		},
 		"the cluster's own parameters": {
 			Call{Action: "on", Params: map[string]string{
-				"action": "x", "CRM_meta_timeout": "1", "crm_feature_set": "3", "provides": "unfencing", "stonith-timeout": "9", "pcmk_delay_max": "1s", "ip": "192.0.2.1",
+				"action": "x", "CRM_meta_timeout": "1", "crm_feature_set": "3", "provides": "unfencing",
+				"stonith-timeout": "9", "pcmk_delay_max": "1s", "ip": "192.0.2.1",
 			}}, Info{}, "action=on ip=192.0.2.1",
 		},
 	} {
@@ -231,7 +232,9 @@ func installAgent(t *testing.T, script string) (*Class, func() string) {
 func TestFenceAgentMetadataIsFetchedOnlyOnce(t *testing.T) {
 	c, log := installAgent(t, "exit 0")
 	for range 2 {
-		if r := c.Call(t.Context(), Call{Agent: "fence_x", Action: "off", Target: "n1", Timeout: time.Minute}); r.Exit != agents.OK || r.Status != agents.StatusDone {
+		if r := c.Call(t.Context(), Call{
+			Agent: "fence_x", Action: "off", Target: "n1", Timeout: time.Minute,
+		}); r.Exit != agents.OK || r.Status != agents.StatusDone {
 			t.Fatalf("%+v", r)
 		}
 	}
@@ -259,7 +262,9 @@ func TestAgentWithoutMetadataReceivesPlugAndPortParameters(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, params := range []map[string]string{{"pcmk_host_map": "n1:7"}, {"plug": "3"}} {
-		if r := c.Call(t.Context(), Call{Agent: "fence_x", Action: "off", Target: "n1", Params: params, Timeout: time.Minute}); r.Exit != agents.OK || r.Status != agents.StatusDone {
+		if r := c.Call(t.Context(), Call{
+			Agent: "fence_x", Action: "off", Target: "n1", Params: params, Timeout: time.Minute,
+		}); r.Exit != agents.OK || r.Status != agents.StatusDone {
 			t.Errorf("%+v", r)
 		}
 	}
@@ -270,7 +275,9 @@ func TestAgentWithoutMetadataReceivesPlugAndPortParameters(t *testing.T) {
 
 func TestFailedFenceAgentReportsExitReason(t *testing.T) {
 	c, _ := installAgent(t, "echo first >&2; echo 'Connection timed out' >&2; exit 3")
-	if r := c.Call(t.Context(), Call{Agent: "fence_x", Action: "monitor", Timeout: time.Minute}); r.Exit != agents.GenericError || r.Reason != "Connection timed out" {
+	if r := c.Call(t.Context(), Call{
+		Agent: "fence_x", Action: "monitor", Timeout: time.Minute,
+	}); r.Exit != agents.GenericError || r.Reason != "Connection timed out" {
 		t.Errorf("%+v", r)
 	}
 	if r := c.Call(t.Context(), Call{Agent: "fence_none", Action: "off"}); r.Exit != agents.NotInstalled || r.Status != agents.StatusNotInstalled {
@@ -311,7 +318,10 @@ func TestStonithResourceLifecycle(t *testing.T) {
 		action   string
 		interval time.Duration
 		want     agents.ExitCode
-	}{{"monitor", 0, 7}, {"monitor", time.Second, 7}, {"start", 0, 0}, {"monitor", 0, 0}, {"monitor", time.Second, 0}, {"stop", 0, 0}, {"monitor", 0, 7}, {"promote", 0, 3}} {
+	}{
+		{"monitor", 0, 7}, {"monitor", time.Second, 7}, {"start", 0, 0}, {"monitor", 0, 0},
+		{"monitor", time.Second, 0}, {"stop", 0, 0}, {"monitor", 0, 7}, {"promote", 0, 3},
+	} {
 		req.Action, req.Interval = s.action, s.interval
 		if r := good.Run(t.Context(), req); r.Exit != s.want {
 			t.Errorf("%s_%v: %+v", s.action, s.interval, r)

@@ -21,10 +21,9 @@ func TestDelaysSeparatedByCommasAreNotDroppedSilently(t *testing.T) {
 	}
 }
 
-// This test checks that a device with a malformed host list cannot fence any node, even with
-// pcmk_host_check=status. A status query cannot replace the host list, because a
-// device that controls a single machine answers for that machine, whichever node the query
-// names.
+// This test checks that a device with a malformed host list cannot fence any node, even with pcmk_host_check=status. A
+// status query is not a safe substitute for the host list. Some devices control a single machine, and report that
+// machine's status no matter which node the query names.
 func TestMalformedHostListExcludesAllNodesEvenWithStatusCheck(t *testing.T) {
 	for _, check := range []string{"", "status", "static-list"} {
 		o, err := ParseOptions(map[string]string{"pcmk_host_list": "[node1]", "pcmk_host_check": check})

@@ -43,9 +43,9 @@ type Options struct {
 	// HostCheck is the value of pcmk_host_check, or empty if that parameter is not set. See
 	// [Options.Check].
 	//
-	// Two exceptions restrict a misconfigured device. An empty value becomes [StaticList] if a
-	// host list or host map is set, but neither contains a valid node. [StatusCheck] becomes
-	// [StaticList] if the host list is set but contains no valid node.
+	// In two cases, the field is set to [StaticList] instead, so that a misconfigured device cannot fence arbitrary
+	// nodes. In the first case, pcmk_host_check is not set, and a host list or host map is set, but neither contains a
+	// valid node. In the second case, pcmk_host_check is "status", and the host list is set but contains no valid node.
 	HostCheck HostCheck
 	DelayMax  time.Duration
 	// ActionLimit is how many actions can run on the device at once, or -1 for no limit.

@@ -35,8 +35,9 @@ func TestHostMapWithMissingOutletKeepsPreviousEntry(t *testing.T) {
 	}
 }
 
-// This test checks that the entry for node1 is kept if a lone comma separates it from a complete entry for node2.
-// No further outlet follows the comma, so node1's list of outlets is complete.
+// This test parses the host map "node1:1 , node2:2", which has a stray comma between two entries. The entry for node1
+// must be kept. The comma is followed by a complete entry rather than by an outlet, so none of node1's outlets is
+// missing.
 func TestHostMapWithStrayCommaKeepsPreviousEntry(t *testing.T) {
 	for name, text := range map[string]string{"control": "node1:1 ; node2:2", "comma": "node1:1 , node2:2"} {
 		t.Run(name, func(t *testing.T) {

@@ -25,7 +25,10 @@ esac
 func withPlugins(t *testing.T) *Class {
 	t.Helper()
 	usr := t.TempDir()
-	for _, f := range []string{"sbin/stonith", "lib64/stonith/plugins/external/pdu", "lib64/stonith/plugins/stonith2/null.so", "lib64/stonith/plugins/stonith2/external.so"} {
+	for _, f := range []string{
+		"sbin/stonith", "lib64/stonith/plugins/external/pdu",
+		"lib64/stonith/plugins/stonith2/null.so", "lib64/stonith/plugins/stonith2/external.so",
+	} {
 		f = filepath.Join(usr, f)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(f), 0o755), os.WriteFile(f, []byte(runnerScript), 0o755)); err != nil {
 			t.Fatal(err)

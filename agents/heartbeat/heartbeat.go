@@ -134,7 +134,8 @@ func statusOf(output string, code int) agents.ExitCode {
 	case outputSaysRunning(output, code):
 		return agents.OK
 	case code == 1 && strings.Contains(output, "ERROR") && !outputSaysStopped(output):
-		return agents.GenericError // This is how Heartbeat's wrappers of OCF agents report an unhealthy service.
+		// Heartbeat's wrapper scripts for OCF agents report an unhealthy service with "ERROR" and exit code 1.
+		return agents.GenericError
 	}
 	return agents.NotRunning
 }

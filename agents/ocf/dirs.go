@@ -16,10 +16,10 @@ const (
 	shippedDir   = "/usr/lib/quorate/ocf"
 )
 
-// Dirs returns the directories to search for agents. The root argument is the node's root
-// directory, where "" means /. If the node's root is not /, the host machine's agent directories
-// are added as a fallback. The optional agentPath argument replaces the distribution's agent
-// directory with a colon-separated list, like OCF_RA_PATH.
+// Dirs returns the directories to search for agents. The root argument is the node's root directory, where "" means /.
+// If the node's root is not /, the host machine's agent directories are added as a fallback. The optional agentPath
+// argument is a colon-separated list of directories, like OCF_RA_PATH. If it is set, those directories are searched
+// instead of the distribution's agent directory.
 func Dirs(root, agentPath string) []string {
 	var dirs []string
 	if agentPath != "" {

@@ -113,9 +113,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	params, left := passableParams(params)
 	req.Params = params
 	if len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
-		// Fail the action, because some parameters cannot be passed to the agent. Monitor and stop actions do not
-		// get here, and run without those parameters instead. Omitting the parameters is safe, because the
-		// resource cannot have been started with this configuration.
+		// Fail the action, because some parameters cannot be passed to the agent. Monitor and stop actions are exempt,
+		// and run without those parameters. That is safe: a start with the same parameters always fails here, so the
+		// resource cannot be running with them.
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid,
 			"cannot pass %s to the agent: the value contains a NUL byte or is too long", strings.Join(left, ", "))
 	}

@@ -111,12 +111,15 @@ func TestAgentExitCodeAndReasonAreReported(t *testing.T) {
 		script string
 		want   agents.Result
 	}{
-		"ok":               {"exit 0", agents.Result{}},
-		"not running":      {"exit 7", agents.Result{Exit: agents.NotRunning}},
-		"degraded":         {"exit 190", agents.Result{Exit: agents.Degraded}},
-		"unknown code":     {"exit 77", agents.Result{Exit: agents.GenericError}},
-		"reserved code":    {"exit 193", agents.Result{Exit: agents.GenericError}},
-		"reason":           {"echo ocf-exit-reason:old >&2; echo 'x ocf-exit-reason: the disk is full ' >&2; echo more >&2; exit 1", agents.Result{Exit: 1, Reason: "the disk is full"}},
+		"ok":            {"exit 0", agents.Result{}},
+		"not running":   {"exit 7", agents.Result{Exit: agents.NotRunning}},
+		"degraded":      {"exit 190", agents.Result{Exit: agents.Degraded}},
+		"unknown code":  {"exit 77", agents.Result{Exit: agents.GenericError}},
+		"reserved code": {"exit 193", agents.Result{Exit: agents.GenericError}},
+		"reason": {
+			"echo ocf-exit-reason:old >&2; echo 'x ocf-exit-reason: the disk is full ' >&2; echo more >&2; exit 1",
+			agents.Result{Exit: 1, Reason: "the disk is full"},
+		},
 		"reason on stdout": {"echo ocf-exit-reason:no; exit 1", agents.Result{Exit: 1}},
 		"long reason":      {"printf 'ocf-exit-reason:%0200d' 0 >&2; exit 1", agents.Result{Exit: 1, Reason: strings.Repeat("0", 128)}},
 		"odd reason":       {"printf 'ocf-exit-reason:a\\033[1mb\\377c' >&2; exit 1", agents.Result{Exit: 1, Reason: "a [1mb\uFFFDc"}},

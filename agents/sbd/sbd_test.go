@@ -181,7 +181,8 @@ func TestSBDVariablesAreParsedAndValidated(t *testing.T) {
 	if diff := cmp.Diff(Settings{[]string{"/a", "/b"}, "one", true, -1, true, Off}, got); err != nil || diff != "" {
 		t.Error(err, diff)
 	}
-	for line := range strings.FieldsSeq("SBD_DEVICE=a SBD_DEVICE=/a;/a SBD_DEVICE=/a;/b;/c;/d SBD_OPTS=-Z SBD_STARTMODE=x SBD_DELAY_START=x SBD_PACEMAKER=x SBD_TIMEOUT_ACTION=x") {
+	for line := range strings.FieldsSeq("SBD_DEVICE=a SBD_DEVICE=/a;/a SBD_DEVICE=/a;/b;/c;/d SBD_OPTS=-Z " +
+		"SBD_STARTMODE=x SBD_DELAY_START=x SBD_PACEMAKER=x SBD_TIMEOUT_ACTION=x") {
 		name, _, _ := strings.Cut(line, "=")
 		_, err := ParseVariables("SBD_DEVICE=/a\n" + line).Settings("host")
 		wantError(t, err, name)

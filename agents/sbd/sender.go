@@ -20,8 +20,8 @@ var (
 	errOverwritten = errors.New("another writer keeps overwriting the message in the node's mailbox")
 )
 
-// maxMsgWaits limits the duration of a delivery, in multiples of msgwait. A delivery can take
-// longer than one msgwait, because the sender starts over if its poison pill is removed.
+// maxMsgWaits limits the duration of a delivery, in multiples of msgwait. A delivery can take longer than one msgwait:
+// if the poison pill disappears from the mailbox, the sender writes the pill again and restarts its wait.
 const maxMsgWaits = 3
 
 // A Sender delivers one message to one node.
@@ -119,7 +119,9 @@ func (d *delivery) needsWrite(m Message, r Reading, at int) bool {
 		return true
 	case slot == d.pill && at == d.slotIndex:
 		d.until = r.Began
-	default: // accept another sender's poison pill too: overwriting it would restart that sender's wait
+	// The poison pill might come from another sender. Accept the pill anyway, because overwriting it would force the
+	// other sender to restart its wait.
+	default:
 		d.pill, d.slotIndex, d.since, d.until = slot, at, r.Ended, r.Began
 	}
 	return false

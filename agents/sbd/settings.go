@@ -143,8 +143,8 @@ func (v Variables) Idle() (lines []string) {
 // variables from sbd's configuration file, and the second holds the SBD variables from Quorate's configuration
 // file.
 //
-// The function also returns warnings for the administrator. Most of them arise because sbd
-// cannot communicate with Quorate's daemons.
+// The function also returns warnings for the administrator. Most of the warnings concern settings that do not work
+// because sbd cannot communicate with Quorate's daemons.
 func Beside(its, ours Variables) (runs bool, remarks []string) {
 	say := func(when bool, text string) {
 		if when {

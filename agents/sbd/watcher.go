@@ -19,7 +19,7 @@ const (
 	// msgwait plus senderGrace. The extra delay gives the sender time to see that the pill stayed in the mailbox
 	// for the whole msgwait period.
 	senderGrace = 2 * time.Second
-	// maxHealthAge is how old a health confirmation can be, at most, when it reaches the Watcher. A health
+	// maxHealthAge is the maximum age of a health confirmation at the moment when the Watcher receives it. A health
 	// confirmation is the cluster's statement that the Watcher's node is not being fenced.
 	maxHealthAge = 4 * time.Second
 )
@@ -59,7 +59,7 @@ type diskState struct {
 	seenEmpty  bool
 	stale      Slot
 	staleSince time.Duration
-	lastStale  Slot // like stale, but kept after the poison pill has been cleared
+	lastStale  Slot // the last stale poison pill; remembered even after the mailbox is cleared
 }
 
 // An Order tells a node whether to feed its watchdog or to fence itself.
@@ -100,10 +100,10 @@ func (w *Watcher) Unchecked() []string {
 	return devices
 }
 
-// SetUnchecked tells a resumed Watcher which disks might still hold a poison pill from an earlier fencing. The
-// caller gets the list by calling [Watcher.Unchecked] on the previous Watcher. If the list is outdated, the
-// Watcher might mistake a new pill for an old one. That mistake is harmless: when the Watcher decides whether to
-// feed the watchdog, it never counts a disk that holds a pill, old or new.
+// SetUnchecked tells a resumed Watcher which disks might still hold a poison pill from an earlier fencing. The caller
+// gets the list by calling [Watcher.Unchecked] on the previous Watcher. If the list is outdated, the Watcher might
+// mistake a new pill for an old one. That mistake is harmless. A disk that holds any pill, old or new, never counts
+// toward the number of disks that the Watcher needs in order to feed the watchdog.
 func (w *Watcher) SetUnchecked(devices []string) {
 	for i, path := range w.settings.Devices {
 		w.disks[i].seenEmpty = !slices.Contains(devices, path)
@@ -169,10 +169,9 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 // claimSlot returns a write that claims a slot on a disk where this node has none. It claims
 // no slot during the startup delay, because the watchdog is not armed yet.
 //
-// As soon as the slot exists, a peer can use it to fence this node. The Watcher therefore
-// obeys every poison pill in the new slot, even while the Watcher is still starting. The node
-// might already be running resources at that point, because it can free a slot without
-// stopping its resources.
+// As soon as the slot exists, a peer can use it to fence this node. The Watcher therefore obeys every poison pill in
+// the new slot, even while the Watcher is still starting. The reason is that the node might already be running
+// resources: a node can free its slot without stopping them.
 func (w *Watcher) claimSlot(d *diskState, r Reading) (*Write, error) {
 	if !w.started && r.Ended < w.began+w.Delay() {
 		return nil, errDelayed
@@ -215,10 +214,9 @@ func (w *Watcher) releaseUnsafeSlot(r Reading, at int) *Write {
 // handlePoisonPill handles a poison pill in the node's mailbox. If the pill is new, the node
 // fences itself.
 //
-// If the pill was written before the node started, or is addressed to another node, the node
-// clears the pill instead. It first waits until the sender's msgwait period has ended. If the
-// node cleared the pill sooner and rejoined the cluster, the sender could still declare the
-// running node fenced.
+// If the pill was written before the node started, or is addressed to another node, the node clears the pill instead.
+// Before clearing the pill, the node waits until the sender's msgwait period has ended. Otherwise the node might rejoin
+// the cluster while the sender is still waiting, and the sender could then declare a running node fenced.
 func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, error) {
 	slot := r.Slots[at]
 	d.feedUntil = 0
@@ -240,8 +238,8 @@ func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, err
 // started. Such a pill is possible because fencing succeeds as soon as a majority of the disks hold the pill. The
 // write to a remaining disk can stall until after the node has rebooted and rejoined the cluster.
 //
-// Ignoring such a pill is safe once the watchdog is armed. When the Watcher decides whether to feed the watchdog,
-// it never counts a disk that holds a pill.
+// Once the watchdog is armed, the Watcher can safely ignore a delayed pill. A disk that holds any pill never counts
+// toward the number of disks that the Watcher needs in order to feed the watchdog.
 func (w *Watcher) isLate(pill Slot) bool {
 	return w.started && slices.ContainsFunc(w.disks, func(d diskState) bool { return d.lastStale.isSameDelivery(pill) })
 }
@@ -250,9 +248,9 @@ func (w *Watcher) isLate(pill Slot) bool {
 // just confirmed that the node is not being fenced. That confirmation normally lets the node keep running even if it
 // loses its disks.
 //
-// The cluster's confirmation is ignored if msgwait is shorter than the watchdog timeout plus maxHealthAge. With
-// such a short msgwait, a peer could write a poison pill just after the confirmation, and declare this node fenced
-// before this node's watchdog fires.
+// The cluster's confirmation is ignored if msgwait is shorter than the watchdog timeout plus maxHealthAge. Such a short
+// msgwait makes the confirmation unsafe. A peer might write a poison pill just after the confirmation. The peer's wait
+// would then end before this node's watchdog fires.
 func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	healthy = healthy && w.timeouts.MsgWait >= w.timeouts.Watchdog+maxHealthAge
 	free := 0

@@ -90,8 +90,8 @@ func read(dir, resource, name string) (string, error) {
 		dir = defaultDir
 	}
 	path := filepath.Join(dir, resource, name)
-	// [Folder.Set] might be replacing the secret right now. Therefore, read a checksum first, then the value, and
-	// then the checksums again. This order guarantees that one of the checksums matches the value.
+	// [Folder.Set] might be replacing the secret right now. Read the checksum files both before and after the value.
+	// However the reads interleave with the update, one of the checksums then matches the value.
 	before, _ := readFile(path + ".sign")
 	text, err := readFile(path)
 	if err != nil {

@@ -36,10 +36,10 @@ type Class struct {
 // New returns a Class that delegates to lsb and systemd.
 func New(lsb Scripts, systemd Manager) *Class { return &Class{lsb: lsb, systemd: systemd} }
 
-// WithState returns a copy of the class that keeps state files in the directory dir. The files record which
-// services are running under an init script. If such a script is removed, the state file ensures that a stop of
-// the service fails. Without the state file, the stop would be sent to systemd, which knows nothing of the
-// service's processes and would report success.
+// WithState returns a copy of the class that keeps state files in the directory dir. The files record which services
+// are running under an init script. If the init script of a running service is removed, the state file makes a stop of
+// the service fail. Without the state file, the class would ask systemd to stop the service. systemd does not know the
+// service's processes, so it would wrongly report success.
 func (c *Class) WithState(dir string) *Class {
 	return &Class{lsb: c.lsb, systemd: c.systemd, state: dir}
 }

@@ -17,9 +17,11 @@ import (
 
 // An address holds the parsed parameters of the IPaddr2 agent.
 type address struct {
-	ip              netip.Addr
-	nic             string // interface name; if empty, use the interface with a route to the address
-	lastSeenOn      int    // index of the interface that last had the address, or 0; it outlasts a change of the name
+	ip  netip.Addr
+	nic string // interface name; if empty, use the interface with a route to the address
+	// lastSeenOn is the index of the interface that last had the address, or 0. The index stays valid if the interface
+	// is renamed.
+	lastSeenOn      int
 	bits            int    // prefix length; if -1, use the prefix length of the route
 	broadcast       string // an address, "+" (host bits set; the default) or "-" (host bits clear)
 	label           string
@@ -32,7 +34,7 @@ type address struct {
 	arpInBackground bool
 	detect          bool // before starting, check whether another machine has the IPv4 address
 	lvs             bool // keep the address on the loopback interface while the resource is stopped
-	addrLabel       int  // label that keeps an IPv6 address from being used as a source; -1 for none
+	addrLabel       int  // address label that stops the kernel from using the IPv6 address as a source, or -1
 }
 
 // infiniteLifetime is Linux's value for an infinite address lifetime.

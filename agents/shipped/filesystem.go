@@ -56,9 +56,9 @@ func (c *Call) parseFilesystem() (filesystem, error) {
 	return f, nil
 }
 
-// failFilesystem returns the exit code for an error from parseFilesystem. If the parameters are invalid, the
-// resource counts as stopped, because it cannot have been mounted. If the lookup of the mount point failed, every
-// action fails, because the resource might still be mounted.
+// failFilesystem returns the exit code for an error from parseFilesystem. If the parameters are invalid, the resource
+// counts as stopped, because no start can have succeeded with those parameters. If the lookup of the mount point
+// failed, every action fails, because the resource might still be mounted.
 func (c *Call) failFilesystem(err error) agents.ExitCode {
 	if errors.Is(err, errLookup) {
 		return c.fail(agents.GenericError, "%v", err)

@@ -88,7 +88,9 @@ func TestFilesystemWriteCheckBypassesPageCache(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
-	r := newResource(t, shippedScript, "heartbeat", "Filesystem", map[string]string{"device": createLoopDevice(t, dir), "directory": t.TempDir(), "fstype": "ext2", "OCF_CHECK_LEVEL": "20"})
+	r := newResource(t, shippedScript, "heartbeat", "Filesystem", map[string]string{
+		"device": createLoopDevice(t, dir), "directory": t.TempDir(), "fstype": "ext2", "OCF_CHECK_LEVEL": "20",
+	})
 	r.want("start", agents.OK)
 	if err := os.WriteFile(filepath.Join(dir, "fill"), make([]byte, 2<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
 		t.Fatalf("the disk is not full: %v", err)
@@ -103,7 +105,9 @@ func TestFilesystemAgentMountsBlockDevice(t *testing.T) {
 	}
 	loop := createLoopDevice(t, t.TempDir())
 	for _, level := range []string{"10", "20"} {
-		r := newResource(t, shippedScript, "heartbeat", "Filesystem", map[string]string{"device": loop, "directory": t.TempDir(), "fstype": "ext2", "OCF_CHECK_LEVEL": level})
+		r := newResource(t, shippedScript, "heartbeat", "Filesystem", map[string]string{
+			"device": loop, "directory": t.TempDir(), "fstype": "ext2", "OCF_CHECK_LEVEL": level,
+		})
 		r.checkLifecycle()
 		// A bind mount elsewhere keeps the disk busy, so stop must unmount it too.
 		r.want("start", agents.OK)
@@ -279,7 +283,9 @@ func TestFilesystemMonitorFailsIfMountIsReadOnly(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	r := newResource(t, shippedScript, "heartbeat", "Filesystem", map[string]string{"device": "tmpfs", "directory": t.TempDir(), "fstype": "tmpfs", "options": "ro", "OCF_CHECK_LEVEL": "20"})
+	r := newResource(t, shippedScript, "heartbeat", "Filesystem", map[string]string{
+		"device": "tmpfs", "directory": t.TempDir(), "fstype": "tmpfs", "options": "ro", "OCF_CHECK_LEVEL": "20",
+	})
 	r.want("start", agents.OK)
 	r.want("monitor", agents.GenericError)
 	r.want("stop", agents.OK)

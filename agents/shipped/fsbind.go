@@ -14,14 +14,13 @@ import (
 // With shared mount propagation, a file system that is mounted below the source of a bind mount also
 // appears below the bind mount, as a copy. Unmounting that copy would unmount the original too.
 
-// ownSubmounts returns the submounts of a bind mount that were mounted directly under the bind
-// mount's own path, in unmount order. It omits the copies that mount propagation has added to
-// the bind mount from elsewhere. The second result reports whether any copy was omitted.
+// ownSubmounts returns the submounts of a bind mount, in unmount order. It includes only the file systems that were
+// originally mounted below the bind mount's path. It omits the copies that mount propagation has added there, and its
+// second result reports whether there are any such copies.
 //
-// Propagation also works in the other direction, so each returned mount has a copy under the
-// bind mount's source directory. The caller must unmount the returned mounts while propagation
-// is still enabled, so that those copies are unmounted too. A copy that stayed mounted would
-// keep its disk in use.
+// Mount propagation has copied each returned mount to the bind mount's source directory. The caller must unmount the
+// returned mounts while propagation is still enabled, so that those copies are unmounted too. A copy that stayed
+// mounted would keep its disk in use.
 func ownSubmounts(list []mount, bind mount) (own []mount, hasCopies bool) {
 	above := mountsAbove(list, bind)
 	for _, m := range above {

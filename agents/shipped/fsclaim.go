@@ -42,9 +42,9 @@ func (c *Call) claimPrefix(d *disk) string {
 	return d.device + "\n" + c.param("directory", "") + "\n"
 }
 
-// claimDisk records in a state file that the disk belongs to this resource. It writes the
-// record only if two conditions hold. The disk must be mounted at the resource's mount point,
-// and no older mount may expose the same files.
+// claimDisk records in a state file that the disk belongs to this resource. It writes the record only if two conditions
+// hold. First, the disk must be mounted at the resource's mount point. Second, that mount must be the oldest mount of
+// the resource's files.
 func (c *Call) claimDisk(f filesystem, list []mount) {
 	d := f.configuredDisk()
 	m, mounted := mountAt(list, f.dir)

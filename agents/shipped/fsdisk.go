@@ -23,10 +23,10 @@ import (
 type disk struct {
 	file   string // the device file, which may be gone
 	device string // major:minor of the file system in the mount table
-	root   string // the directory of the file system that the resource has claimed, or ""
-	// wasMounted is set if the resource has mounted the disk, or has recorded the disk in a
-	// state file. A busy device makes a stop fail only if wasMounted is set. Otherwise the
-	// device might be in use by something unrelated, such as a volume group.
+	root   string // the claimed directory within the disk's file system, or "" without a claim
+	// wasMounted is set if the resource has mounted the disk, or has recorded the disk in a state file. If the device
+	// is still busy after the unmount, the stop fails only if wasMounted is set. If the resource never mounted the
+	// disk, the device might be busy for an unrelated reason, for example because it belongs to a volume group.
 	wasMounted bool
 	// These two fields list mount namespaces in which the disk could not be unmounted because the kernel had
 	// locked the mount. The first field lists the namespaces in which the latest attempt failed. The second lists

@@ -18,9 +18,8 @@ const (
 	// signalInterval is the interval between signals to the processes that keep a mount busy.
 	signalInterval = time.Second
 	retryEvery     = 50 * time.Millisecond
-	// fastStopTimeout is the time that processes get to release the mount if fast_stop is set.
-	// They get SIGTERM during the first half of that time and SIGKILL during the second
-	// half.
+	// fastStopTimeout is how long a stop with fast_stop waits for processes to release the mount. The processes receive
+	// SIGTERM during the first half of that time and SIGKILL during the second half.
 	fastStopTimeout = 6 * time.Second
 	// defaultStopTimeout is used if the stop action has no configured timeout. stopMargin is the
 	// time that is reserved at the end of the timeout for reporting a failure.

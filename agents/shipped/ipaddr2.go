@@ -371,10 +371,10 @@ func (c *Call) removeAddress(a address, index int) error {
 	return nil
 }
 
-// promoteSecondaries enables the interface's promote_secondaries setting. Without that setting, deleting the
-// primary IPv4 address of a subnet also deletes the other addresses in the subnet. The setting stays enabled
-// afterwards, because a concurrent stop of another address might rely on it. An error is only logged, because a
-// failed stop would cause the node to be fenced.
+// promoteSecondaries enables the interface's promote_secondaries setting. Without that setting, deleting the primary
+// IPv4 address of a subnet also deletes the other addresses in the subnet. The setting is never turned off again,
+// because another resource might be deleting its address at the same time. An error is only logged, because a failed
+// stop would cause the node to be fenced.
 func (c *Call) promoteSecondaries(nic string) {
 	file := filepath.Join("/proc/sys/net/ipv4/conf", nic, "promote_secondaries")
 	if readText(file) == "1" {

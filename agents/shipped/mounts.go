@@ -92,8 +92,8 @@ func mountsUnder(list []mount, dir string) []mount {
 	return found
 }
 
-// mountsOn returns the mounts at the directory dir and all of their submounts, in unmount order. Having a path
-// below dir is not enough to make a mount a submount: it must be attached, directly or indirectly, to a mount at
+// mountsOn returns the mounts at the directory dir and all of their submounts, in unmount order. A submount is a mount
+// that is attached, directly or indirectly, to a mount at dir. Other mounts are omitted even if their paths are below
 // dir.
 func mountsOn(list []mount, dir string) []mount {
 	under := mountsUnder(list, dir)
@@ -134,8 +134,8 @@ func mountsAbove(list []mount, m mount) []mount {
 // file, and Btrfs always has the major number 0.
 func (m mount) holdsDisk() bool { return !strings.HasPrefix(m.device, "0:") || m.isOnBlockDevice() }
 
-// processesUsing returns the processes that use a path at or below dir as an open file, a mapped
-// file, a Unix socket, or their working or root directory.
+// processesUsing returns the processes that use a path at or below dir. The path can be an open file, a mapped file, a
+// Unix socket, or the working or root directory of the process.
 //
 // The function compares paths instead of devices, because the directory might be a bind mount. In that case, a
 // comparison of devices would match every process that uses the underlying file system. However, the same path can

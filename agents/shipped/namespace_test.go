@@ -82,19 +82,37 @@ func TestIPaddr2ReportsInvalidParameters(t *testing.T) {
 		params map[string]string
 	}{
 		// These parameters are invalid on every node.
-		"parameter ip is not set: give the address, such as 192.0.2.10":                                                  {agents.NotConfigured, nil},
-		`parameter ip: "300.1.1.1" is not an address`:                                                                    {agents.NotConfigured, map[string]string{"ip": "300.1.1.1"}},
-		"parameter cidr_netmask: prefix length 33 is not between 0 and 32":                                               {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "cidr_netmask": "33"}},
-		"parameter nic must be set for the link-local address fe80::7":                                                   {agents.NotConfigured, map[string]string{"ip": "fe80::7"}},
-		"parameter lvs_support applies only to IPv4 addresses: use lvs_ipv6_addrlabel":                                   {agents.NotConfigured, map[string]string{"ip": "2001:db8::7", "lvs_support": "1"}},
-		"parameter unique_clone_address can be used only in a clone with globally-unique=true":                           {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "unique_clone_address": "1"}},
-		"the address label eth0:averylonglabel is longer than the limit of 15 characters: shorten parameter iflabel":     {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "iflabel": "averylonglabel"}},
-		"parameter clusterip_hash is not supported: Linux no longer supports CLUSTERIP; use a load balancer such as LVS": {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "clusterip_hash": "sourceip"}},
+		"parameter ip is not set: give the address, such as 192.0.2.10": {agents.NotConfigured, nil},
+		`parameter ip: "300.1.1.1" is not an address`: {
+			agents.NotConfigured, map[string]string{"ip": "300.1.1.1"},
+		},
+		"parameter cidr_netmask: prefix length 33 is not between 0 and 32": {
+			agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "cidr_netmask": "33"},
+		},
+		"parameter nic must be set for the link-local address fe80::7": {
+			agents.NotConfigured, map[string]string{"ip": "fe80::7"},
+		},
+		"parameter lvs_support applies only to IPv4 addresses: use lvs_ipv6_addrlabel": {
+			agents.NotConfigured, map[string]string{"ip": "2001:db8::7", "lvs_support": "1"},
+		},
+		"parameter unique_clone_address can be used only in a clone with globally-unique=true": {
+			agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "unique_clone_address": "1"},
+		},
+		"the address label eth0:averylonglabel is longer than the limit of 15 characters: shorten parameter iflabel": {
+			agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "iflabel": "averylonglabel"},
+		},
+		"parameter clusterip_hash is not supported: Linux no longer supports CLUSTERIP; use a load balancer such as LVS": {
+			agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "clusterip_hash": "sourceip"},
+		},
 		// These parameters fail only on this node, so another node may still run the
 		// resource.
 		"no interface is on a network that contains 203.0.113.77: set parameter nic": {agents.GenericError, map[string]string{"ip": "203.0.113.77"}},
-		"interface nope: Link not found":                                             {agents.NotInstalled, map[string]string{"ip": "192.0.2.9", "nic": "nope"}},
-		"network namespace nope does not exist on this node":                         {agents.NotInstalled, map[string]string{"ip": "192.0.2.9", "network_namespace": "nope"}},
+		"interface nope: Link not found": {
+			agents.NotInstalled, map[string]string{"ip": "192.0.2.9", "nic": "nope"},
+		},
+		"network namespace nope does not exist on this node": {
+			agents.NotInstalled, map[string]string{"ip": "192.0.2.9", "network_namespace": "nope"},
+		},
 	} {
 		r := newResource(t, shippedScript, "heartbeat", "IPaddr2", c.params)
 		if rc := r.run("start", 0); rc != c.code || r.reason != text {
@@ -223,12 +241,18 @@ func TestIPaddr2DetectsDuplicateIPv4Address(t *testing.T) {
 			}
 			if n >= 28 && bytes.Equal(buf[14:18], make([]byte, 4)) && buf[7] == arpRequest {
 				answer := arpPacket(arpReply, mac, netip.MustParseAddr("192.0.2.10"))
-				to := &unix.SockaddrLinklayer{Protocol: binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, unix.ETH_P_ARP)), Ifindex: peer.Attrs().Index, Halen: macLen, Addr: etherBroadcast}
+				to := &unix.SockaddrLinklayer{
+					Protocol: binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, unix.ETH_P_ARP)),
+					Ifindex:  peer.Attrs().Index,
+					Halen:    macLen,
+					Addr:     etherBroadcast,
+				}
 				_ = unix.Sendto(fd, answer, 0, to)
 			}
 		}
 	}()
-	if rc := r.run("start", 0); rc != agents.GenericError || r.reason != "address 192.0.2.10 is already in use on another machine, whose MAC address is "+mac.String() {
+	if rc := r.run("start", 0); rc != agents.GenericError ||
+		r.reason != "address 192.0.2.10 is already in use on another machine, whose MAC address is "+mac.String() {
 		t.Errorf("%v: %s", rc, r.reason)
 	}
 	r.want("monitor", agents.NotRunning)
@@ -367,7 +391,9 @@ func TestDebianNginxLifecycle(t *testing.T) {
 	if err := os.WriteFile(conf, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	newResource(t, debianAgents, "heartbeat", "nginx", map[string]string{"configfile": conf, "port": "8099", "status10url": "http://127.0.0.1:8099/", "status10regex": "ok"}).checkLifecycle()
+	newResource(t, debianAgents, "heartbeat", "nginx", map[string]string{
+		"configfile": conf, "port": "8099", "status10url": "http://127.0.0.1:8099/", "status10regex": "ok",
+	}).checkLifecycle()
 }
 
 func TestPingCountsReachableHosts(t *testing.T) {

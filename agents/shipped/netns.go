@@ -49,7 +49,8 @@ func withNetworkNamespace(f action) action {
 			return c.failSyscall(err, "enter network namespace "+name)
 		}
 		if c.action == "start" {
-			c.updateRecord(namespaceState, id) // A start that fails may still leave the address there.
+			// Record the namespace first, because even a failed start can leave the IP address in the namespace.
+			c.updateRecord(namespaceState, id)
 		}
 		rc := f(ctx, c)
 		switch {

@@ -21,10 +21,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// sbdActions returns the actions of fence_quorate_sbd. The disk I/O runs in a child
-// process, and the agent does not wait for that child to exit. The reason is that a
-// process cannot exit while one of its threads is blocked on a disk, and one hung disk out
-// of three must not delay fencing.
+// sbdActions returns the actions of fence_quorate_sbd. The disk I/O runs in a child process, and the agent does not
+// wait for that child to exit. A process cannot exit while one of its threads is blocked on a disk. If the agent did
+// the I/O itself, a single hung disk out of three would delay fencing.
 func sbdActions() map[string]action {
 	actions := map[string]action{"child": sbdChild}
 	for _, name := range []string{"on", "off", "reboot", "status", "list", "monitor", "validate-all"} {

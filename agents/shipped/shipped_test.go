@@ -261,7 +261,9 @@ func TestLabFenceAgent(t *testing.T) {
 	if r := f.Run(t.Context(), req); r.Exit != agents.GenericError || r.Reason == "" {
 		t.Errorf("start without the service: %+v", r)
 	}
-	if text, err := f.Metadata(t.Context(), "", "fence_quorate_lab"); err != nil || !strings.Contains(text, `<action name="stop" timeout="20s"/>`) || strings.Contains(text, `name="plug" unique="0" required="1"`) {
+	if text, err := f.Metadata(t.Context(), "", "fence_quorate_lab"); err != nil ||
+		!strings.Contains(text, `<action name="stop" timeout="20s"/>`) ||
+		strings.Contains(text, `name="plug" unique="0" required="1"`) {
 		t.Error(text, err)
 	}
 }

@@ -28,9 +28,10 @@ type activation struct {
 	RanOutOfMemory bool `json:"ran_out_of_memory,omitempty"`
 }
 
-// needsStopCommand reports whether the service counts as stopped only after its stop commands have run. That is
-// the case for a service that has stop commands but no daemon. In contrast, a service with a daemon has stopped as
-// soon as its processes are gone. A service is assumed to have had a daemon if RanOutOfMemory is set.
+// needsStopCommand reports whether the service counts as stopped only after its stop commands have run. That is the
+// case for a service that has stop commands but no daemon. In contrast, a service with a daemon has stopped as soon as
+// its processes are gone. If RanOutOfMemory is set, the method assumes that the killed process was a daemon, and
+// returns false.
 func (a activation) needsStopCommand() bool {
 	return a.HasStopCommand && !a.RanOutOfMemory && (a.Oneshot || a.Exited && !a.HadDaemon)
 }
@@ -72,8 +73,8 @@ type activationStore struct {
 func (s *activationStore) observe(name string, u unit, stopping bool) activation {
 	return s.update(name, u, func(a *activation) {
 		a.StopRequested = a.StopRequested || stopping
-		// During a stop, count even a recently started process as a daemon, although it might be only a
-		// short-lived helper. This assumption is safe, because the stop fails if the process survives.
+		// During a stop, treat even a recently started process as the service's daemon, although the process might be
+		// only a short-lived helper. A wrong guess is safe, because the stop still fails if that process survives.
 		a.HadDaemon = a.HadDaemon || stopping && u.service.hasYoungProcess
 	})
 }

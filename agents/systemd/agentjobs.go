@@ -16,9 +16,10 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// SuperviseAgent watches an agent that runs the action req, until the returned function is called. While the machine
-// shuts down, an agent's "systemctl stop" waits for a stop job that systemd has already queued. That job might in turn
-// wait for a unit that the cluster still holds. SuperviseAgent resolves such deadlocks in the same way as the stop of a
+// SuperviseAgent resolves deadlocks between systemd and the agent that runs the action req. The supervision lasts until
+// the caller calls the returned function. While the machine shuts down, an agent's "systemctl stop" waits for a stop
+// job that systemd has already queued. That job might in turn wait for a unit that cannot stop until the cluster has
+// stopped. SuperviseAgent breaks such a deadlock by making systemd run the job without waiting, as the stop action of a
 // systemd resource does.
 //
 // The returned function does not wait for the supervision to end, so that a hung systemd cannot delay the action's result.

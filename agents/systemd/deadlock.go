@@ -26,7 +26,9 @@ type jobRole int
 const (
 	unrelated jobRole = iota
 	ownUnit
-	workerUnit    // a part, a dependent that uses BindsTo=, or a dependent that the resource's unit starts
+	// workerUnit is a unit that does some of the resource's work. It is either a part (PartOf=) or a dependent unit. A
+	// dependent unit qualifies if it uses BindsTo= or if the resource's unit starts it.
+	workerUnit
 	clientUnit    // a dependent that only uses the resource
 	otherResource // a dependent that is a resource itself
 )
@@ -37,9 +39,9 @@ type stopJob struct {
 	waitsFor []string // the units whose jobs must end first; empty if the job is running
 }
 
-// isOwn reports whether the resource's stop action is responsible for making this job run. The stop action is
-// responsible for the jobs of the resource's own unit and of that unit's dependents (workers and clients), except
-// for dependents that are cluster resources themselves.
+// isOwn reports whether the resource's stop action is responsible for making this job run. That is true for the job of
+// the resource's own unit. It is also true for the jobs of that unit's dependents (workers and clients), unless the
+// dependent is a cluster resource itself.
 func (j stopJob) isOwn() bool { return j.role != unrelated && j.role != otherResource }
 
 // A jobGraph holds the stop jobs of one resource, together with every other job that they are waiting for. The key
@@ -77,9 +79,11 @@ func (g jobGraph) toExpedite(late bool) []string {
 			case g[other].isOwn():
 				return true
 			case late && job.role != ownUnit:
-				return false // A slow unit that merely uses a dependent must not get the node fenced.
+				// Half of the timeout has passed, so stop the dependent unit without waiting for the units that use it.
+				// If one of those units is slow, further waiting could time out the stop and get the node fenced.
+				return false
 			case !late && g[other].role == otherResource:
-				return true // The cluster might be about to stop that other resource.
+				return true // Keep waiting, because the cluster might be about to stop the other resource.
 			}
 			return !g.waitsForCluster(other)
 		}

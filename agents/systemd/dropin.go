@@ -30,8 +30,8 @@ func dropInText(name string) string {
 	return text
 }
 
-// These constants are the name and the text of the drop-in file that is installed for the duration of a stop. The
-// file keeps systemd from unloading the unit if the stop fails. The name begins with "zz" so that the file
+// These constants are the name and the text of the drop-in file that is installed for the duration of a stop. With this
+// file in place, systemd does not unload the unit after a failed stop. The name begins with "zz" so that the file
 // overrides the administrator's drop-in files.
 const stopDropInName, stopDropInText = "zz-pacemaker-stop.conf", "[Unit]\nCollectMode=inactive\n"
 

@@ -36,14 +36,14 @@ type footprint struct {
 	StartedAt uint64 `json:"started_at,omitempty"`
 	// Parts holds the names of the parts and workers that the unit had when it was last seen active.
 	Parts []string `json:"parts,omitempty"`
-	// Oneshots has an entry for each oneshot service that belongs to the resource (as a part
-	// or worker) and might have run while the resource was active. The value is a cutoff,
-	// given as a monotonic time in microseconds. Any run of the service that began and ended
-	// before the cutoff is ignored.
+	// Oneshots has an entry for each oneshot service that belongs to the resource (as a part or worker) and might have
+	// run while the resource was active. The value is a cutoff, given as a monotonic time in microseconds. If the
+	// service started and stopped before the cutoff, the outcome of that stop is ignored.
 	Oneshots map[string]uint64 `json:"oneshots,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
-	// IsStopping is set if the cluster has begun a stop that has not succeeded, and the unit has not been seen active since.
+	// IsStopping is set when the cluster begins to stop the unit. It stays set until a stop succeeds or the unit is
+	// seen active again.
 	IsStopping bool `json:"stopping,omitempty"`
 }
 
@@ -132,9 +132,10 @@ func (s *footprintStore) update(name string, change func(*footprint)) footprint 
 // The get method returns the footprint of a resource.
 func (s *footprintStore) get(name string) footprint { return s.update(name, func(*footprint) {}) }
 
-// readPIDFiles adds the daemons of an unfinished or failed start to a resource's footprint, and returns the footprint.
-// A process that is older than the start is ignored, because a stale PID file can name any process. The files are read
-// without the lock, because they might be on a file system that hangs.
+// readPIDFiles looks for daemons that an unfinished or failed start has launched. It reads their PIDs from the PID
+// files, adds them to the resource's footprint, and returns the footprint. A process is ignored if it was created
+// before the start action began, because a stale PID file can name any process. The files are read without the lock,
+// because they might be on a file system that hangs.
 func (s *footprintStore) readPIDFiles(name string) footprint {
 	before := s.get(name)
 	for _, part := range slices.Sorted(maps.Keys(before.PIDFiles)) {
@@ -226,9 +227,9 @@ func (c *Class) recordStart(ctx context.Context, name string, u unit) {
 	}()
 }
 
-// unwatchIdleParts stops watching the PID files of the parts that stayed inactive when the
-// resource was started, for example because their Condition= checks failed. An unrelated
-// service might later write its PID to one of those files.
+// unwatchIdleParts stops watching the PID files of inactive parts after the resource has been started. A part can stay
+// inactive, for example because its Condition= checks failed. If its PID file were still watched, an unrelated service
+// that later writes to the file would be mistaken for the part.
 func (c *Class) unwatchIdleParts(ctx context.Context, name string) {
 	for part := range c.footprints.get(name).PIDFiles {
 		if part == "" {

@@ -24,9 +24,10 @@ import (
 var statusAction = lazy.Regexp(`(?m)^[^#\n]*\bstatus["']?\s*[|)]|/init-d-script\b`)
 
 // hasLostDaemon reports whether the daemon of an active unit has died. It applies only to a unit that systemd has
-// generated from an init script, and it asks the script's status action. Many scripts have a status action that
-// never succeeds, so the answer "not running" is trusted only under two conditions. The unit must have no
-// remaining process, and the status action must have succeeded at least once since the service was started.
+// generated from an init script, and it asks the script's status action. In many scripts, the status action always
+// fails, even while the daemon runs. The answer "not running" is therefore trusted only under two conditions. First,
+// the unit must have no remaining process. Second, the status action must have succeeded at least once since the
+// service was started.
 func (c *Class) hasLostDaemon(ctx context.Context, name string, u unit) bool {
 	if u.service.script == "" || u.active != "active" {
 		return false

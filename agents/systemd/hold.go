@@ -35,8 +35,8 @@ import (
 
 const (
 	holdPrefix = "cluster-hold-"
-	// drainUnit does not finish stopping while the controller drains the node. It makes the hold units wait even if
-	// the controller's own stop job has been replaced by a start job.
+	// drainUnit is a systemd unit whose stop job lasts until the controller has drained the node. The hold units wait
+	// for that job. They therefore keep waiting even if a start job has replaced the controller's own stop job.
 	drainUnit = "quorate-drain.service"
 	// holdTimeout limits how long the creation or removal of a hold unit can delay an action. It is also the
 	// timeout of [Class.currentState].
@@ -69,7 +69,9 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 		ok := c.changeHold(ctx, name, c.mgr.hold)
 		c.resources.Store(name, ok)
 		if !ok && req.Interval == 0 {
-			go c.holdLate(context.WithoutCancel(ctx), name, c.mgr.hold) // The resource might have no recurring monitor to retry.
+			// Retry in the background, because the resource might have no recurring monitor that would create the hold
+			// unit later.
+			go c.holdLate(context.WithoutCancel(ctx), name, c.mgr.hold)
 		}
 	}
 }
@@ -109,8 +111,9 @@ func (b *bus) hold(ctx context.Context, name string) error {
 	return conn.startHold(ctx, name, units)
 }
 
-// holdMount does not check that the mount is active, because systemd may not have noticed it yet. It does not hold the
-// mount's parts, because another resource's agent may have to stop them.
+// holdMount creates the hold unit for the mount of a Filesystem resource. It does not check that the mount unit is
+// active, because systemd might not have noticed the mount yet. The hold unit does not cover the mount's parts (PartOf=
+// units), because another resource's agent might have to stop those units.
 func (b *bus) holdMount(ctx context.Context, name string) error {
 	conn, err := b.get(ctx)
 	if err != nil {
@@ -128,8 +131,8 @@ func (c *connection) startHold(ctx context.Context, name string, units []string)
 	if len(units) == 0 {
 		return nil
 	}
-	// The mode "fail" keeps this request from canceling a stop job that is already queued. Errors are ignored, because
-	// the hold unit is useful by itself too.
+	// Start the drain unit. The mode "fail" ensures that this request does not cancel a queued stop job of that unit.
+	// Ignore errors, because the hold unit is useful even without the drain unit.
 	_, _ = c.StartUnitContext(ctx, drainUnit, "fail", nil)
 	_, err := c.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", []sd.Property{
 		sd.PropDescription("Shutdown order of the cluster resource " + name),

@@ -18,19 +18,18 @@ func hasUsableFile(u unit) bool { return u.load == "loaded" && !u.lacksFile }
 
 func isIdle(u unit) bool { return hasEnded(u) && !u.hasJob }
 
-// addLostParts updates u with the units that were recorded as its parts, but that systemd no
-// longer lists as parts. Those units are ignored if all unit files involved are intact,
-// because the administrator must have removed the dependency on purpose. A former part that
-// has become a cluster resource itself is always ignored.
+// addLostParts looks for former parts of a resource's unit, and records them in u. A former part is listed in the
+// resource's footprint, but systemd no longer reports it as a part. If all unit files involved are intact, the
+// administrator must have removed the dependency on purpose, and the former parts are ignored. A former part that has
+// become a cluster resource itself is always ignored.
 func (c *Class) addLostParts(ctx context.Context, name string, u *unit) error {
 	f := c.footprints.get(name)
 	if f.isEmpty() {
 		return nil
 	}
-	// Also treat an active timer, a socket or a starting service as left over from the
-	// resource. That is valid only because the resource has a footprint, which means that it
-	// has not been seen to stop completely. Without a footprint, such a unit might have been
-	// started long after the resource stopped.
+	// The resource has a footprint, which means that the cluster has not seen the resource stop completely. Any part
+	// that is an active timer, an active socket or a starting service therefore counts as a leftover of the resource.
+	// This conclusion needs the footprint: after a complete stop, someone else might have started such a unit.
 	u.leftoverPart = cmp.Or(u.busyPart, u.leftoverPart)
 	var untied []unit
 	for _, partName := range f.Parts {

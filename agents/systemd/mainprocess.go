@@ -133,9 +133,9 @@ func timeSince(microseconds uint64) time.Duration {
 	return time.Duration(now.Nano()) - time.Duration(microseconds)*time.Microsecond
 }
 
-// trustedProcessIn returns the process that a PID file names, provided that the owner of the file is allowed to signal
-// that process. An unprivileged service must not be able to make the cluster terminate another user's process. For the same
-// reason, the file must be a regular file and not a symbolic link. Otherwise the result is the zero value.
+// trustedProcessIn returns the process that a PID file names, or the zero value if the file cannot be trusted. The file
+// must be a regular file, not a symbolic link, and its owner must be allowed to signal the process. Without these
+// checks, an unprivileged service could make the cluster terminate another user's process.
 func trustedProcessIn(pidFile string) mainProcess {
 	var file, process unix.Stat_t
 	if unix.Lstat(pidFile, &file) != nil || file.Mode&unix.S_IFMT != unix.S_IFREG {

@@ -31,7 +31,7 @@ type unit struct {
 	service      service  // mostly empty unless the unit is a service that is active or has failed
 	runningParts []member // the running members that are not resources themselves
 	parts        []string // the names of the members that have to stop along with the unit; see [partsToStop]
-	oneshotParts []string // those of the parts that are starting or active oneshot services with RemainAfterExit=yes
+	oneshotParts []string // the parts with Type=oneshot and RemainAfterExit=yes that are starting or active
 	// forgetsFailure is set if systemd unloads the unit as soon as the unit fails. A failed unit then looks like a
 	// unit that has stopped cleanly.
 	forgetsFailure bool
@@ -193,9 +193,9 @@ func sparesChildren(killMode string) bool { return killMode == "process" || kill
 // unit has SendSIGKILL=no. The TasksCurrent property is not used, because it is available only with task
 // accounting.
 func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) error {
-	// Look for the processes of a service even after a clean stop, because a service can leave processes behind in
-	// that case too. For other unit types, look only if the unit has failed. After a clean stop, their remaining
-	// processes can be harmless helpers, such as those of an NFS mount.
+	// Look for the processes of a service even after a clean stop, because a service can leave processes behind in that
+	// case too. For other unit types, look for processes only if the unit has failed. If such a unit has stopped
+	// cleanly, its remaining processes can be harmless helpers, such as those of an NFS mount.
 	typ := typesWithProcesses[filepath.Ext(name)]
 	mayHaveSome := typ != "" && u.active == "failed" || typ == "Service" && u.active == "inactive" && u.load == "loaded"
 	if !mayHaveSome {

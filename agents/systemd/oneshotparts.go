@@ -50,8 +50,8 @@ func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) err
 		if a.hasLostStopCommand(part) {
 			u.unstoppablePart = cmp.Or(u.unstoppablePart, partName)
 		}
-		// Ignore a "failed" state that the part has kept from an old stop. That failure was
-		// already handled before the resource was last started.
+		// A part can still be in the state "failed" because of a stop that failed long ago. Ignore such an old failure,
+		// which was handled before the resource was last started.
 		isCurrent := a.Exited || a.ID >= oneshots[partName]
 		if hasEnded(*u) && isCurrent && c.hasFailedStop(partName, part) {
 			u.unstoppedPart = cmp.Or(u.unstoppedPart, partName)

@@ -72,10 +72,10 @@ func dependentsOf(properties map[string]any) []string {
 	return slices.DeleteFunc(slices.Concat(namesIn(properties, "BoundBy"), names, partsOf(properties)), isClusterUnit)
 }
 
-// unitsStoppedWhenUnneeded returns the units with StopWhenUnneeded=yes that the given unit or its parts start. The
-// search is recursive: if a returned unit starts another unit with StopWhenUnneeded=yes, that unit is returned
-// too. systemd stops all these units after the given unit, unless something else needs them. Units that are
-// cluster resources themselves are omitted.
+// unitsStoppedWhenUnneeded returns the units that have StopWhenUnneeded=yes and are started by the given unit or by its
+// parts. The search is recursive, so it also finds such units if they are started by a unit in the result. systemd
+// stops all these units after the given unit, unless something else needs them. Units that are cluster resources
+// themselves are omitted.
 func (c *connection) unitsStoppedWhenUnneeded(
 	ctx context.Context, properties map[string]any, parts []string, resources *resourceSet,
 ) ([]string, error) {
@@ -222,7 +222,8 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 		if slices.Contains(related.stoppedUnits(), s.Name) {
 			u.addPIDFile(s.Name, part.pidFiles[""])
 			if part.service.oneshot && part.service.remains {
-				c.stops.watch(s.Name) // The part can start and stop again before the next query.
+				// Track the part's stop through signals, because the part can start and stop again between two queries.
+				c.stops.watch(s.Name)
 				u.declaredOneshots = append(u.declaredOneshots, s.Name)
 			}
 		}
@@ -239,9 +240,10 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 // stopped, but is still mounted. The check is needed because systemd leaves a busy mount active, and does not
 // report that failure in the stop job of the resource's unit.
 //
-// The result is false for a mount that has a job, because the job might be waiting for the cluster to shut down.
-// It is also false for a mount that is a cluster resource itself. A mount that stops only because of
-// StopWhenUnneeded=yes counts only if systemd has recorded a failure for it and no other unit needs it.
+// The result is false for a mount that has a job, because the job might be waiting for the cluster to shut down. It is
+// also false for a mount that is a cluster resource itself. Some mounts are tied to the resource only by
+// StopWhenUnneeded=yes. For such a mount, the result is true only if systemd has recorded a failure of the mount and no
+// other unit needs the mount.
 func (c *connection) isLeftMounted(ctx context.Context, s sd.UnitStatus, related relatives, resources *resourceSet) (bool, error) {
 	if filepath.Ext(s.Name) != ".mount" || s.ActiveState != "active" || s.JobType != "" {
 		return false, nil
@@ -267,11 +269,11 @@ func (c *connection) isLeftMounted(ctx context.Context, s sd.UnitStatus, related
 // isManager reports whether s describes pacemaker.service or a controller unit (see managerUnits).
 func isManager(s sd.UnitStatus) bool { return slices.Contains(managerUnits, s.Name) }
 
-// firstStopping returns the name of the first dependent unit that is stopping, or "" if there is none. The
-// argument holds the states of the dependent units, and also those of the cluster's services in managerUnits. A
-// stop or restart job for one of those services means that the cluster is shutting down. During that shutdown, a
-// queued stop job is not enough for a dependent to count as stopping, because the job might be waiting for the
-// shutdown to finish.
+// firstStopping returns the name of the first dependent unit that is stopping, or "" if there is none. The argument
+// holds the states of the dependent units, and also those of the cluster's services in managerUnits. A stop or restart
+// job for one of those services means that the cluster is shutting down. A dependent with a queued stop job normally
+// counts as stopping. During the cluster's shutdown it does not, because the job might be waiting for that shutdown to
+// finish.
 func firstStopping(states []sd.UnitStatus) string {
 	clusterStopping := slices.ContainsFunc(states, func(s sd.UnitStatus) bool {
 		return isManager(s) && (s.JobType == "stop" || s.JobType == "restart")

@@ -41,9 +41,8 @@ type neighbors struct {
 	current func() agents.Neighbors
 }
 
-// rulesOut reports whether the unit with the given names is certainly not a cluster resource.
-// A unit that is absent from the list of active resources could still be a stopped resource,
-// so absence alone is not enough.
+// rulesOut reports whether the unit with the given names is certainly not a cluster resource. It is not enough that the
+// unit is missing from the list of active resources, because the unit could be a stopped resource.
 func (n neighbors) rulesOut(names ...string) bool {
 	if n.current == nil {
 		return false
@@ -59,8 +58,9 @@ func (n neighbors) rulesOut(names ...string) bool {
 	return known.IsComplete || slices.ContainsFunc(known.DisownedUnits, isUnit)
 }
 
-// isFilesystem reports whether a unit is the mount of a Filesystem resource. systemd shows every mounted file system
-// as a unit, so such a mount looks the same as a part that has lost its unit file.
+// isFilesystem reports whether a unit is the mount of a Filesystem resource. The check is needed because systemd lists
+// every mounted file system as a unit, even without a unit file. The mount of a Filesystem resource could therefore be
+// mistaken for a part whose unit file has been lost.
 func (n neighbors) isFilesystem(name string) bool {
 	return n.current != nil && slices.ContainsFunc(n.current().MountPoints, func(path string) bool { return name == mountUnitName(path) })
 }

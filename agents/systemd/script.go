@@ -43,11 +43,11 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 // scriptUnitName returns the name of the unit that systemd generates for an init script.
 func scriptUnitName(script string) string { return strings.TrimSuffix(script, ".sh") + ".service" }
 
-// confirmStatus compares r, the result of an init script's monitor action, with the state of the script's systemd
-// unit. It returns r unchanged, except in two cases in which it returns a failure. In the first case, the script
-// reports success, but the unit's daemon has ended. In the second case, the script reports "not running", but the
-// daemon or one of the unit's parts might still be running. A script that gets its status from systemd detects
-// neither case.
+// confirmStatus compares r, the result of an init script's monitor action, with the state of the script's systemd unit.
+// It returns r unchanged, except in two cases in which it returns a failure. In the first case, the script reports
+// success, but the unit's daemon has ended. In the second case, the script reports "not running", but the daemon or one
+// of the unit's parts might still be running. The script itself misses both cases if it only asks systemd for the
+// unit's state.
 func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name string, r agents.Result) agents.Result {
 	ctx, cancel := context.WithTimeout(ctx, timeoutOf(req)-r.Ended.Sub(r.Started))
 	defer cancel()
@@ -74,11 +74,11 @@ func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name stri
 
 // stopScript stops the service of an init script. The caller must have just removed the service's hold unit.
 //
-// During a shutdown of the machine, that removal lets systemd stop the script's unit, and systemd might run the
-// script for that purpose. stopScript therefore first waits for systemd's stop job, because a script is not
-// required to tolerate two concurrent stops. It then runs the script's stop action. It skips that action if
-// systemd has stopped the unit cleanly and the script reports "not running", because the timeout might be too
-// short for two stops.
+// During a shutdown of the machine, that removal lets systemd stop the script's unit, and systemd might run the script
+// for that purpose. stopScript therefore first waits for systemd's stop job, because a script is not required to
+// tolerate two concurrent stops. It then runs the script's stop action. However, the timeout might be too short to stop
+// the service twice. The stop action is therefore skipped if systemd has stopped the unit cleanly and the script
+// reports "not running".
 func (c *Class) stopScript(ctx context.Context, req agents.Request, name string, run func(agents.Request) agents.Result) agents.Result {
 	began, timeout := c.cfg.Clock.Wall(), timeoutOf(req)
 	ctx, cancel := context.WithTimeout(ctx, timeout)

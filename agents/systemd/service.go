@@ -18,27 +18,27 @@ type service struct {
 	oneshot        bool
 	remains        bool // RemainAfterExit=yes
 	hasStopCommand bool
-	hasDaemon      bool // a daemon runs or has run; set only for an active service that can remain without one
+	// hasDaemon is set if the service has or had a daemon. The field is computed only for an active service that can
+	// stay active without a daemon.
+	hasDaemon bool
 	// hasYoungProcess is set if the service has processes but no main process, and became active less than
 	// maxSetupTime ago. Those processes might be short-lived helpers.
 	hasYoungProcess bool
 	// hasExited is set if systemd reports the service as active although the service's daemon
 	// is known to have ended.
 	//
-	// hidesExit is set if the service still has a process, but the death of its daemon could
-	// not be detected later. To systemd, that death would look like the normal end of a setup
-	// command.
+	// hidesExit is set if the service still has a process, but a later death of its daemon would go unnoticed. systemd
+	// would mistake that death for the normal end of a setup command.
 	hasExited, hidesExit bool
 	hasLostMain          bool // the main process has ended, but systemd has not noticed
 	isHalfStarted        bool // the start is still in progress, or has failed
 	ranOutOfMemory       bool // the service has failed because the out-of-memory killer chose one of its processes
-	// stopUnproven is set if it is uncertain whether the service has really stopped. In that case the service
-	// started successfully and later entered the state "failed", and nothing shows that its stop commands
-	// succeeded.
+	// stopUnproven is set if it is uncertain whether the service has really stopped. The field is set if the service
+	// entered the state "failed" after a successful start, and there is no evidence that its stop commands succeeded.
 	stopUnproven bool
-	// stopFailed is set if the service is in the state "failed" and systemd's signals showed
-	// that its stop commands failed the last time it stopped. Unlike stopUnproven, the field
-	// stays set if a later start fails or the unit file is lost.
+	// stopFailed is set if the service is in the state "failed" and its stop commands are known to have failed during
+	// the latest stop. That knowledge comes from systemd's signals. Unlike stopUnproven, the field stays set if a later
+	// start fails or the unit file is lost.
 	stopFailed bool
 }
 
@@ -133,6 +133,7 @@ func showsDaemon(p map[string]any, hasLastingProcess bool) bool {
 	}
 	began, _ := p["ExecMainStartTimestampMonotonic"].(uint64)
 	ended, _ := p["ExecMainExitTimestampMonotonic"].(uint64)
-	wasKilled := p["ExecMainCode"] == killed // A setup command would have exited by itself.
+	// A process that was killed counts as a daemon, because a setup command exits by itself.
+	wasKilled := p["ExecMainCode"] == killed
 	return hasLastingProcess || wasKilled || ended > began+uint64(maxSetupTime/time.Microsecond)
 }

@@ -15,11 +15,10 @@ import (
 // This test checks which queued stop jobs are expedited, that is, run without waiting for other jobs. The rules
 // depend on whether half of the stop timeout has passed.
 //
-// The job of the resource that is being stopped is expedited at once if all the jobs ahead of it are waiting for
-// the cluster to shut down. If a job ahead of it belongs to another resource, the job is expedited only in the
-// second half of the timeout. In the second half, the job of a worker (a unit that does some of the resource's
-// work) is expedited even if it is waiting for a slow unit. The jobs of other resources and of unrelated units are
-// never expedited.
+// The stopping resource's own job is expedited at once if every job ahead of it is waiting for the cluster to shut
+// down. If one of those jobs belongs to another resource, the resource's own job is expedited only in the second half
+// of the timeout. In the second half, the job of a worker (a unit that does some of the resource's work) is expedited
+// even if it is waiting for a slow unit. The jobs of other resources and of unrelated units are never expedited.
 func TestOnlyBlockedStopJobsAreExpedited(t *testing.T) {
 	for name, tc := range map[string]struct {
 		role        jobRole

@@ -32,8 +32,9 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	for _, part := range u.oneshotParts {
 		c.activations.requestStop(part)
 	}
-	// Do not stop the unit if a stop command is lost. While the unit stays active, probes still detect it. After the
-	// unit file has been restored, a later stop action can run the stop command.
+	// If the unit file has been masked or removed, systemd no longer knows the stop command. Do not stop the unit in
+	// that case. The unit then stays active, so probes still detect the resource. After the unit file has been
+	// restored, a later stop action can run the stop command.
 	if a.hasLostStopCommand(u) {
 		return lostStopCommandResult(name, u.load)
 	}
@@ -120,10 +121,9 @@ func (c *Class) stopParts(ctx context.Context, name string, next func(unit) stri
 func (c *Class) checkStopped(ctx context.Context, name, result string, before unit) agents.Result {
 	limit := halfway(ctx)
 	u, err := c.waitUntilSettled(ctx, name)
-	// If a client (a dependent unit that only uses the resource) is still stopping, wait for
-	// it too, but for at most half of the remaining time. A unit that looks like a client
-	// might really do some of the resource's work. That happens if the resource starts the
-	// unit with a command rather than through a dependency.
+	// If a client (a dependent unit that only uses the resource) is still stopping, wait for it too, but for at most
+	// half of the remaining time. The unit might be misclassified, and really do some of the resource's work. That
+	// happens if the resource starts the unit with a command instead of declaring a dependency on it.
 	for err == nil && u.hasStoppingClient && time.Now().Before(limit) && c.pause(ctx, deadlockPoll) {
 		u, err = c.waitUntilSettled(ctx, name)
 	}
@@ -202,9 +202,8 @@ func (c *Class) hasFailedStop(name string, u unit) bool {
 	if !u.service.stopUnproven && !u.service.stopFailed {
 		return false
 	}
-	// If only stopFailed is set, the stop might have failed long ago, before a later attempt
-	// to start the service. That failure counts only if the activation record shows that the
-	// cluster saw the service active.
+	// If only stopFailed is set, the stop might have failed long ago, before a later attempt to start the service.
+	// Report that failure only if the activation record shows that the cluster saw the service active.
 	a := c.activations.observe(name, u, true)
 	return a.needsStopCommand() && !a.StopSucceeded && (u.service.stopUnproven || a.Exited)
 }

@@ -25,7 +25,7 @@ type stopTracker struct {
 // stopProgress holds what the signals have shown about one service. An activation of the service is
 // identified by its ActiveEnterTimestampMonotonic property.
 type stopProgress struct {
-	result    string // the Result property that belongs to the next state that systemd reports
+	result    string // the latest Result property; it applies to the state in systemd's next signal
 	began     uint64 // the last activation whose ExecStop= commands have begun
 	succeeded uint64 // the last activation whose ExecStop= commands have succeeded
 	failed    uint64 // the last activation whose ExecStop= commands have failed, until the failure is reset
@@ -110,8 +110,8 @@ func (p *stopProgress) enter(state string, activation uint64) {
 		default:
 			p.failed = activation
 		}
-		// Only the first state after ExecStop= is evaluated, because "systemctl reset-failed" can later reset the
-		// result to "success".
+		// Judge the ExecStop= commands only once, at the first state that follows them. At a later state the result is
+		// unreliable, because "systemctl reset-failed" can reset it to "success".
 		p.began = 0
 	case "dead":
 		p.failed = 0

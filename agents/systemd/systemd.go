@@ -291,11 +291,10 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	a := c.activations.observe(name, u, false)
 	switch {
 	case (a.StopRequested || a.Exited) && c.hasFailedStop(name, u):
-		// The state "failed" does not prove that a stop has failed, because a unit can also be
-		// in that state after a successful stop. Therefore, report a failed stop only if the
-		// cluster has requested the stop or has seen the service active. In both cases the
-		// cluster was watching the service, and would have noticed if the stop commands had
-		// succeeded.
+		// The state "failed" does not prove that a stop has failed, because a unit can also be in that state after a
+		// successful stop. Therefore, report a failed stop only if the cluster has requested the stop or has seen the
+		// service active. In both cases the cluster was tracking the service's stop commands. The lack of a recorded
+		// success therefore means that those commands failed.
 		return failedStopResult(name)
 	case u.unstoppedPart != "":
 		return failedStopResult(u.unstoppedPart)

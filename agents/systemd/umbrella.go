@@ -29,9 +29,8 @@ func isUmbrella(name string, u unit) bool {
 type memberKind int
 
 const (
-	// A partMember is a member whose PartOf= setting names either the resource's unit or
-	// another partMember. A member also qualifies if one of those units names it in
-	// PropagatesStopTo=.
+	// A partMember is a member that is tied to the resource's unit by PartOf= or PropagatesStopTo=. The tie can be
+	// direct, or it can lead through other partMembers.
 	partMember memberKind = iota
 	// A directMember is a member that is not a partMember, but is linked to the resource's
 	// unit by a direct dependency such as BindsTo=. The dependency can point in either
@@ -59,8 +58,8 @@ type member struct {
 	name      string
 	kind      memberKind
 	isOwnPart bool // it is not a cluster resource itself
-	isWanted  bool // the resource's unit starts it, directly or through other parts
-	isRunning bool // it is an active service, or a part that is an active mount
+	isWanted  bool // the member is not a cluster resource itself
+	isRunning bool // the resource's unit starts the member, directly or through other parts
 	isBusy    bool // it is active or starting, whatever its type
 	// hasEnded is set if the member has failed, could not be started or has lost its main
 	// process. For a [partMember], a successful exit also counts as having ended. For a member
@@ -70,9 +69,9 @@ type member struct {
 	isStarting bool
 	isOneshot  bool // it is a starting or active service with Type=oneshot and RemainAfterExit=yes
 	isTask     bool // it is a starting oneshot service that will not remain active
-	mayStay    bool // it is not a part or worker, so it may outlive the resource
+	mayStay    bool // the member is not a part or worker, so it may keep running after the resource stops
 	main       mainProcess
-	after      []string // the units that must stop after it
+	after      []string // the units that must stop after this member
 }
 
 // memberOf describes a unit, given its properties.
@@ -96,9 +95,9 @@ func memberOf(name string, p map[string]any, isOwnPart bool) member {
 	}
 }
 
-// hasNeverRun reports whether a unit has never left the state "inactive" and has no job. That is how a unit looks
-// after one of its dependencies or assertions has failed, because systemd does not mark such a unit as failed. The
-// result is false for a unit that systemd skipped because of an unmet condition.
+// hasNeverRun reports whether a unit has never left the state "inactive" and has no job. A unit is in this condition if
+// one of its dependencies or assertions has failed, because systemd does not mark the unit itself as failed. The result
+// is false for a unit that systemd skipped because of an unmet condition.
 func hasNeverRun(p map[string]any) bool {
 	checked, _ := p["ConditionTimestampMonotonic"].(uint64)
 	isSkipped := checked > 0 && p["ConditionResult"] == false
@@ -130,7 +129,8 @@ func (c *connection) membersOf(ctx context.Context, properties map[string]any, r
 		m.mayStay = !slices.Contains(related.stoppedUnits(), name)
 		m.kind = kindOf(name, properties, related)
 		if m.kind != partMember && p["ActiveState"] == "inactive" && !hasNeverRun(p) {
-			m.hasEnded = false // The member might be a task that is meant to exit.
+			// An inactive member has not necessarily failed: it might be a task that is meant to exit.
+			m.hasEnded = false
 		}
 		if m.isOwnPart {
 			starts[name] = namesIn(p, "Wants", "Requires")
@@ -228,8 +228,8 @@ func partsToStop(members []member) []member {
 // or an unused instance. Likewise, once a service is running, a start action does not wait for a oneshot task such
 // as warming a cache.
 //
-// There is one exception: a running [indirectMember] does not hide the failure of a [partMember]. Also, a start
-// action never waits for a member that is not a [partMember].
+// The failure of a [partMember] is reported even while an [indirectMember] is running. A start action waits only for
+// members of the kind [partMember].
 func judgeParts(members []member) (starting, dead string) {
 	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning && m.kind != indirectMember })
 	for _, m := range members {

@@ -40,7 +40,7 @@ type Access struct {
 	root   *etree.Element
 	marks  map[*etree.Element]kind
 	rights map[*etree.Element]Right // has no entry for elements with the right None
-	secret map[*etree.Element]bool  // true for operation history entries whose digests must be hidden
+	secret map[*etree.Element]bool  // the operation history entries whose digests the user must not see
 	denies bool                     // at least one rule is a deny rule
 }
 
@@ -75,8 +75,9 @@ func (a Access) hideTrial() {
 	if record == nil {
 		return
 	}
-	// If a deny rule applies to the user, hide the rollback record even if the rule matches no element. The commit
-	// might have deleted an element that the rule protects, and the record would still contain that element.
+	// If any deny rule applies to the user, hide the rollback record, even if the rule currently matches no element.
+	// The unconfirmed commit might have deleted a protected element. The rule then matches nothing, but the rollback
+	// record still contains the element.
 	restricted := a.denies
 	for e := range document.All(document.Child(a.root, "configuration"), "") {
 		restricted = restricted || a.rights[e] == None

@@ -81,9 +81,9 @@ func (d *difference) compare(g *Guard, old, now *etree.Element) {
 	}
 }
 
-// setsHiddenAttr reports whether the write assigned a value to an attribute that the user may not read. Such a
-// write is denied even if the value stays the same. If it were allowed, a user could guess the hidden value and
-// learn from the successful write that the guess was correct.
+// setsHiddenAttr reports whether the write assigned a value to an attribute that the user may not read. Such a write is
+// denied even if the value stays the same. Otherwise a user could test guesses of the hidden value, because only a
+// write of the correct value would succeed.
 func setsHiddenAttr(old, now *etree.Element) bool {
 	return slices.ContainsFunc(old.Attr, func(a etree.Attr) bool {
 		v, has := document.Lookup(now, a.FullKey())

@@ -82,9 +82,9 @@ func List(root *etree.Element, u User) Rules {
 	return p.rules
 }
 
-// Enabled reports whether ACLs are enabled. It does not evaluate date rules, because the replicas' clocks differ
-// and all replicas must get the same result. If enable-acl is in a cluster_property_set that has a rule, Enabled
-// errs on the side of enabling ACLs: it accepts the value true and ignores the value false.
+// Enabled reports whether ACLs are enabled. It does not evaluate date rules, because the replicas' clocks differ and
+// all replicas must get the same result. If enable-acl is in a cluster_property_set that has a rule, Enabled errs on
+// the side of enabling ACLs. The value true in such a set always applies, and the value false never does.
 func Enabled(root *etree.Element) bool {
 	const option = "enable-acl"
 	config := document.Section(root, "crm_config")

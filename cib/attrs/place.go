@@ -65,10 +65,10 @@ func NodeName(root *etree.Element, id string) string {
 	return ""
 }
 
-// Spelling returns a node's name in the letter case that the CIB uses. If the node is not in the CIB, Spelling
-// returns the given name. An update of a transient attribute must use the returned name rather than the name that
-// the client sent. The reason is that the update writes the name to the node_state element, and the scheduler
-// looks up that element by the exact name.
+// Spelling returns a node's name in the letter case that the CIB uses. If the node is not in the CIB, Spelling returns
+// the given name. An update of a transient attribute must use the returned name rather than the name that the client
+// sent. The update writes the name into the node_state element. If the letter case differed there, the scheduler would
+// not find the element.
 func Spelling(root *etree.Element, id, name string) string {
 	state := document.ChildWith(document.Section(root, "status"), "node_state", "id", id)
 	for _, known := range []string{document.Get(state, "uname"), NodeName(root, id)} {
@@ -202,9 +202,9 @@ func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string 
 	return homeSet(root, owner, tag, usual, anySet, func(*etree.Element) bool { return true })
 }
 
-// SetForNewPair chooses the attribute set for a new nvpair. It is like [HomeSet], but also avoids any set in which
-// the new value would have no effect, because another set without a rule takes precedence. It returns a new, empty
-// element that represents the chosen set in a modify request.
+// SetForNewPair chooses the attribute set for a new nvpair. It is like [HomeSet], but also skips a set if the new value
+// would be overridden there by another set that has no rule. It returns a new, empty element that represents the chosen
+// set in a modify request.
 func SetForNewPair(root, owner *etree.Element, tag, usual, name string, anySet bool) *etree.Element {
 	order := rule.PrecedenceOf(root, owner, tag).Unconditional()
 	id := homeSet(root, owner, tag, usual, anySet, func(set *etree.Element) bool { return order.Prevails(set, name) })
@@ -311,10 +311,10 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	return string(p.Scope), set
 }
 
-// NeedsCreate reports whether a request from [Place.Update] must have the flag CanCreate. The result is false if
-// the request updates an existing entry in the nodes section. The flag would be harmful for such a request if
-// another client removed the node at the same time. The request would recreate the node's entry, and the cluster
-// would then fence the removed node.
+// NeedsCreate reports whether a request from [Place.Update] must have the flag CanCreate. The result is false if the
+// request updates an existing entry in the nodes section. For such a request, the flag is dangerous, because another
+// client might remove the node at the same time. With CanCreate, the request would recreate the node's entry, and the
+// cluster would fence the removed node.
 func (p Place) NeedsCreate(root *etree.Element) bool {
 	return p.Scope != ScopeNodes && p.Scope != ScopeUtilization ||
 		document.ChildWith(document.Section(root, "nodes"), "node", "id", p.NodeID) == nil

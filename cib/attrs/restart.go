@@ -4,8 +4,8 @@
 package attrs
 
 // StoppedForRestart is the value of target-role with which the restart command stops a resource. Roles are
-// case-insensitive, and no other command writes this value in capitals, so the restart command can recognize its
-// own setting later. If an administrator stops the resource during the restart, the administrator's command
+// case-insensitive, and no other command writes this value in capitals. The capitals therefore show that the restart
+// command wrote the value. If an administrator stops the resource during the restart, the administrator's command
 // overwrites the value with a different spelling. The restart command notices the change and leaves the resource
 // stopped.
 const StoppedForRestart = "STOPPED"

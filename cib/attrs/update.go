@@ -124,12 +124,11 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 	case wait > 0 && nv == nil && next.Deleted && !e.Pending && (had || t.hasRoom()):
 		// The update deletes an attribute that is not in the document, so no write is needed.
 		//
-		// Do not start a dampening timer. If a timer were running, it would also apply to the
-		// attribute's next update, which would then be written before its own delay had
-		// passed.
+		// Do not start a dampening timer. The attribute's next update would share that timer, and would be written too
+		// early.
 		//
-		// Do store the deletion in the table. Older releases store it, and all replicas must
-		// have the same table.
+		// Still store the deletion in the table, because older releases do so and all replicas must have the same
+		// table.
 		next.Pending = true
 		t.put(next)
 		return Timer{}, nil
@@ -162,9 +161,8 @@ func (t *Table) existsOnAnyNode(root *etree.Element, name string) bool {
 	return false
 }
 
-// setDampening changes an attribute's dampening delay. It also ends the wait for any pending values of the
-// attribute, so that they are written at once. Without that step, repeated changes of the delay could postpone the
-// write forever.
+// setDampening changes an attribute's dampening delay. If the attribute already had a delay, its pending values are
+// written at once. Otherwise, a client that keeps changing the delay could postpone the write forever.
 func (t *Table) setDampening(name string, up Update) error {
 	before, kept := t.dampen[name]
 	switch {
@@ -204,8 +202,8 @@ func (t *Table) Expire(name string) {
 }
 
 // Timers returns one timer for each attribute that has a pending value. Each timer runs for the attribute's full
-// dampening delay. The delay is unknown if it was specified for a single update only, because the table does not
-// store such delays. In that case the timer runs for 5 seconds, which is a typical delay for a ping resource.
+// dampening delay. The table does not store a delay that was given for a single update only. Without a stored delay,
+// the timer runs for 5 seconds, which is typical for a ping resource.
 func (t *Table) Timers(root *etree.Element) (timers []Timer) {
 	const typicalDelay = 5 * time.Second
 	seen := map[string]bool{}

@@ -48,9 +48,9 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 		errs:    wire.Errors(),
 		batcher: &updateBatcher{},
 		reads:   newCallStream(api.Queries),
-		// The call option serves only to make the write stream use the regular gRPC connection; any option would
-		// do. For a stream without options, the ipc package uses its faster "direct" transport. That transport is
-		// unsuitable for writes: while a write is waiting, the daemon would not notice that the client has closed
+		// Pass a call option so that the write stream uses the regular gRPC connection. It does not matter which option
+		// is passed. For a stream without options, the ipc package uses its faster "direct" transport. That transport
+		// is unsuitable for writes: while a write is waiting, the daemon would not notice that the client has closed
 		// the stream.
 		writes: newCallStream(api.Writes, grpc.WaitForReady(false)),
 	}, nil

@@ -17,9 +17,8 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// callsBeforeStream is the number of queries or writes that a client sends as individual
-// calls before it opens a stream for them. Most tools send only one or two and never need a
-// stream. The count starts again if the stream fails.
+// callsBeforeStream is the number of queries or writes after which a client switches from individual calls to a stream.
+// Most tools send only one or two requests, and never need a stream. The count starts again if the stream fails.
 const callsBeforeStream = 16
 
 // errNotStreamed means that the caller must send its request as an ordinary call.

@@ -204,10 +204,9 @@ func readChanges(dir string, onDamage func(part int)) iter.Seq2[Change, error] {
 // oldest first. The file is identified by its digest. The argument log yields all logged
 // changes, newest first.
 //
-// The argument isCurrentFile is true for cib.xml and false for a backup. For cib.xml,
-// changesSince returns no changes if the log refers to a newer cib.xml than the one on disk.
-// Such a log means that someone has replaced cib.xml with an older file. An administrator
-// might have done that on purpose, and replaying the log would undo the restore.
+// The argument isCurrentFile is true for cib.xml and false for a backup. If the log refers to a newer cib.xml than the
+// one on disk, someone has replaced cib.xml with an older file. changesSince then returns no changes for cib.xml. An
+// administrator might have restored the older file on purpose, and replaying the log would undo the restore.
 func changesSince(log iter.Seq2[Change, error], digest string, isCurrentFile bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {

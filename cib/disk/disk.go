@@ -61,8 +61,8 @@ type Store struct {
 	digest       string // digest of cib.xml; cleared once a log record refers to it
 	size         int    // size of cib.xml in bytes
 	pendingBytes int    // bytes of changes that are not in cib.xml yet
-	// damagedParts lists the log files in which Load found damage. They stay in place until cib.xml has been
-	// rewritten, so that a restart before then reports the damage again.
+	// damagedParts lists the log files in which Load found damage. These files are kept until cib.xml has been
+	// rewritten. If the daemon restarts earlier, Load finds the files and reports the damage again.
 	damagedParts []int
 }
 
@@ -97,7 +97,7 @@ func (s *Store) Lost() bool {
 
 // rememberFile records the identity of cib.xml for [Store.Lost].
 func (s *Store) rememberFile() {
-	s.file, _ = os.Lstat(s.path()) // Without the identity, only a missing file counts as lost.
+	s.file, _ = os.Lstat(s.path()) // If Lstat fails, Lost can detect only a missing cib.xml, not a replaced one.
 }
 
 func (s *Store) path() string { return filepath.Join(s.dir, "cib.xml") }
@@ -299,7 +299,8 @@ func (s *Store) AddMarked(versions ...Marked) error {
 	newest := versions[len(versions)-1]
 	if s.log.part != nil && !s.log.isStillInDir() {
 		s.log.closePart()
-		s.consistent = false // the changes that cib.xml lacks have disappeared with the log
+		// The log file has been removed, so the changes since cib.xml was last written are no longer on disk.
+		s.consistent = false
 	}
 	s.consistent = s.consistent && !s.Lost()
 	if !s.consistent {
@@ -312,7 +313,9 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		next := withoutStatus(v.Root)
 		n := len(records)
 		logged := Marked{Root: next, Mark: v.Mark, Combined: v.Combined}
-		if base == "" { // only the first record has the whole Mark, as a backup of the one in cib.xml
+		// The first record after a rewrite of cib.xml holds the whole Mark, as a backup of the Mark in cib.xml. Later
+		// records hold only the part of the Mark that has changed.
+		if base == "" {
 			logged.Mark = v.Mark.diffFrom(mark)
 		}
 		records = s.log.appendRecord(records, base, last, logged)
@@ -424,9 +427,8 @@ func withoutStatus(root *etree.Element) *etree.Element {
 	empty := emptyStatus
 	for _, t := range root.Child {
 		if e, ok := t.(*etree.Element); ok && e.Tag == "status" {
-			// A CIB without a schema can have several status sections. Use the shared
-			// emptyStatus only for the first, because computing a patchset requires each
-			// section to be a separate element in memory.
+			// A CIB without a schema can have several status sections. Use the shared emptyStatus element only for the
+			// first section. A patchset cannot be computed if two sections are the same element in memory.
 			t, empty = cmp.Or(empty, document.New("status")), nil
 		}
 		b.Child = append(b.Child, t)

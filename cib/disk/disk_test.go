@@ -150,7 +150,7 @@ func TestBackupsStayInOrderWhenClockIsSetBack(t *testing.T) {
 		if err := s.Save(doc(e)); err != nil {
 			t.Fatal(err)
 		}
-		if e == 1 { // The clock is an hour ahead until now.
+		if e == 1 { // Make it look as if the clock was an hour ahead when this file was written.
 			if err := os.Chtimes(s.path(), time.Time{}, time.Now().Add(time.Hour)); err != nil {
 				t.Fatal(err)
 			}

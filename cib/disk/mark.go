@@ -18,7 +18,7 @@ import (
 //
 // Base and Head must each be a single line and must not contain "--". They must be both empty or both non-empty.
 type Mark struct {
-	Base string // logged when it changes, and with the first change after cib.xml is written
+	Base string // logged whenever Base changes, and also in the first record after cib.xml is written
 	Head string // logged with every change; contains no spaces
 }
 

@@ -126,7 +126,9 @@ func isReadable(record []byte) bool {
 	if len(record) <= lim.Value {
 		return true
 	}
-	for text := range bytes.SplitSeq(record, []byte(`"`)) { // Every attribute value is one of these pieces.
+	// Split the record at its quotes. Each attribute value is one of the pieces, so checking every piece covers all
+	// values.
+	for text := range bytes.SplitSeq(record, []byte(`"`)) {
 		if len(text) > lim.Value {
 			return false
 		}

@@ -126,9 +126,18 @@ func TestStaleReadOnlyMountIsDetected(t *testing.T) {
 		name, mounts string
 		want         bool
 	}{
-		{"a writable directory of a service", "30 1 8:1 / / ro,relatime - ext4 /dev/sda1 rw\n31 30 8:1 /var/lib/pacemaker/cib /var/lib/pacemaker/cib rw,relatime shared:1 - ext4 /dev/sda1 rw\n", false},
+		{
+			"a writable directory of a service",
+			"30 1 8:1 / / ro,relatime - ext4 /dev/sda1 rw\n" +
+				"31 30 8:1 /var/lib/pacemaker/cib /var/lib/pacemaker/cib rw,relatime shared:1 - ext4 /dev/sda1 rw\n",
+			false,
+		},
 		{"the directory was removed", "30 1 8:1 / / ro,relatime - ext4 /dev/sda1 rw\n", true},
-		{"started while the file system was read-only", "30 1 8:1 / / ro - ext4 /dev/sda1 rw\n31 30 8:1 /x /var/lib/pacemaker/cib ro - ext4 /dev/sda1 rw\n", true},
+		{
+			"started while the file system was read-only",
+			"30 1 8:1 / / ro - ext4 /dev/sda1 rw\n31 30 8:1 /x /var/lib/pacemaker/cib ro - ext4 /dev/sda1 rw\n",
+			true,
+		},
 		{"the file system is read-only", "30 1 8:1 / / ro - ext4 /dev/sda1 ro\n", false},
 		{"another directory", "30 1 8:1 / / rw - ext4 /dev/sda1 rw\n31 30 8:1 /x /var/lib/pacemaker/cib-old ro - ext4 /dev/sda1 rw\n", false},
 		{"nothing", "garbage\n - \n", false},

@@ -67,9 +67,9 @@ func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
 	return w, err
 }
 
-// After computes the [Weight] of a changed tree from w, which is the Weight before the change. It examines only
-// the changed elements. It returns an error if the new tree exceeds the limits, or if [CheckChanges] would reject
-// the change.
+// The After method returns the [Weight] of a tree after a change. The receiver is the tree's Weight before the change.
+// It examines only the changed elements. It returns an error if the new tree exceeds the limits, or if [CheckChanges]
+// would reject the change.
 func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 	var err error
 	var before *etree.Element

@@ -117,10 +117,10 @@ func (p *publishedDoc) viewFor(u acl.User) (*publishedDoc, error) {
 	return view()
 }
 
-// A userWatch is a watch that filters changes according to a user's ACLs. While no ACLs apply to the user, the
-// watch delivers each change unmodified. While ACLs apply, the watch computes the part of the document that the
-// user may read, and delivers the difference from the part that it delivered last. The user might then receive
-// several changes as one, and receives nothing for a change to hidden content.
+// A userWatch is a watch that filters changes according to a user's ACLs. While no ACLs apply to the user, the watch
+// delivers each change unmodified. While ACLs apply, the watch computes the user's view, which is the readable part of
+// the document. The watch delivers the difference between the previous view and the new one. The user might then
+// receive several changes as one, and receives nothing for a change to hidden content.
 type userWatch struct {
 	all    *watcher
 	engine *Engine

@@ -227,9 +227,9 @@ func (e *Engine) load() (replica.Config, error) {
 	return stored, nil
 }
 
-// checkWritable returns an error if a document is so invalid that even a write of dc-uuid would be refused. With
-// such a document, no controller could become the DC. A replica must not bring such a document into the cluster,
-// because the document could replace the CIB of the other nodes and block all recovery.
+// checkWritable returns an error if a document is so invalid that even a write of dc-uuid would be refused. With such a
+// document, no controller could become the DC. A replica must not join the cluster with such a document. The document
+// could replace the CIB of the other nodes, and the cluster would then be unable to recover any resource.
 func checkWritable(root *etree.Element) error {
 	req := cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="check"/>`), DryRun: true}
 	_, err := operation.Apply(root, req, operation.Meta{File: true})

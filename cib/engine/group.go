@@ -123,9 +123,9 @@ func (e *Engine) forwardQuorumViews(ctx context.Context) error {
 	}
 }
 
-// A burster is a process group that can send several messages at once. A call of ExpectBurst announces the
-// messages, and the group then passes them to the messaging layer together. Without that call, the first message
-// would be sent alone, and each replica would need an extra disk sync for it.
+// A burster is a process group that can send several messages at once. The sender calls ExpectBurst before it sends the
+// messages, and the group then passes them to the messaging layer together. Without that call, the first message would
+// travel alone and cost each replica an extra disk sync.
 type burster interface{ ExpectBurst() }
 
 func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messaging.Group) {
@@ -199,9 +199,8 @@ func (e *Engine) learnName(ctx context.Context, id messaging.NodeID) error {
 // retryName repeats the lookup of this node's name until it succeeds or ctx ends. Every write
 // needs the name.
 //
-// The lookup needs its own retry loop because it uses a different connection than the process
-// group. It can fail while the engine stays in the group, so the engine cannot count on
-// repeating the lookup when it rejoins.
+// It is not enough to repeat the lookup whenever the engine rejoins the process group. The lookup uses a separate
+// connection, so it can fail while the engine stays in the group.
 func (e *Engine) retryName(ctx context.Context, id messaging.NodeID) {
 	for wait := firstRetry; ctx.Err() == nil; wait = min(2*wait, maxRetry) {
 		sleepOrWake(ctx, e.clk, wait, nil)

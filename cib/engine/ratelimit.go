@@ -29,7 +29,8 @@ const (
 // A rateLimiter limits how often a goroutine's loop iterates. The zero value is ready to
 // use.
 type rateLimiter struct {
-	due time.Duration // when the iterations so far would end if they were spaced one step apart
+	// due is the time at which all iterations so far would be complete if each took the minimum interval.
+	due time.Duration
 }
 
 // reserve records one loop iteration and returns how long the caller should wait before running that iteration. In

@@ -25,9 +25,9 @@ const (
 	// snapshotHead is the format of the first line of each record in the snapshot file: the kernel's boot ID,
 	// the uptime in nanoseconds, and the checksum and length of the body.
 	snapshotHead = "%s %d %08x %d\n"
-	// minSnapshotRoom helps to decide when the snapshot file is rewritten. Changes are
-	// appended to the file until their total size exceeds both minSnapshotRoom and the size of
-	// the snapshot itself. The whole file is then rewritten.
+	// minSnapshotRoom is the number of bytes of changes that may always be appended to the snapshot file. Changes are
+	// appended to the file until their total size exceeds both minSnapshotRoom and the size of the snapshot itself. The
+	// whole file is then rewritten.
 	minSnapshotRoom = 256 << 10
 	// snapshotEvery is the interval between snapshots while the replica's state keeps changing. snapshotRefresh is
 	// the interval while the state stays the same.
@@ -106,7 +106,9 @@ func (f *snapshotFile) extend(number uint64, s *replica.Snapshot) bool {
 	}
 	f.written = number
 	if f.failing {
-		return true // there is no file that could become outdated, so leave the retry to the periodic snapshot
+		// The last write failed, so there is no snapshot file that could become outdated. The next periodic snapshot
+		// retries the write.
+		return true
 	}
 	data := f.record(change)
 	f.room -= len(data)

@@ -129,7 +129,9 @@ func (e *Engine) saveOnce() bool {
 		e.met.saved.Observe((e.clk.Now() - begin).Seconds())
 		if err != nil {
 			e.met.saveErrors.Inc()
-			e.keepUnsaved() // do this first: once the failure is reported, other replicas stop waiting for this disk
+			// Save a temporary copy of the CIB before reporting the failure. After the report, the other replicas no
+			// longer wait for this node to store a write.
+			e.keepUnsaved()
 		}
 		last := e.disk.unsaved[len(e.disk.unsaved)-1]
 		if e.post(e.ctx, &replica.Stored{Index: last.Index, Err: err}) != nil {
@@ -158,8 +160,8 @@ func (e *Engine) saveOnce() bool {
 // written to disk.
 //
 // The method must read the queue of versions before the queue of discarded documents. When partitions merge, the
-// discarded document is queued first, and the version that replaces it is queued second. Reading in the opposite
-// order ensures that takeQueued never gets the new version without the discarded document.
+// discarded document is queued first, and the version that replaces it is queued second. Because takeQueued reads the
+// queues in the opposite order, it never gets the new version without also getting the discarded document.
 func (e *Engine) takeQueued() {
 	e.disk.unsaved = append(e.disk.unsaved, e.saves.drain()...)
 	if n := len(e.disk.unsaved); n > 0 {
@@ -273,10 +275,9 @@ func (e *Engine) saveAndRequestRestart() error {
 	if err := e.copyToRunDir(e.current.Load().root, e.disk.mark); err != nil {
 		return err
 	}
-	// Remove the marker file that makes a daemon ignore the temporary copy of the CIB when the
-	// CIB directory is empty (see [Engine.needsStoredFile]). The restarted daemon must load
-	// the copy in any case. It might well find the directory empty, because another file
-	// system might have been mounted there.
+	// Remove the marker file (see [Engine.needsStoredFile]), so that the restarted daemon always loads the temporary
+	// copy of the CIB. With the marker, the daemon ignores the copy if the CIB directory is empty. An empty directory
+	// is quite possible here, because another file system might have been mounted on the directory.
 	if err := os.RemoveAll(e.needsStoredFile()); err != nil {
 		return err
 	}
@@ -284,9 +285,9 @@ func (e *Engine) saveAndRequestRestart() error {
 	return nil
 }
 
-// keepUnsaved saves a temporary copy of the latest CIB in RunDir after a write to the CIB directory has failed.
-// Without the copy, a restarted daemon would load the older CIB from disk, and would keep using it if no other
-// replica is running.
+// keepUnsaved saves a temporary copy of the latest CIB in RunDir after a write to the CIB directory has failed. Without
+// the copy, a restarted daemon would load the older CIB from disk. If no other replica is running at that time, the
+// latest changes would be lost.
 func (e *Engine) keepUnsaved() {
 	if e.cfg.RunDir == "" || e.isRestarting() {
 		return

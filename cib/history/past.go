@@ -108,8 +108,8 @@ func Around(now *etree.Element, changes Changes, version cib.Version) (before, a
 	return before, after, err
 }
 
-// revertUntil reverts changes, newest first, until it has reverted one that satisfies the predicate. It returns
-// the documents from just after and just before that change.
+// revertUntil reverts changes, newest first, until it has reverted one that satisfies the predicate. It returns two
+// documents: the one that this change produced, and the one that preceded the change.
 //
 // If the argument alreadyThere is true, revertUntil reverts nothing and returns the current configuration as both
 // results.

@@ -40,7 +40,9 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	// resource by its ID.
 	_, conflicts := reverse.Apply(now)
 	isDeleted := func(c merge.Conflict) bool {
-		var tag string // An object of another kind may have taken the ID since. A remote node shares its ID with a resource.
+		// Match the object by its tag as well as its ID. An object of another kind might have taken the ID in the
+		// meantime, and a remote node has the same ID as its connection resource.
+		var tag string
 		was := cmp.Or(document.ByID(document.Section(after, "resources"), "", c.Object), document.ByID(conf(after), "", c.Object))
 		if was != nil {
 			tag = was.Tag
@@ -131,8 +133,8 @@ func (u *undoer) revertAttributes(now, before, after *etree.Element, names ...st
 	}
 }
 
-// restoresInPlace reports whether an undo knows where to reinsert the members that a change removed from a group.
-// The positions are unknown if a later change has added other members to the group.
+// restoresInPlace reports whether an undo can put the removed members of a group back in their correct positions. The
+// undo cannot determine those positions if a later change has added other members to the group.
 func restoresInPlace(was, is, here childList) bool {
 	return !hasOwnMember(was, is, here) || !hasOwnMember(here, was, is)
 }
@@ -165,7 +167,9 @@ func (u *undoer) revertRemoval(now, here *etree.Element, was childList, i int) {
 		}
 		return
 	}
-	at, first, last := 0, 0, len(now.Child) // The indexes from first to last keep the order.
+	// Inserting the element at any index from first to last preserves its original order among the siblings with the
+	// same tag.
+	at, first, last := 0, 0, len(now.Child)
 	present := indexChildren(now)
 	for j, k := range was.keys {
 		sibling := present.at[k]

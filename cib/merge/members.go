@@ -63,10 +63,11 @@ func (m *merger) mergeReplacements(now *etree.Element, was, is, here siblings) m
 		m.recordConflict(now, "", false)
 	}
 	if slices.Equal(old, present) {
-		return nil // The change alone determines the places.
+		return nil // Only the change has modified the list, so the change decides the order.
 	}
 	if !slices.Equal(was.commonKeys(here, here), here.commonKeys(was, was)) {
-		return nil // The other side has moved members, so their places say nothing.
+		// The target document has reordered the members, so a position no longer shows which member replaces which.
+		return nil
 	}
 	theirs := map[childKey]*etree.Element{}
 	for k, added := range replacements(was, here) {

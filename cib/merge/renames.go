@@ -11,20 +11,19 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// RenamedTwice finds the primitives that both sides of a merge seem to have renamed, each side to a different ID.
-// The two sides are the change c and the given document. The result lists the original IDs. [Change.Apply] reports
-// a conflict for each such primitive, but keeps the primitive under both new IDs, so the cluster might run the
-// service twice.
+// RenamedTwice finds the primitives that appear to have been renamed on both sides of a merge, to two different IDs.
+// The two sides are the change c and the given document. The result lists the original IDs. [Change.Apply] reports a
+// conflict for each such primitive, but keeps the primitive under both new IDs, so the cluster might run the service
+// twice.
 func (c Change) RenamedTwice(root *etree.Element) []string {
 	_, ids := c.lostRenames(flatten(root))
 	return ids
 }
 
-// lostRenames finds the primitives that the change renamed but that the target configuration
-// no longer has, under either the old or the new ID. The argument is the target configuration
-// in flat form (see [flatten]). The first result lists all such primitives. The second lists
-// only the primitives that are missing because the other side has renamed them too, rather
-// than deleted them.
+// lostRenames finds the primitives that the change has renamed and that are missing from the target configuration under
+// both the old and the new ID. The argument is the target configuration in flat form (see [flatten]). The first result
+// lists all such primitives. The second result lists those that the target configuration has renamed too, and omits
+// those that it has deleted.
 //
 // A change does not record renames. A primitive therefore counts as renamed if it was removed
 // and a new primitive with the same agent was added.
@@ -48,8 +47,8 @@ func (c Change) lostRenames(flat *etree.Element) (all, renamedTwice []string) {
 	return all, renamedTwice
 }
 
-// agentOf returns the agent type or template of a primitive. A bundle runs containers of its own, so it is treated like a
-// primitive, and all bundles count as having the same agent. The result is "" for any other resource.
+// agentOf returns the agent type or template of a primitive. A bundle runs its own containers, so it is treated like a
+// primitive. The result is the same fixed string for every bundle. The result is "" for any other resource.
 func agentOf(e *etree.Element) string {
 	if e.Tag == "bundle" {
 		return "<bundle>"

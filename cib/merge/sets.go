@@ -19,10 +19,10 @@ import (
 // The IDs of rules are generated in the same way. The merge therefore also replaces the whole constraint if both
 // sides have changed its existing rules.
 
-// attrWhole is the name of a marker attribute for constraints. The marker means that a [Change] contains the
-// complete constraint. In contrast, a Change that an older release has stored contains only the modified parts.
-// The marker is set on both the old and the new version of the constraint. An older release therefore does not
-// treat the marker as a modification, and ignores it.
+// attrWhole is the name of a marker attribute for constraints. The marker means that a [Change] contains the complete
+// constraint. In contrast, a Change that an older release has stored contains only the modified parts. The marker is
+// set on both the old and the new version of the constraint. An older release that applies the Change therefore sees no
+// difference in this attribute, and ignores the marker.
 const attrWhole = "merge-whole"
 
 func countSets(e *etree.Element) int { return len(e.SelectElements("resource_set")) }
@@ -42,9 +42,9 @@ func (m *merger) mergeConstraint(now, before, after *etree.Element) {
 	m.mergeElement(now, document.Clone(now), after)
 }
 
-// canMergeRules reports whether the rules of a constraint can be matched by ID during a merge. Matching by ID is
-// safe if only one side has changed the rules, or if both sides have made the same changes. It is also safe if the
-// change adds no rules, and the only edit in the target document is that rules were appended.
+// canMergeRules reports whether the rules of a constraint can be matched by ID during a merge. Matching by ID is safe
+// if only one side has changed the rules, or if both sides have made the same changes. It is also safe if the target
+// document has only appended rules and the change adds none.
 func canMergeRules(now, before, after *etree.Element) bool {
 	was, is, here := before.SelectElements("rule"), after.SelectElements("rule"), now.SelectElements("rule")
 	same := func(a, b []*etree.Element) bool { return slices.EqualFunc(a, b, document.Equal) }

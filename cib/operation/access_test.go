@@ -112,7 +112,8 @@ func anyRequest(t *rapid.T, root *etree.Element) cib.Request {
 	}
 	if rapid.IntRange(0, 3).Draw(t, "by xpath") == 3 {
 		req.XPath = pick(t, []string{
-			"//*[@v='0']", "//a[@v='1']", "//*[@class='x']", "//*[@id='" + anyID(t) + "']", "//b[../@v='1']", "//*[count(.//*[@v='1'])>1]", "/cib", "//@v", "//*[@v][last()]",
+			"//*[@v='0']", "//a[@v='1']", "//*[@class='x']", "//*[@id='" + anyID(t) + "']",
+			"//b[../@v='1']", "//*[count(.//*[@v='1'])>1]", "/cib", "//@v", "//*[@v][last()]",
 			"//lrm_rsc_op[contains(@op-digest, '1')]", "//*[@id='h' and @op-digest='0']",
 		}, "xpath")
 	}

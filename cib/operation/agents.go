@@ -20,9 +20,9 @@ import (
 // CheckAgents refuses a write that introduces an invalid agent type or provider name. Invalid names
 // that are already in the document remain allowed.
 //
-// The check runs only on the node that receives the write from the client. It must not run later, when each
-// replica applies the write. Older releases accept any agent name, because the schemas allow any name. In a
-// cluster with mixed releases, the older replicas would apply the write and the newer replicas would refuse it.
+// The check runs only on the node that receives the write from the client. It must not run later, when each replica
+// applies the write, because the replicas could then diverge. Older releases accept any agent name, as the schemas do.
+// Replicas that run an older release would therefore apply a write that the newer replicas refuse.
 func CheckAgents(root *etree.Element, req cib.Request) error {
 	if req.Op == cib.OpDelete || !bytes.Contains(req.Data, []byte("<primitive")) && !bytes.Contains(req.Data, []byte("<template")) {
 		return nil

@@ -15,14 +15,14 @@ const maxLinearSearch = 4
 // A childIndex looks up an element's children without scanning them each time. It gives
 // the same results as the find function.
 type childIndex struct {
-	byID  map[[2]string]*etree.Element    // for each tag and id to look up, the first matching child
+	byID  map[[2]string]*etree.Element    // maps each indexed tag and id to the first matching child
 	byTag map[string]*etree.Element       // for each tag to look up without an id, the first matching child
 	byRef map[referenceKey]*etree.Element // the first reference with each key; nil if there are none
 }
 
-// indexChildren builds an index of the children of parent, in preparation for merging another
-// element (the second argument) into parent. Only the tags and ids that the merge will look up
-// are indexed, namely those of the other element's children.
+// indexChildren builds an index of the children of parent, in preparation for merging another element (the second
+// argument) into parent. The merge looks up only the tags and ids of the other element's children, so the index covers
+// only those.
 func indexChildren(parent, wanted *etree.Element) *childIndex {
 	m := &childIndex{byID: make(map[[2]string]*etree.Element, len(wanted.Child)), byTag: map[string]*etree.Element{}}
 	for c := range document.Children(wanted, "") {

@@ -452,8 +452,8 @@ func (w *writer) patch() error {
 	}
 	_, _, _, hasTarget := patch.Target(w.data)
 	if !hasTarget && w.meta.KeepStatus && !w.meta.OlderRelease {
-		// If a patchset changes one attribute of the root element, applying it overwrites all attributes of the
-		// root element, possibly with outdated values. Restore the attributes that the cluster itself maintains.
+		// A patchset cannot change just one attribute of the root element: applying the patchset overwrites all of
+		// them, possibly with outdated values. Restore the attributes that the cluster itself maintains.
 		w.keepAttrs(next, clusterAttrs...)
 		w.keepAttrs(next, "num_updates")
 	}

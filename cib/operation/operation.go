@@ -28,9 +28,9 @@ type Meta struct {
 	// File is set if the document is a standalone file instead of the live CIB. The attributes that record
 	// the last writer are then left unchanged.
 	File bool
-	// Decided means that the sending node has already checked the ACLs, so the replicas apply the write
-	// without checking them. It is set while any node runs an older release that does not check ACLs when
-	// it applies a write.
+	// Decided means that the sending node has already checked the ACLs, so the replicas apply the write without
+	// checking them. Older releases never check ACLs at that stage, so Decided is set while any node runs such a
+	// release.
 	Decided bool
 	// OlderRelease is set while any replica runs a Quorate release that is too old to have patch.CheckEpochs. The
 	// newer replicas then imitate that release when they apply a patchset or look up an element by its id-ref
@@ -331,7 +331,9 @@ func (w *writer) incrementVersions(config bool) {
 	case config:
 		e, n = e+1, 0
 	case !w.meta.File && (a != oa || e != oe):
-		n = 0 // older releases reset it too; for a file, Pacemaker increments it instead
+		// The write has set an epoch itself. Reset num_updates in the live CIB, as older releases do. In a standalone
+		// file, num_updates is incremented instead, as in Pacemaker.
+		n = 0
 	default:
 		n++
 	}

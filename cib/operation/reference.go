@@ -13,9 +13,9 @@ import (
 // instead of an id.
 type referenceKey struct{ tag, target, name string }
 
-// referenceKeyOf returns the key of a reference, which is an element that has an id-ref but no id. The second
-// result is false if e is not a reference. If the reference is an nvpair with a name, the key contains the name
-// instead of the id-ref, so that a request can change the nvpair's id-ref.
+// referenceKeyOf returns the key of a reference, which is an element that has an id-ref but no id. The second result is
+// false if e is not a reference. If the reference is an nvpair with a name, the key contains the name instead of the
+// id-ref. A request can thus find the nvpair by name and change its id-ref.
 func referenceKeyOf(e *etree.Element) (referenceKey, bool) {
 	target, refers := document.Lookup(e, "id-ref")
 	if _, hasID := document.Lookup(e, "id"); hasID || !refers {

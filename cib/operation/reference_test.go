@@ -31,9 +31,9 @@ func TestModifyDistinguishesElementsByIDRef(t *testing.T) {
 		{have: own, data: a, want: own + a},
 		{have: alias + other, data: alias + other + a, want: alias + other + a},
 		{have: own + alias + a, data: own + alias + a + b + other, want: own + alias + a + b + other}, // uses the index
-		// Older releases ignore id-ref when they look up an element, and take the first
-		// element with the right tag. In a cluster with such a release, both a and b in the
-		// request therefore match the document's first element, which ends up as b.
+		// Older releases ignore id-ref when they look up an element, and take the first element with the right tag. In
+		// a cluster with such a release, the request's elements a and b both match the first element of the document.
+		// Element b is applied last, so the first element becomes b.
 		{have: a + b, data: a + b, want: b + b, older: true},
 	} {
 		root, err := document.Parse([]byte(`<cib validate-with="none"><configuration>` + set(tc.have) + `</configuration></cib>`))

@@ -114,8 +114,8 @@ func Tables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, 
 }
 
 // MajorityOfTables is like [Tables], but returns as soon as it has read usable slot tables from a majority of the
-// devices. A majority is enough to find every node that can be fenced, because such a node has a slot in at least
-// one of the returned tables.
+// devices. A node can be fenced only if it has a slot on a majority of the devices. Any two majorities overlap, so each
+// such node appears in at least one of the returned tables.
 func MajorityOfTables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, []error) {
 	return readTables(ctx, c, devices, sbd.Majority(len(devices)))
 }
@@ -161,10 +161,10 @@ func Vacate(ctx context.Context, c clock.Clock, devices []string, node string) e
 	return sbd.Describe(devices, faults)
 }
 
-// Allocate assigns a slot on a disk to a node, unless the node already has a slot there. Allocate returns an error
-// if the node has previously freed its slot on that disk, because the node might be running without watching the
-// disk. If the node got a new slot, a poison pill in that slot would count as delivered although the node would
-// never read it.
+// Allocate assigns a slot on a disk to a node, unless the node already has a slot there. Allocate returns an error if
+// the node has previously freed its slot on that disk, because the node might be running without watching the disk. If
+// such a node got a new slot, a sender could write a poison pill to the slot and declare the node fenced, although the
+// node never reads the pill.
 func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 	if err := sbd.CheckName(node); err != nil {
 		return err
