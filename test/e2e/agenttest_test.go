@@ -35,7 +35,8 @@ var debianAgents = []struct{ args, before string }{
 	{args: "Filesystem device=/dev/disk/by-id/shared directory=/mnt fstype=ext4", before: "mkfs.ext4 -q /dev/disk/by-id/shared"},
 	{args: "nginx status10url=http://localhost/"},
 	{args: "apache"},
-	{args: "pgsql pgctl=/usr/lib/postgresql/15/bin/pg_ctl pgdata=/var/lib/postgresql/15/main config=/etc/postgresql/15/main/postgresql.conf socketdir=/run/postgresql"},
+	{args: "pgsql pgctl=/usr/lib/postgresql/15/bin/pg_ctl pgdata=/var/lib/postgresql/15/main " +
+		"config=/etc/postgresql/15/main/postgresql.conf socketdir=/run/postgresql"},
 	{args: "mysql", before: "install -d -o mysql /var/log/mysql"},
 	{args: "redis --promotable"},
 	{args: "rsyncd binpath=/usr/bin/rsync conffile=/etc/rsyncd.conf", before: "echo 'pid file = /run/rsyncd.pid' >/etc/rsyncd.conf"},

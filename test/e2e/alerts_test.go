@@ -48,7 +48,8 @@ func TestLossOfNodeTriggersAlertsAndNotifications(t *testing.T) {
 	c.runManualPage("alerts")
 	c.installProgram("/usr/lib/ocf/resource.d/lab/notified", notifyLoggingAgent)
 	c.installProgram("/usr/local/bin/mailer", `cat >>/var/log/mails`)
-	c.onAll("install /usr/share/doc/quorate/examples/alert_smtp.sh /usr/local/bin && install -o hacluster /dev/null /var/log/mails && cp -p /var/log/mails /var/log/marks")
+	c.onAll("install /usr/share/doc/quorate/examples/alert_smtp.sh /usr/local/bin && " +
+		"install -o hacluster /dev/null /var/log/mails && cp -p /var/log/mails /var/log/marks")
 	c.commitLines(`alert mail /usr/local/bin/alert_smtp.sh attributes email_client=/usr/local/bin/mailer to ops@example.org
 alert marks /usr/local/bin/alert_file.sh select attributes { opa-mark } meta timestamp-format=now to /var/log/marks
 primitive db ocf:lab:notified
@@ -79,7 +80,8 @@ func TestAlertReachesSNMPTrapReceiver(t *testing.T) {
 	needServers(t)
 	c := startedCluster(t, 1)
 	c.configure(c.Node(1), noFencing)
-	c.onAll("install /usr/share/doc/quorate/examples/alert_snmp.sh /usr/local/bin && snmptrapd -C -m '' -On -n --authCommunity='log ours' -Lf /run/traps 198.51.100.11:1162")
+	c.onAll("install /usr/share/doc/quorate/examples/alert_snmp.sh /usr/local/bin && " +
+		"snmptrapd -C -m '' -On -n --authCommunity='log ours' -Lf /run/traps 198.51.100.11:1162")
 	c.commitLines("alert trap /usr/local/bin/alert_snmp.sh attributes trap_community=ours to 198.51.100.11:1162\nprimitive trial ocf:quorate:Dummy")
 	c.awaitOutput(c.Node(1), "cat /run/traps", "OID: .1.3.6.1.4.1.32723.2.1", `32723.1.2 = STRING: "trial"`, `32723.1.3 = STRING: "start"`)
 }

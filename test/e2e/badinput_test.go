@@ -38,7 +38,8 @@ func TestNodeCannotJoinWithWrongKey(t *testing.T) {
 	if s, err := odd.Status(t.Context()); err == nil && s.Summary.DC.Quorum {
 		t.Error("the node with the wrong key has quorum")
 	}
-	if log := c.Node(1).Journal(t.Context(), "-t", "messagingd") + odd.Journal(t.Context(), "-t", "messagingd"); !containsAny(log, "key", "authentic", "seal", "digest") {
+	if log := c.Node(1).Journal(t.Context(), "-t", "messagingd") +
+		odd.Journal(t.Context(), "-t", "messagingd"); !containsAny(log, "key", "authentic", "seal", "digest") {
 		t.Errorf("no log mentions packets with a wrong key:\n%s", log)
 	}
 	// The node joins once it has the correct key.
@@ -83,7 +84,8 @@ func TestConfigurationErrorIncludesFileName(t *testing.T) {
 		}
 		r := c.try(odd, "systemctl", "start", "corosync.service")
 		log := odd.Journal(t.Context())
-		if out := c.try(odd, "systemctl", "is-active", "corosync.service").Stdout; r.Code == 0 && strings.TrimSpace(out) == "active" && c.try(odd, "corosync-quorumtool", "-s").Code == 0 {
+		if out := c.try(odd, "systemctl", "is-active", "corosync.service").Stdout; r.Code == 0 &&
+			strings.TrimSpace(out) == "active" && c.try(odd, "corosync-quorumtool", "-s").Code == 0 {
 			t.Errorf("%s: messagingd started despite the bad configuration: %s", bad.name, r)
 		}
 		if !containsAny(log, bad.words...) {
@@ -142,11 +144,13 @@ head -c 200000000 /dev/zero | tr '\0' x >>/tmp/big.xml; printf '"/>' >>/tmp/big.
 		{"empty file", []string{"cibadmin", "-C", "-o", "resources", "-x", "/dev/null"}, 78},
 		{"no such section", []string{"cibadmin", "-C", "-o", "nosuch", "-X", `<primitive id="n7" class="ocf" provider="heartbeat" type="Dummy"/>`}, 78},
 		{"not in the schema", []string{"cibadmin", "-C", "-o", "resources", "-X", `<nonsense id="xy"/>`}, 78},
-		{"exists", []string{"cibadmin", "-C", "-o", "resources", "-X", `<group id="web"><primitive id="n8" class="ocf" provider="heartbeat" type="Dummy"/></group>`}, 108},
+		{"exists", []string{"cibadmin", "-C", "-o", "resources", "-X",
+			`<group id="web"><primitive id="n8" class="ocf" provider="heartbeat" type="Dummy"/></group>`}, 108},
 		{"exists elsewhere", []string{"cibadmin", "-C", "-o", "resources", "-X", `<primitive id="webip" class="ocf" provider="heartbeat" type="Dummy"/>`}, 78},
 		{"nothing to modify", []string{"cibadmin", "-M", "-o", "resources", "-X", `<primitive id="nosuch" description="x"/>`}, 105},
 		{"an attribute of 200 MB", []string{"cibadmin", "-C", "-o", "resources", "-x", "/tmp/big.xml"}, 0},
-		{"entities", []string{"cibadmin", "-C", "-o", "resources", "-X", `<!DOCTYPE a [<!ENTITY x "y">]><primitive id="e" class="ocf" provider="heartbeat" type="Dummy" description="&x;"/>`}, 0},
+		{"entities", []string{"cibadmin", "-C", "-o", "resources", "-X",
+			`<!DOCTYPE a [<!ENTITY x "y">]><primitive id="e" class="ocf" provider="heartbeat" type="Dummy" description="&x;"/>`}, 0},
 		{"not a CIB", []string{"cibadmin", "-R", "-X", `<html/>`}, 0},
 		{"no such resource", []string{"crm_resource", "--move", "-r", "nosuch", "-N", "node1"}, 105},
 		{"no such node", []string{"crm_standby", "-v", "on", "-N", "nosuch"}, 0},

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that each node still has every CIB write that it acknowledged before a power loss. All nodes
-// lose power while they are writing to the CIB, and their unsynced data is discarded. The test then boots one node
-// at a time, so that no node can get the data from a peer.
+// This test checks that an acknowledged CIB write survives a power loss on the node that acknowledged it. All nodes
+// lose power while they are writing to the CIB, and their unsynced data is discarded. The test then boots one node at a
+// time, so that no node can get the data from a peer.
 func TestAcknowledgedWritesSurvivePowerLossOnAllNodes(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2)

@@ -35,7 +35,8 @@ func (c *cluster) freezeJournal(n *lab.Node, daemons ...string) {
 	}
 }
 
-// This test checks that a node whose daemons cannot log keeps running and stays in the cluster while another node restarts.
+// This test checks that a node keeps running and stays in the cluster although its daemons cannot write to the log.
+// Another node restarts while the log is blocked.
 func TestBlockedLogCausesNoFencing(t *testing.T) {
 	c := clusterWithSlowService(t)
 	dc := c.dc()

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A daemonName names a daemon that the test kills. If the field keepsGoing is true, the node's resources must keep
-// running when the daemon is killed.
+// A daemonName identifies a daemon for the test to kill. If the field keepsGoing is true, the node's resources must
+// keep running after that daemon has been killed.
 type daemonName struct {
 	name       string
 	keepsGoing bool
@@ -106,7 +106,8 @@ func (c *cluster) killDaemon(victim, active *lab.Node, d daemonName) *lab.Node {
 	}
 	after := c.run(now, "systemctl", "show", "-P", "MainPID", lab.WebUnit)
 	if now != active || after != before {
-		c.t.Errorf("the web server was restarted: it was process %s on %s, and is now process %s on %s", strings.TrimSpace(before), active.Name, strings.TrimSpace(after), now.Name)
+		c.t.Errorf("the web server was restarted: it was process %s on %s, and is now process %s on %s",
+			strings.TrimSpace(before), active.Name, strings.TrimSpace(after), now.Name)
 	}
 	c.checkAddressStayed(active, killed)
 	return now

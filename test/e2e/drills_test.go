@@ -140,7 +140,8 @@ func (c *cluster) killWebServerAndAwaitRestart(active *lab.Node, what string) {
 		return nil
 	})
 	lab.Until(c.t, settleTimeout, "the results are in the journal", func() error {
-		took, agents, err := parseRecoveryTimes(active.Journal(c.t.Context(), "-u", "quorate-crmd", "-o", "short-unix", "--since", fmt.Sprintf("@%d", killed.Unix())))
+		took, agents, err := parseRecoveryTimes(active.Journal(c.t.Context(),
+			"-u", "quorate-crmd", "-o", "short-unix", "--since", fmt.Sprintf("@%d", killed.Unix())))
 		if err == nil {
 			c.logMeasurement(what+": time from the failed monitor to the end of the start", took)
 			c.logMeasurement(what+": part of that time spent in agents", agents)

@@ -51,10 +51,10 @@ esac
 	}
 }
 
-// This test checks that a stop operation in progress keeps running when the executor (lrmd)
-// crashes or restarts under systemd. The new executor must wait for that stop instead of
-// repeating it. Debian's Delay agent answers "already stopped" to a second stop, so the
-// resource would move before the first stop has finished.
+// This test checks that a stop operation in progress keeps running when the executor (lrmd) crashes or restarts under
+// systemd. The new executor must wait for that stop instead of repeating it. A repeated stop would be unsafe, because
+// Debian's Delay agent answers it with "already stopped". The resource would then move while the first stop is still
+// running.
 func TestStopOperationSurvivesExecutorRestartUnderSystemd(t *testing.T) {
 	const delay = 25 * time.Second
 	for name, command := range map[string]string{
@@ -100,7 +100,7 @@ esac
 		files[fmt.Sprintf("/etc/init.d/s%d", i)] = script
 		text += fmt.Sprintf("primitive s%d lsb:s%[1]d op monitor interval=10s timeout=20s\n", i)
 	}
-	const round = 12 * time.Second // the time that a full set of concurrent monitors needs
+	const round = 12 * time.Second // the time needed to finish as many monitors as the executor can run at once
 	c := clusterWithUnits(t, files)
 	n := c.Node(1)
 	c.run(n, "crm_standby", "-N", "node2", "-v", "on")

@@ -69,16 +69,16 @@ func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 	}
 }
 
-// slowAgentAllowance returns the extra time that a failover is allowed to take on a busy
-// machine. It measures how much longer than usual the web group took to start, and returns
-// three times that delay. The delay counts once because the group must start on the new node.
-// It counts twice more because the cluster gives the lost node twice the start time to stop
-// its resources.
+// slowAgentAllowance returns the extra time that a failover is allowed to take on a busy machine. It measures how much
+// longer than usual the web group took to start, and returns three times that delay. The failover suffers the delay
+// once when the group starts on the new node. It suffers the delay twice more before that start, while the cluster
+// waits for the lost node to stop its resources. That wait is twice as long as the group took to start.
 func (c *cluster) slowAgentAllowance(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond
 	var took time.Duration
-	for _, m := range startTime.FindAllStringSubmatch(c.run(n, "cibadmin", "-Q", "--xpath", "//node_state[@uname='"+n.Name+"']//lrm_rsc_op[@operation='start']"), -1) {
+	for _, m := range startTime.FindAllStringSubmatch(c.run(n, "cibadmin", "-Q", "--xpath",
+		"//node_state[@uname='"+n.Name+"']//lrm_rsc_op[@operation='start']"), -1) {
 		d, err := time.ParseDuration(m[1] + "ms")
 		if err != nil {
 			c.t.Fatal(err)
@@ -193,7 +193,8 @@ func TestRecoveryWaitsForFencingConfirmation(t *testing.T) {
 		}
 	}
 	c.logMeasurement("with fencing: time from power loss to the fencing request", records[i].Asked.Sub(killed))
-	c.logMeasurement("with fencing: time from confirmation to the address on another node", c.witness.FirstHeld(addressThing, to.Name, confirmed).Sub(confirmed))
+	c.logMeasurement("with fencing: time from confirmation to the address on another node",
+		c.witness.FirstHeld(addressThing, to.Name, confirmed).Sub(confirmed))
 	c.awaitStatus(to, settleTimeout, "crm_mon reports the fencing", func(s *lab.Status) error {
 		for _, f := range s.Fencing {
 			if f.Target == active.Name && f.Status == "success" {
@@ -255,7 +256,8 @@ func TestFailedFencingBlocksRecovery(t *testing.T) {
 		return fmt.Errorf("fence history: %v", s.Fencing)
 	})
 	lab.For(t, 3*time.Second, "no node has the address", c.notHeld(addressThing))
-	if out := c.run(left, "crm_mon", "-1"); !strings.Contains(out, "Node "+active.Name+": UNCLEAN (offline)") || !strings.Contains(out, "Failed Fencing Actions:") {
+	if out := c.run(left, "crm_mon", "-1"); !strings.Contains(out, "Node "+active.Name+": UNCLEAN (offline)") ||
+		!strings.Contains(out, "Failed Fencing Actions:") {
 		t.Errorf("crm_mon -1 does not say that fencing failed:\n%s", out)
 	}
 	// Once the device is repaired, the cluster recovers without further intervention.

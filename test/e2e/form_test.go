@@ -40,7 +40,8 @@ func TestClusterFormsAndAllNodesAgree(t *testing.T) {
 			t.Errorf("%s: corosync-quorumtool -s:\n%s", n.Name, out)
 		}
 		for port := 9664; port <= 9669; port++ {
-			if r := c.try(n, "curl", "-sS", "-f", "-m", "5", fmt.Sprintf("http://127.0.0.1:%d/metrics", port)); r.Code != 0 || !strings.Contains(r.Stdout, "\n# TYPE ") {
+			if r := c.try(n, "curl", "-sS", "-f", "-m", "5", fmt.Sprintf("http://127.0.0.1:%d/metrics", port)); r.Code != 0 ||
+				!strings.Contains(r.Stdout, "\n# TYPE ") {
 				t.Errorf("no metrics at port %d: %s", port, r.Stderr)
 			}
 		}
@@ -73,7 +74,8 @@ func TestWebGroupIsReachableFromAllNodes(t *testing.T) {
 			t.Errorf("curl on %s got %q, want the page of %s", n.Name, out, active.Name)
 		}
 	}
-	for _, want := range []string{"Resource Group: web:", "webip\t(ocf:heartbeat:IPaddr2):\t Started " + active.Name, "webserver\t(systemd:" + lab.WebUnit + "):\t Started " + active.Name} {
+	for _, want := range []string{"Resource Group: web:", "webip\t(ocf:heartbeat:IPaddr2):\t Started " + active.Name,
+		"webserver\t(systemd:" + lab.WebUnit + "):\t Started " + active.Name} {
 		if out := c.run(active, "crm_mon", "-1"); !strings.Contains(out, want) {
 			t.Errorf("crm_mon -1 does not contain %q:\n%s", want, out)
 		}

@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// This test checks that a group stops in order at poweroff if an administrator has asked for a start or restart during the
-// drain.
+// This test checks that the members of a group stop in the right order at poweroff. An administrator stops the cluster
+// stack, so the node begins to stop its resources. While the group is stopping, the administrator asks systemd to start
+// or restart the stack, and then powers the node off.
 func TestPoweroffAfterRestartDuringDrainKeepsOrder(t *testing.T) {
 	t.Parallel()
 	const (
@@ -48,8 +49,9 @@ func TestPoweroffAfterRestartDuringDrainKeepsOrder(t *testing.T) {
 	}
 }
 
-// This test checks that a slow reload of systemd does not get a draining node fenced. After a repeated restart, five
-// daemons keep extending their stop timeouts, and systemd reads none of those messages until the reload ends.
+// This test checks that a slow "systemctl daemon-reload" does not get a node fenced while the node is stopping its
+// resources. The test requests a restart of the cluster stack twice. Five daemons then keep asking systemd to extend
+// their stop timeouts, but systemd reads none of those requests until the reload ends.
 func TestSlowReloadDuringDrainCausesNoFencing(t *testing.T) {
 	t.Parallel()
 	const agent = `#!/bin/sh

@@ -50,7 +50,9 @@ func suspendUntilKilled(t *testing.T, pid int) {
 	t.Helper()
 	result := make(chan error)
 	go func() {
-		runtime.LockOSThread() // The thread ends with this goroutine, which releases the process.
+		// This thread is the tracer. It exits together with this goroutine, and its exit lets the traced process
+		// continue.
+		runtime.LockOSThread()
 		tasks, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 		var threads []int
 		for _, task := range tasks {
@@ -65,7 +67,8 @@ func suspendUntilKilled(t *testing.T, pid int) {
 		}
 		result <- err
 		for t.Context().Err() == nil {
-			for _, id := range threads { // systemd sees the death of the process only after its tracer has.
+			// Reap the threads. Until their tracer has done so, systemd cannot see that the process has died.
+			for _, id := range threads {
 				_, _ = unix.Wait4(id, nil, unix.WALL|unix.WNOHANG, nil)
 			}
 			time.Sleep(50 * time.Millisecond)

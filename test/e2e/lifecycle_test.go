@@ -83,8 +83,8 @@ func TestServiceIsRecoveredIfDCHangsDuringItsShutdown(t *testing.T) {
 	}
 }
 
-// This test checks that a node is not fenced if an administrator asks for a restart of the
-// cluster stack while the node is already stopping its resources for a shutdown or restart.
+// This test checks that a badly timed restart of the cluster stack does not get a node fenced. An administrator
+// requests the restart while the node is already stopping its resources because of an earlier shutdown or restart.
 func TestRestartDuringDrainCausesNoFencing(t *testing.T) {
 	for _, tc := range []struct{ name, first, second string }{
 		{"control", "", "restart corosync pacemaker"},
@@ -129,9 +129,9 @@ func TestDaemonsAreNotKilledWhileResourcesStopSlowly(t *testing.T) {
 	c.awaitOnline(c.members()...)
 }
 
-// This test checks that "systemctl restart corosync" stops a node's resources cleanly even if
-// a daemon failed on its first attempt to start. After such a failure, systemd restarts the
-// daemon and the node works, but pacemaker.service remains in the failed state.
+// This test checks that "systemctl restart corosync" stops a node's resources cleanly, even if pacemaker.service is in
+// the failed state. The unit gets into that state when a daemon fails on its first attempt to start. Systemd then
+// restarts the daemon and the node works, but the state of the unit does not change.
 func TestRestartOfCorosyncDrainsNodeAfterFailedStartOfDaemon(t *testing.T) {
 	const failOnce = "[Service]\nExecStartPre=+/bin/sh -c '! rm /run/fail-once'\n"
 	for _, tc := range []struct{ name, fault, units string }{
@@ -155,9 +155,9 @@ func TestRestartOfCorosyncDrainsNodeAfterFailedStartOfDaemon(t *testing.T) {
 	}
 }
 
-// This test checks that "systemctl restart corosync" stops a node's resources cleanly even if
-// the node first started with a mistake in corosync.conf. Once the file is corrected, such a
-// node joins the cluster by itself, but corosync.service and pacemaker.service stay down.
+// This test checks that "systemctl restart corosync" stops a node's resources cleanly, even if corosync.service and
+// pacemaker.service are down. The node is first started with a mistake in corosync.conf. Once the file is corrected,
+// the node joins the cluster by itself, but those two units stay down.
 func TestRestartOfCorosyncDrainsNodeAfterCorrectedConfiguration(t *testing.T) {
 	c := clusterWithSlowService(t)
 	n := c.otherNode(c.dc())

@@ -40,7 +40,7 @@ type labPool struct {
 	mu           sync.Mutex
 	users        map[*lab.Lab]string // the name of the top-level test that uses each lab, or "" if the lab is free
 	err          error               // why a lab could not be started
-	skipReported atomic.Bool         // the reason for skipping the lab tests has been printed
+	skipReported atomic.Bool         // whether the reason for skipping the lab tests has been printed
 }
 
 // acquire returns a lab for the test. If the test already has a lab, acquire returns the same lab again.

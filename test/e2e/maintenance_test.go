@@ -176,7 +176,8 @@ func (b *bareCluster) watchActions(actions ...string) func() {
 		for n, from := range logs {
 			for line := range strings.Lines(n.Log()[from:]) {
 				for _, a := range actions {
-					if strings.Contains(line, "msg=executing ") && strings.Contains(line, " action="+a+" ") && !strings.Contains(line, "resource=byhand action=start") {
+					if strings.Contains(line, "msg=executing ") && strings.Contains(line, " action="+a+" ") &&
+						!strings.Contains(line, "resource=byhand action=start") {
 						b.t.Errorf("%s executed an action on a running resource: %s", n.Name, line)
 					}
 				}

@@ -29,8 +29,8 @@ func (c *cluster) expectMountOutlastedService() {
 	}
 }
 
-// This test checks that a Filesystem resource stays mounted at poweroff until the service after it has stopped. The
-// option _netdev makes systemd treat the mount as it treats NFS, CIFS and iSCSI mounts.
+// This test checks that a Filesystem resource stays mounted during a poweroff until the next group member, a service,
+// has stopped. The mount has the option _netdev, so systemd treats it like an NFS, CIFS or iSCSI mount.
 func TestPoweroffKeepsNetworkFilesystemUnderItsService(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, options, command string }{
@@ -49,7 +49,8 @@ func TestPoweroffKeepsNetworkFilesystemUnderItsService(t *testing.T) {
 	}
 }
 
-// This test checks the same order as TestPoweroffKeepsNetworkFilesystemUnderItsService on a remote node.
+// This test is like TestPoweroffKeepsNetworkFilesystemUnderItsService, but powers off a remote node. The file system
+// must stay mounted until the service that uses it has stopped.
 func TestPoweroffOfRemoteNodeKeepsNetworkFilesystem(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, options string }{{"control", "rw"}, {"network mount", "_netdev"}} {
@@ -76,8 +77,9 @@ monitor) systemctl -q is-active app || exit 7 ;;
 esac
 `
 
-// This test checks that a shutdown causes no fencing if an agent stops a service that is tied to the mount of a
-// Filesystem resource. The group has the same order as the units.
+// This test checks that a shutdown causes no fencing if a service's unit is tied to a mount with PartOf or BindsTo. A
+// Filesystem resource manages the mount, and a resource agent stops the service. The resource group and the systemd
+// units both order the service after the mount.
 func TestShutdownWithServiceTiedToMountCausesNoFencing(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, tie, agent, command string }{
@@ -93,7 +95,8 @@ func TestShutdownWithServiceTiedToMountCausesNoFencing(t *testing.T) {
 			})
 			c.onAll("mkdir -p /srv/data")
 			c.startGroupOnNode1(strings.Replace(networkFilesystem, "_netdev", "rw", 1), tc.agent)
-			// After a restart in maintenance mode, the probe of the file system finds the service running.
+			// Restart the stack in maintenance mode, so that the file system is probed while the service is already
+			// running.
 			c.crmConfigure(c.Node(1), "property maintenance-mode=true")
 			c.awaitIdle()
 			c.run(c.Node(1), "systemctl", "stop", "pacemaker")
@@ -109,9 +112,10 @@ func TestShutdownWithServiceTiedToMountCausesNoFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a poweroff causes no fencing if an agent stops a service that systemd would stop only after a
-// unit that the cluster still holds. The agent for NFS servers does that to rpc-statd.service, which is ordered before
-// all network mounts.
+// This test checks that a resource agent can stop a systemd service during a poweroff without causing a fencing. The
+// service is ordered before another unit, so systemd wants to stop that other unit first. However, the cluster keeps
+// the other unit active until the agent has finished. A real example is the agent for NFS servers. It stops
+// rpc-statd.service, which is ordered before all network mounts.
 func TestPoweroffLetsAgentStopServiceOrderedBeforeResource(t *testing.T) {
 	t.Parallel()
 	const storageTarget = "Wants=remote-fs-pre.target\nBefore=remote-fs-pre.target\n"
@@ -135,8 +139,8 @@ func TestPoweroffLetsAgentStopServiceOrderedBeforeResource(t *testing.T) {
 	}
 }
 
-// This test checks that the service that provides a network file system's storage, such as an iSCSI initiator, keeps
-// running at poweroff until the cluster has unmounted that file system.
+// This test checks the order of a poweroff when a network file system depends on a storage service, such as an iSCSI
+// initiator. The storage service must keep running until the cluster has unmounted the file system.
 func TestPoweroffKeepsStorageServiceUnderItsFilesystem(t *testing.T) {
 	t.Parallel()
 	c := clusterWithUnits(t, map[string]string{

@@ -17,10 +17,9 @@ import (
 // database.
 const pageTimeout = 2 * time.Minute
 
-// runManualPage runs the commands on a page of the manual, in order. Each command must succeed. It
-// must also print the text that the page gives in "# shows:" comments (see docs/README.md). The
-// optional arguments are pairs of old and new strings, which are replaced in the page before it
-// runs.
+// runManualPage runs the commands on a page of the manual, in order. Each command must succeed. If the page has "#
+// shows:" comments for a command, the command must also print the text of those comments (see docs/README.md). The
+// optional arguments are pairs of old and new strings, which are replaced in the page before it runs.
 func (c *cluster) runManualPage(name string, swaps ...string) {
 	c.t.Helper()
 	page, err := os.ReadFile("../../docs/operations/" + name + ".md")

@@ -260,7 +260,8 @@ func TestQuorumDiskLetsSurvivingNodeKeepQuorum(t *testing.T) {
 	}
 	for _, n := range c.Nodes() {
 		if err := n.Configure(func(conf string) string {
-			return strings.Replace(conf, "provider: corosync_votequorum", "provider: corosync_votequorum\n  device {\n    model: disk\n    votes: 1\n    disk {\n      path: /qdisk\n    }\n  }", 1)
+			return strings.Replace(conf, "provider: corosync_votequorum",
+				"provider: corosync_votequorum\n  device {\n    model: disk\n    votes: 1\n    disk {\n      path: /qdisk\n    }\n  }", 1)
 		}); err != nil {
 			t.Fatal(err)
 		}

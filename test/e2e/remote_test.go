@@ -95,7 +95,8 @@ location db-there dbs role=Promoted 1000: node3`)
 
 	c.run(first, "crm_attribute", "-n", "enable-acl", "-v", "true")
 	c.run(far, "crm_attribute", "-l", "reboot", "-n", "colour", "-v", "blue")
-	for _, line := range []string{"CIB_user=root crm_attribute -n enable-acl -v false", "cibadmin -Q | grep fence-hosts", "stonith_admin --reboot " + first.Name} {
+	for _, line := range []string{"CIB_user=root crm_attribute -n enable-acl -v false",
+		"cibadmin -Q | grep fence-hosts", "stonith_admin --reboot " + first.Name} {
 		if r := c.try(far, "sh", "-c", line); r.Code == 0 {
 			t.Errorf("a command on the remote node succeeded although ACLs are enabled: %v", r)
 		}
@@ -124,7 +125,8 @@ location db-there dbs role=Promoted 1000: node3`)
 func (c *cluster) remoteReturnsAndIsRemoved(member, far *lab.Node) {
 	c.run(member, "crm_attribute", "-n", "enable-acl", "-v", "false")
 	c.doManualStep("restore the power of " + far.Name)
-	c.awaitMove(member, formTimeout) // reconnect_interval brings the remote node back without intervention
+	// The cluster reconnects to the remote node by itself, because the connection has a reconnect_interval.
+	c.awaitMove(member, formTimeout)
 	if r := c.try(far, "crm_attribute", "-l", "reboot", "-n", "colour", "-Gq"); r.Code == 0 {
 		c.t.Errorf("a transient attribute survived the fencing: %v", r)
 	}
@@ -160,7 +162,8 @@ func TestFiftyRemoteNodesSurviveLossOfClusterNode(t *testing.T) {
 	for i := range count {
 		pin := c.run(far, "sh", "-c", fmt.Sprintf(`export QUORATE_ROOT=/srv/r%d; quorate remote fingerprint && echo '%s' >$QUORATE_ROOT/etc/pacemaker/remote.trusted &&
 			systemd-run -q /usr/libexec/quorate/remoted --root $QUORATE_ROOT --port %d`, i, trusted, 4000+i))
-		fmt.Fprintf(&config, "primitive r%d ocf:pacemaker:remote server=%s port=%d fingerprint=%s op monitor interval=30s timeout=30s\n", i, far.Address(), 4000+i, strings.TrimSpace(pin))
+		fmt.Fprintf(&config, "primitive r%d ocf:pacemaker:remote server=%s port=%d fingerprint=%s op monitor interval=30s timeout=30s\n",
+			i, far.Address(), 4000+i, strings.TrimSpace(pin))
 	}
 	c.crmConfigure(one, config.String())
 	all := fmt.Sprintf("^%d\n", count)

@@ -145,7 +145,8 @@ func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
 	c.awaitIdle()
 	active.Kill()
 	to := c.awaitMove(active, settleTimeout)
-	if out := to.Journal(t.Context(), "-u", "quorate-crmd") + c.otherNode(active, to).Journal(t.Context(), "-u", "quorate-crmd"); !strings.Contains(out, "running the fence agent directly") {
+	if out := to.Journal(t.Context(), "-u", "quorate-crmd") +
+		c.otherNode(active, to).Journal(t.Context(), "-u", "quorate-crmd"); !strings.Contains(out, "running the fence agent directly") {
 		t.Errorf("no controller ran the fence agent itself:\n%s", out)
 	}
 }

@@ -72,7 +72,8 @@ func stall(n *lab.Node) { n.Signal("messagingd", syscall.SIGSTOP) }
 // node accesses the file through its own bindfs mount, which the test can suspend to simulate a hung NFS mount.
 func TestSafeModeFailsOverWithQuorumFile(t *testing.T) {
 	needSBDPackages(t)
-	p := newSafePair(t, "truncate -s 2M /run/lab/witness && mkdir -p /srv/server && { [ -e /dev/fuse ] || mknod /dev/fuse c 10 229; } && bindfs /run/lab /srv/server",
+	p := newSafePair(t, "truncate -s 2M /run/lab/witness && mkdir -p /srv/server && "+
+		"{ [ -e /dev/fuse ] || mknod /dev/fuse c 10 229; } && bindfs /run/lab /srv/server",
 		"device {", "model: disk", "votes: 1", "disk {", "path: /srv/server/witness", "}", "}")
 	leader := func() *lab.Node {
 		p.awaitVotes(3, p.members()...)

@@ -26,7 +26,8 @@ type Options struct {
 	Interface map[int]string
 	// System holds the lines of the system section of corosync.conf.
 	System string
-	// The Under field is an optional wrapper command, such as setpriv, that runs the daemon.
+	// Under holds an optional wrapper command, such as setpriv. If the field is set, the daemon is started through that
+	// command.
 	Under []string
 	// NoList omits the nodelist and sets bindnetaddr instead, for use with transport udp.
 	NoList bool

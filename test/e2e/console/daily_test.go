@@ -139,8 +139,9 @@ func twoAdministrators(b *tab) {
 	old := awaitJS[string](b, `probe.top().firstChild.dataset.digest`)
 	b.sh(1, "crm_resource -r import --move -N node3; crm_resource --wait")
 	b.awaitText("#plan", "This is the new plan", "import stops on node3")
-	// The console must reject a plan that has become outdated through another administrator's change. Submit the
-	// outdated plan in a direct HTTP request, as if the user had clicked the button just when the change was made.
+	// The console must reject a plan (a previewed change) if another administrator's change has made the plan outdated.
+	// Submit the outdated plan in a direct HTTP request. This imitates a user who clicks the button at the very moment
+	// of the other change.
 	if got := b.post("/apply", "do=stop&id=import&digest="+old); got != http.StatusConflict {
 		b.t.Errorf("applying the outdated plan: got status %d, want 409", got)
 	}

@@ -57,7 +57,8 @@ func powerCut(b *tab) {
 		}
 	}
 	input := string(b.download("Download"))
-	if out := b.pipe(2, input, "cat >/tmp/input.xml; crm_simulate -x /tmp/input.xml -R"); !regexp.MustCompile(`shop-web.*Started node3`).MatchString(out) || strings.Contains(input, "hush") {
+	if out := b.pipe(2, input, "cat >/tmp/input.xml; crm_simulate -x /tmp/input.xml -R"); !regexp.MustCompile(`shop-web.*Started node3`).MatchString(out) ||
+		strings.Contains(input, "hush") {
 		b.t.Errorf("crm_simulate printed\n%s\nfor the input\n%s", out, input)
 	}
 	b.press("#row-shop", "node3 running")
@@ -133,7 +134,8 @@ func daemonsStop(b *tab) {
 	b.visit(2, "/")
 	defer b.sh(2, "systemctl start quorate.target")
 	b.sh(2, "systemctl stop quorate-crmd")
-	b.awaitText("body", "The data is out of date", `The controller on node2 is not running. Since \d\d:`, "systemctl status quorate-crmd", "Other consoles: node1, node3")
+	b.awaitText("body", "The data is out of date", `The controller on node2 is not running. Since \d\d:`,
+		"systemctl status quorate-crmd", "Other consoles: node1, node3")
 	b.sh(2, "systemctl stop quorate-cibd")
 	b.awaitText("main", "The CIB daemon on node2 is not running", "node1 promoted")
 	b.sh(2, "systemctl start quorate-cibd quorate-crmd")

@@ -93,7 +93,8 @@ func (c *Client) run() {
 		case <-c.quit:
 			return
 		case <-tick.C:
-			wg.Go(func() { _, _ = c.Get() }) // the timeout limits concurrent requests to fetchTimeout/fetchPeriod
+			// Each request has a timeout, so at most fetchTimeout/fetchPeriod requests are in progress at once.
+			wg.Go(func() { _, _ = c.Get() })
 		}
 	}
 }

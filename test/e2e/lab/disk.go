@@ -29,8 +29,8 @@ func (l *Lab) NewDisk(ctx context.Context) (*Disk, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
 	}
-	// Detach the loop device now, so that it is freed no matter how the test ends. The kernel postpones the detach
-	// until the last process has closed the device, so the device stays usable until then.
+	// Request the detach of the loop device now, so that the device is freed no matter how the test ends. The device
+	// stays usable, because the kernel postpones the detach until the last process has closed the device.
 	if out, err := exec.CommandContext(ctx, "losetup", "--detach", name).CombinedOutput(); err != nil {
 		device.Close()
 		return nil, fmt.Errorf("lab: %s: %w\n%s", name, err, out)

@@ -17,8 +17,8 @@ import (
 // layerDir returns the directory that holds the installed software. Every node mounts this directory as an overlay
 // on top of the host's root file system.
 //
-// The directory must be a separate file system. Both the directory and the host's root are lower layers of the
-// overlay, and overlayfs rejects a lower layer that lies inside another one.
+// The directory must be on a file system of its own. The reason is that both the directory and the host's root are
+// lower layers of the overlay, and overlayfs rejects a lower layer that lies inside another lower layer.
 func (l *Lab) layerDir() string { return filepath.Join(l.dir, "layer") }
 
 func (l *Lab) install(ctx context.Context) error {

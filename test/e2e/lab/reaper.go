@@ -21,8 +21,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reapVariable is the environment variable that makes a copy of the test program act as
-// the reaper, which cleans up after the tests. Its value is the directory to clean up.
+// reapVariable is the name of an environment variable. If the variable is set, the test program acts as the reaper,
+// which is the process that cleans up after the tests. The variable's value is the directory to clean up.
 const reapVariable = "QUORATE_LAB_REAP"
 
 // Reap returns immediately unless this process was started as the reaper, which is the

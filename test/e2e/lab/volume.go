@@ -56,7 +56,8 @@ func (v *Volume) shutDown() error {
 		return err
 	}
 	if unix.Major(st.Dev) != loopMajor {
-		return unix.ENODEV // not a loop device, so it may be one of the host's file systems
+		// Refuse to shut down a file system that is not on a loop device, because it might belong to the host.
+		return unix.ENODEV
 	}
 	return unix.IoctlSetPointerInt(int(dir.Fd()), ioctlShutdown, noLogFlush)
 }

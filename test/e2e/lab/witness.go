@@ -173,9 +173,9 @@ func (w *Witness) Holders(thing Thing) []string {
 	return nil
 }
 
-// FirstHeld returns the earliest time at which the named node had the given address, mount or port. The search
-// begins at the time that is passed as the last argument. An empty node name matches any node. If there is no
-// match, FirstHeld returns the zero time.
+// FirstHeld returns the earliest time at which the named node had the given address, mount or port. It ignores anything
+// earlier than the time in its last argument. An empty node name matches any node. If there is no match, FirstHeld
+// returns the zero time.
 func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time {
 	for _, s := range w.Timeline() {
 		if s.Thing != thing.Name || s.To.Before(after) || len(s.Holders) == 0 {
@@ -191,9 +191,9 @@ func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time
 	return time.Time{}
 }
 
-// hasAddress reports whether the node has the given IP address. It reads the kernel's tables in
-// /proc, because that does not block. Other ways to list addresses take a kernel lock, and an
-// unrelated network change could delay them.
+// hasAddress reports whether the node has the given IP address. It reads the kernel's tables in /proc, because such a
+// read does not block. The other ways to list addresses need a kernel lock, so an unrelated network change could delay
+// the answer.
 func (n *Node) hasAddress(a netip.Addr) bool {
 	if a.Is6() {
 		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/if_inet6", n.pid()))

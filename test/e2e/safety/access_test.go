@@ -62,10 +62,10 @@ func (c *cluster) checkUnfencedWithoutService() {
 	c.awaitService(3)
 }
 
-// This test checks that the cluster unfences a node after a fencing that was reported as failed but still took
-// effect. The test kills node1's controller while the fence agent is fencing node3, so the fencing is reported as
-// failed. The agent then finishes and revokes node3's access to the disk. The cluster must stop the service on
-// node3 first, and then restore node3's access.
+// This test checks that the cluster unfences a node even if the node's fencing was wrongly reported as failed. The test
+// kills node1's controller while the fence agent is fencing node3, so the fencing is reported as failed. The agent then
+// finishes and revokes node3's access to the disk. The cluster must stop the service on node3 first, and then restore
+// node3's access.
 func TestNodeIsUnfencedAfterControllerCrashDuringFencing(t *testing.T) {
 	c := startWithSharedDisk(t, "pcmk_off_timeout=10s pcmk_reboot_timeout=10s", "location monitor disk 100: node1")
 	c.write("hold-fencing", 0o644, "")
@@ -123,7 +123,7 @@ func TestBriefPartitionDoesNotRestartService(t *testing.T) {
 	c.dropPackets("ip saddr 127.0.0.13 meta l4proto udp")
 	c.dropPackets("ip daddr 127.0.0.13 meta l4proto udp")
 	c.awaitOutput(2, "crm_mon -1", "UNCLEAN")
-	c.pause(5 * time.Second) // The DC deletes the attributes of node3 after 3 s.
+	c.pause(5 * time.Second) // Wait until the DC has deleted the attributes of node3, which it does after 3 s.
 	c.heal()
 	c.awaitOnline(1, 2, 3)
 	c.awaitIdle(2)

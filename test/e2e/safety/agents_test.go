@@ -61,8 +61,8 @@ func (c *cluster) activeNodes() []string {
 	return files
 }
 
-// runsOn returns a check that the service is active on exactly one node, which must be one of the
-// given nodes.
+// runsOn returns a check function. The check passes if the service is active on exactly one node, and that node is
+// among the given nodes.
 func (c *cluster) runsOn(nodes ...int) func() error {
 	return func() error {
 		holders := c.activeNodes()

@@ -83,7 +83,7 @@ func runSizedScenarios(t *testing.T, scenarios map[string]string) {
 func (c *cluster) runSizedStep(line string) string {
 	verb, rest, _ := strings.Cut(line, " ")
 	first, second, _ := strings.Cut(rest, " ")
-	n, _ := strconv.Atoi(first) // Only some steps take a number.
+	n, _ := strconv.Atoi(first) // Ignore the error, because only some steps have a numeric argument.
 	switch verb {
 	case "load":
 		c.loadConfig(1, strings.ReplaceAll(rest, " | ", "\n"))
@@ -99,7 +99,9 @@ func (c *cluster) runSizedStep(line string) string {
 		c.start(n)
 		c.pause(3 * time.Second)
 	case "crash":
-		_ = os.Remove(c.path("state-db-" + rest)) // The report shows whether the resource was running.
+		// The file is missing if the resource was not running. The test's report already shows that, so ignore the
+		// error.
+		_ = os.Remove(c.path("state-db-" + rest))
 		c.pause(3 * time.Second)
 	case "want":
 		if got := strings.Count(c.read("witness.log"), second); got != n {

@@ -40,7 +40,8 @@ func removeNodeDuringUpdate(t *testing.T, removal string, simultaneous bool) {
 		c.run(1, "cibadmin --create --scope nodes --xml-file "+c.path("entry.xml"))
 		var failure error
 		remove := func() { _, failure = c.try(1, removal) }
-		update := func() { _, _ = c.try(2, "crm_attribute --node node4 --name standby --update on") } // It may be refused.
+		// The update is refused if the node has already been removed.
+		update := func() { _, _ = c.try(2, "crm_attribute --node node4 --name standby --update on") }
 		switch {
 		case simultaneous:
 			var both sync.WaitGroup

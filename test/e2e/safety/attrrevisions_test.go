@@ -96,18 +96,19 @@ func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
 	}
 }
 
-// This test checks that a slow restart of cibd does not restore an old attribute value. The test restarts cibd on
-// node3 and delays its synchronization with the peers. Until that synchronization, node3's CIB has no status
-// section. If node3's controller concluded that the section had been lost, it would write back outdated attribute
-// values. During the delay, attribute queries on node3 must also return the current value, because agents make
-// such queries.
+// This test checks that a slow restart of cibd does not restore an old attribute value. The test restarts cibd on node3
+// and delays its synchronization with the peers. Until that synchronization, node3's CIB has no status section. Node3's
+// controller must not conclude that the section has been lost, because it would then write back outdated attribute
+// values. During the delay, attribute queries on node3 must also return the current value, because agents make such
+// queries.
 func TestSlowRestartOfCIBDaemonDoesNotRevertAttribute(t *testing.T) {
 	c := clusterWithAttributes(t, 0, "")
 	c.run(1, "attrd_updater -N node3 -n lag -U old")
 	c.awaitIdle(1)
 	c.signalProcesses(3, "cibd", syscall.SIGSTOP)
 	c.run(1, "attrd_updater -N node3 -n lag -U new")
-	c.signalProcesses(2, "cibd", syscall.SIGSTOP) // The synchronization waits for this replica.
+	// Pause node2's cibd, so that the synchronization of node3's CIB has to wait for it.
+	c.signalProcesses(2, "cibd", syscall.SIGSTOP)
 	c.signalProcesses(3, "cibd", syscall.SIGKILL)
 	c.pause(time.Second)
 	for _, query := range []string{"attrd_updater -n lag -Q", "crm_attribute -l reboot -n lag -G"} {

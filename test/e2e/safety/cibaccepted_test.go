@@ -30,10 +30,11 @@ func TestAcceptedEditDoesNotSilentlyDisableRecovery(t *testing.T) {
 	for title, edit := range map[string]string{
 		"control":           config(rules),
 		"tagged constraint": config(rules + `<tags><tag id="t"><obj_ref id="l"/></tag></tags>`),
-		"unusual names":     config(fmt.Sprintf(other, `<nvpair id="n" name="1 a" value="1"/><nvpair id="m" name="x:y" value="1"/><nvpair id="k" name="" value="1"/>`)),
-		"many parameters":   config(fmt.Sprintf(other, many.String())),
-		"highest update":    `<cib num_updates="9223372036854775800"/>`,
-		"duplicate node":    config(`<nodes><node id="node3" uname="node3"/></nodes>`),
+		"unusual names": config(fmt.Sprintf(other,
+			`<nvpair id="n" name="1 a" value="1"/><nvpair id="m" name="x:y" value="1"/><nvpair id="k" name="" value="1"/>`)),
+		"many parameters": config(fmt.Sprintf(other, many.String())),
+		"highest update":  `<cib num_updates="9223372036854775800"/>`,
+		"duplicate node":  config(`<nodes><node id="node3" uname="node3"/></nodes>`),
 		"forward reference": config(`<resources><primitive id="switch"><meta_attributes id-ref="m"/></primitive>
 <primitive id="svc"><meta_attributes id="m"><nvpair id="n" name="x" value="1"/><nvpair id-ref="n" name="y"/></meta_attributes></primitive></resources>`),
 	} {

@@ -60,7 +60,8 @@ func TestEditingRootElementDoesNotSilentlyDisableRecovery(t *testing.T) {
 			c.pause(3 * time.Second)
 			c.wantNoInstanceStopped()
 			t.Log(c.run(1, "cibadmin -Q --no-children"))
-			_ = os.Remove(c.path("active-node3")) // The service may have been stopped.
+			// Ignore the error, because the file is already gone if the cluster has stopped the service.
+			_ = os.Remove(c.path("active-node3"))
 			lab.Until(t, 15*time.Second, "the service is recovered", func() error {
 				if out, _ := c.try(1, "crm_mon -1"); strings.Contains(out, "Recovery Blocked") {
 					return nil

@@ -27,10 +27,10 @@ func (c *cluster) logStatusAtEnd(node int) {
 	c.t.Logf("%d fencings, actions:\n%s\n%s", c.fencings(), c.read("actions.log"), out)
 }
 
-// This test checks that a timer from an earlier update does not shorten an attribute's dampening delay of 10 s.
-// Node2 repeats an update that is already in the CIB, which starts a dampening timer. Node3 then deletes its own
-// value of the attribute, and sets the value again 4 s later. Node2's timer expires during those 4 s. The deletion
-// must not be written to the CIB at that point, because the clone instance on node3 would then stop.
+// This test checks that a timer from an earlier update does not shorten an attribute's dampening delay of 10 s. Node2
+// sets the attribute to the value that the CIB already has. This redundant update starts a dampening timer. Node3 then
+// deletes its own value of the attribute, and sets the value again 4 s later. Node2's timer expires during those 4 s.
+// The deletion must not be written to the CIB at that point, because the clone instance on node3 would then stop.
 func TestLeftoverTimerDoesNotShortenDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")

@@ -153,8 +153,8 @@ func TestAgentCanSetPromotionScoreOfGloballyUniqueClone(t *testing.T) {
 	})
 }
 
-// This test checks that the property default-action-timeout still applies if a CIB with schema 2.10 has an empty
-// op_defaults section. A slow stop that stays within this timeout must not get its node fenced.
+// This test uses a CIB with schema 2.10 and an empty op_defaults section. The cluster property default-action-timeout
+// must still apply. A slow stop that stays within this timeout must not get its node fenced.
 func TestCIBUpgradeKeepsDefaultTimeout(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)

@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// clusterAfterTimedMaintenance returns a cluster in which a date rule has just turned maintenance mode on or off.
-// Pass the date operation "gt" to turn maintenance mode on, or "lt" to turn it off. Fencing is disabled, and the
-// service runs on node3, which is not the DC. If the argument faulty is false, the function also makes an
+// clusterAfterTimedMaintenance returns a cluster in which a date rule has just turned maintenance mode on or off. Pass
+// the date operation "gt" to turn maintenance mode on, or "lt" to turn it off. Fencing is disabled, and the service
+// runs on node3, which is not the DC. For the control case, pass faulty=false. The function then also makes an
 // unrelated CIB change after the rule has taken effect.
 func clusterAfterTimedMaintenance(t *testing.T, operation string, faulty bool) *cluster {
 	c := newCluster(t, 3)
@@ -36,8 +36,8 @@ func clusterAfterTimedMaintenance(t *testing.T, operation string, faulty bool) *
 	return c
 }
 
-// This test checks that a node stops its service when it loses its messaging daemon, if a date rule has just
-// turned maintenance mode off.
+// This test checks that a node stops its service when the node loses its messaging daemon. Maintenance mode would
+// prevent that stop, but a date rule has just turned maintenance mode off.
 func TestLossOfMessagingStopsServiceAfterScheduledMaintenanceEnds(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "lt", faulty)
@@ -48,8 +48,8 @@ func TestLossOfMessagingStopsServiceAfterScheduledMaintenanceEnds(t *testing.T) 
 	})
 }
 
-// This test checks that a node keeps its service running when it loses quorum, if a date rule has just turned
-// maintenance mode on.
+// This test checks that a node in maintenance mode keeps its service running when the node loses quorum. A date rule
+// has turned maintenance mode on just before the loss of quorum.
 func TestLossOfQuorumKeepsServiceAfterScheduledMaintenanceBegins(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "gt", faulty)
@@ -59,8 +59,8 @@ func TestLossOfQuorumKeepsServiceAfterScheduledMaintenanceBegins(t *testing.T) {
 	})
 }
 
-// This test checks that a fencing level that selects its targets by a node attribute also applies to a node that
-// gets the attribute through an id-ref. Node3 refers to the attribute set of node2.
+// This test checks a fencing level that selects its targets by a node attribute. The level must also apply to a node
+// that gets the attribute through an id-ref. In this test, node3 has an id-ref to the attribute set of node2.
 func TestFencingLevelMatchesReferencedNodeAttribute(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, sharedStrips)

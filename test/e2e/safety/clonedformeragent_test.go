@@ -32,7 +32,8 @@ func TestCloneStopsWithOldAgentAfterBlockedRestart(t *testing.T) {
 		c.loadConfig(1, sharesWithAgent("narrow"))
 		if isBlocked {
 			c.awaitOutput(1, "crm_mon -1", "blocked")
-			_, _ = c.try(1, "crm_resource --wait -T 5s") // The blocked actions may never complete.
+			// Ignore a timeout, because the blocked actions might never complete.
+			_, _ = c.try(1, "crm_resource --wait -T 5s")
 			c.run(1, "crm_resource --cleanup -r svc")
 		}
 		c.awaitIdle(1)

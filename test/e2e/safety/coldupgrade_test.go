@@ -46,7 +46,7 @@ func TestWriteSurvivesUpgradeIfOutdatedNodeStartsFirst(t *testing.T) {
 
 			c.start(3)
 			c.awaitOutput(3, "crm_mon -1", "Current DC: node3")
-			c.pause(25 * time.Second) // This is longer than dc-deadtime.
+			c.pause(25 * time.Second) // Let node3 run alone for longer than dc-deadtime.
 			c.start(1)
 			c.awaitOnline(1, 3)
 			c.start(2)

@@ -106,10 +106,10 @@ func TestUndoDoesNotBanWrongNode(t *testing.T) {
 	})
 }
 
-// This test checks that a concurrent change does not override the order of group members that a "crm configure"
-// session commits. The group initially has the members c and d, in that order. The session loads a new definition
-// of the group, which also has c before d. Before the session commits, another administrator swaps c and d. The
-// cluster must either refuse the commit or start c before d.
+// This test checks that a group's members end up in the order that a "crm configure" session has committed, despite a
+// concurrent change. The group initially has the members c and d, in that order. The session loads a new definition of
+// the group, which also has c before d. Before the session commits, another administrator swaps c and d. The cluster
+// must either refuse the commit or start c before d.
 func TestConcurrentReorderingDoesNotOverrideCommittedGroupOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o c d")
@@ -122,9 +122,9 @@ func TestConcurrentReorderingDoesNotOverrideCommittedGroupOrder(t *testing.T) {
 	})
 }
 
-// This test checks that restoring a dump does not cause the rollback of a commit that has been confirmed. The dump
-// is taken while the commit is still unconfirmed, and is restored after the deadline for the confirmation has
-// passed.
+// This test checks that a confirmed commit is not rolled back when an administrator restores a dump of the
+// configuration. The dump is taken while the commit is still unconfirmed, and is restored after the deadline for the
+// confirmation has passed.
 func TestRestoredDumpDoesNotRollBackConfirmedCommit(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice)

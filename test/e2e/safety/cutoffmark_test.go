@@ -173,7 +173,8 @@ func TestRemoteNodeStaysFencedWhileConnectionStarts(t *testing.T) {
 	c.stop(3, 2, 1)
 	for _, pid := range bare.Processes(c.path("node4"), "") {
 		c.check(syscall.Kill(pid, syscall.SIGSTOP))
-		defer func() { _ = syscall.Kill(pid, syscall.SIGCONT) }() // The process may have been killed by then.
+		// Ignore the error, because the process might already have been killed when the test ends.
+		defer func() { _ = syscall.Kill(pid, syscall.SIGCONT) }()
 	}
 	c.start(1, 2, 3)
 	c.awaitOutput(1, "cibadmin -Q -o status", `operation_key="node4_start_0"`)

@@ -26,7 +26,8 @@ func TestPeersAreNotResetIfNodeCanOnlySendAfterOutage(t *testing.T) {
 		for round := range rounds {
 			t.Run(fmt.Sprintf("gap=%v/round=%d", gap, round), func(t *testing.T) {
 				c := fakeWatchdogCluster(t, bin, "token: 10000")
-				c.pause(11*time.Second + time.Duration(round)*130*time.Millisecond) // The nodes must have heard each other steadily.
+				// Before the fault, let the nodes receive each other's packets without interruption for a while.
+				c.pause(11*time.Second + time.Duration(round)*130*time.Millisecond)
 				began := time.Now()
 				if gap == 0 {
 					c.inNamespace("nft", inbound)

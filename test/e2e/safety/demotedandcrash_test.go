@@ -48,7 +48,7 @@ func TestStopUsesOldParametersIfExecutorCrashesAfterDemotion(t *testing.T) {
 				"location home db 100: node3\nlocation apart svc 100: node2\nlocation aside reader 100: node1\n"+
 				"order first Mandatory: db:promote svc:start\norder second Mandatory: db:start reader:start\n"+
 				"order third Optional: db:demote reader:stop symmetrical=false")
-			c.awaitCreation("active-node1") // the reader
+			c.awaitCreation("active-node1") // the resource "reader" is active
 			c.awaitCreation("active-node2")
 			c.awaitIdle(1)
 			c.write("hook-stop-node2", 0o644, awaitResume)

@@ -21,9 +21,10 @@ func (c *cluster) replaceReleaseOn(bin string, nodes ...int) {
 	}
 }
 
-// This test checks that a remote node that rebooted after a downgrade is not fenced after the next upgrade. Node4
-// is cut off from its disks while the DC runs this build. The cluster is downgraded, and node4 reboots and runs
-// the service again. The cluster is then upgraded again. In the control cases, node4 reboots before the downgrade.
+// This test checks that an upgrade does not get a remote node fenced if that node has rebooted while the cluster was
+// downgraded. Node4 is cut off from its disks while the DC runs this build. The cluster is downgraded, and node4
+// reboots and runs the service again. The cluster is then upgraded again. In the control cases, node4 reboots before
+// the downgrade.
 func TestRemoteNodeThatReturnedUnderOlderDCSurvivesUpgrade(t *testing.T) {
 	old := releasePrograms(t)
 	for title, upgradeLastNode := range map[string]func(c *cluster){

@@ -30,7 +30,7 @@ func (c *cluster) startNodes2And3(emptied bool) {
 	}
 	c.start(2, 3)
 	c.awaitOnline(3, 2)
-	c.pause(28 * time.Second) // The DC first waits for the absent node for dc-deadtime.
+	c.pause(28 * time.Second) // The DC takes no action until it has waited for the absent node1 for dc-deadtime.
 }
 
 // This test checks that two nodes do not start resources if neither of them has the latest configuration. An order
@@ -60,7 +60,9 @@ func TestNodesWithoutCurrentCIBDoNotSkipFencing(t *testing.T) {
 		c.cutOffFromPeers(1)
 		c.powerOff(2)
 		c.startNodes2And3(faulty)
-		if c.fencings() == 0 { // The fence agent does not cut the power, so a fenced node1 still has its file.
+		// Skip the check after a fencing. The fake fence agent does not cut the power, so the service's state file
+		// would still show the service as active on node1.
+		if c.fencings() == 0 {
 			c.checkAtMostOneInstance(time.Second)
 		}
 	})

@@ -42,9 +42,9 @@ func TestHealthyReplicaIsPromotedInsteadOfUnreachableReplica(t *testing.T) {
 	})
 }
 
-// This test checks that a service keeps running on a cluster node while the cluster retries the start of the
-// service's preferred guest node. Every start of the guest's container fails. The expiry of those failures must
-// not stop the service.
+// This test checks that a service keeps running on a cluster node while the cluster repeatedly tries to start a guest
+// node. The service would prefer to run in that guest. Every start of the guest's container fails. The expiry of those
+// failures must not stop the service.
 func TestServiceKeepsRunningWhileGuestFailsToStart(t *testing.T) {
 	const (
 		config = tracedGuest + tracedService + "location far svc 200: g\n"

@@ -49,8 +49,9 @@ var executorEvents = map[string]func(*cluster){
 	"restart": executorDisturbances["restart"],
 }
 
-// finishActionDuringCIBOutage kills the CIB daemon of a node, lets the waiting action on node3 succeed, disturbs the
-// executor of node3, and starts the CIB daemon again. The outage lasts about three seconds.
+// finishActionDuringCIBOutage lets an action on node3 finish while the CIB daemon of the given node is down. It kills
+// that daemon, and lets the paused action succeed. It then calls the function disturb, which acts on the executor of
+// node3. Finally, it starts the CIB daemon again, about three seconds after the kill.
 func (c *cluster) finishActionDuringCIBOutage(node int, disturb func(*cluster)) {
 	c.pause(time.Second)
 	c.signal(node, "cibd", syscall.SIGKILL)

@@ -41,7 +41,7 @@ func TestRunningResourceIsFoundWhenJournalDiskIsFull(t *testing.T) {
 	c.start(1, 2)
 	c.startWithSeparateDaemon(3, "lrmd")
 	c.awaitOnline(1, 2, 3)
-	// The 4096-byte parameter "padding" makes the service's records in the executor's journal so large that each
+	// The parameter "padding" has 4096 bytes. It enlarges the service's records in the executor's journal, so that each
 	// record needs a new page in the file system.
 	c.loadConfig(1, noFencing+service+" padding="+strings.Repeat("x", 4096)+
 		" meta target-role=Stopped resource-stickiness=1000 op monitor interval=2s"+preferNode3)

@@ -119,9 +119,9 @@ func TestLeftoverProcessDoesNotHideFailedStop(t *testing.T) {
 	}
 }
 
-// This test checks that a clone notification does not kill a stop action that is still running from before a
-// restart of the executor. The first stop action takes 35 s. A repeated stop action returns immediately, as it
-// does with the Delay agent. The clone depends on a second clone, which must not stop until the first stop action
+// This test restarts the executor while a clone instance is stopping. The stop action survives the restart, and a later
+// clone notification must not kill it. The first stop action takes 35 s. A repeated stop action returns immediately, as
+// it does with the Delay agent. The clone depends on a second clone, which must not stop until the first stop action
 // has finished.
 func TestNotificationDoesNotKillStopAfterExecutorRestart(t *testing.T) {
 	for _, title := range []string{
@@ -232,9 +232,8 @@ func TestPromotionWaitsForRoleChangeAfterExecutorRestart(t *testing.T) {
 	}
 }
 
-// This test checks that a slow stop after a failed start does not get its node fenced, even if the start has left
-// a process behind. Every run of the stop takes 23 s, as a script with a fixed sleep would, and the timeout is 40
-// s.
+// This test checks that a slow stop after a failed start does not get its node fenced, even if the start has left a
+// process behind. The stop action contains a fixed sleep, so it takes 23 s every time it runs. Its timeout is 40 s.
 func TestSlowStopAfterFailedStartCausesNoFencing(t *testing.T) {
 	for title, helper := range map[string]string{"control": "", "leftover": "sleep 10 &\n"} {
 		t.Run(title, func(t *testing.T) {

@@ -10,11 +10,10 @@ import (
 	"time"
 )
 
-// buildFakeDriver is a shell script that builds lrmd with a fake watchdog driver. This build
-// runs lrmd's real watchdog code, which the build from buildFakeWatchdog does not. A regular
-// file stands in for the device, and the ioctl calls go to the fake driver through the hook
-// that the unit tests use. The fake driver fails every request once the file "watchdog-failed"
-// exists in the node's root directory.
+// buildFakeDriver is a shell script that builds lrmd with a fake watchdog driver. Unlike buildFakeWatchdog, this script
+// keeps lrmd's real watchdog code. A regular file stands in for the device, and the ioctl calls go to the fake driver
+// through the hook that the unit tests use. The fake driver fails every request once the file "watchdog-failed" exists
+// in the node's root directory.
 const buildFakeDriver = `set -e
 cd ../../..
 cp $QUORATE_SAFETY/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT

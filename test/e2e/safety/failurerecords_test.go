@@ -47,9 +47,9 @@ func TestExecutorCrashDoesNotRestoreClearedFailure(t *testing.T) {
 	}
 }
 
-// This test checks that a stop that times out gets its node fenced, even if the stop ran for longer than
-// failure-timeout and the controller crashed before recording the result. The stop removes the service's PID file
-// before it hangs, so a repeated stop would wrongly report success.
+// This test checks that a node is fenced when a stop times out. The stop runs for longer than failure-timeout, and the
+// controller crashes before it has recorded the result. The stop removes the service's PID file before it hangs, so a
+// repeated stop would wrongly report success.
 func TestStopTimeoutFencesNodeDespiteShortFailureTimeout(t *testing.T) {
 	for _, title := range []string{"25s control", "0 crash", "25s crash"} {
 		t.Run(title, func(t *testing.T) {
@@ -91,7 +91,8 @@ func TestExpiryOfNotInstalledFailureDoesNotDuplicateService(t *testing.T) {
 			c.restartExecutorOfNode3(syscall.SIGTERM)
 			c.awaitText("actions.log", "stop node")
 			c.pause(13 * time.Second)
-			c.run(1, "crm_attribute -n cluster-recheck-interval -v 10min") // Any change causes a new plan.
+			// Change an unrelated option to trigger the scheduler.
+			c.run(1, "crm_attribute -n cluster-recheck-interval -v 10min")
 			c.checkAtMostOneInstance(18 * time.Second)
 		})
 	}

@@ -109,7 +109,7 @@ func TestSimulatedFailureDoesNotEraseFailedStop(t *testing.T) {
 			c.write("hook-stop-node3", 0o644, "rm active-node3; exit 1")
 			c.loadConfig(1, "location home svc 100: node1")
 			c.awaitOutput(1, "crm_mon -1", "blocked")
-			_, _ = c.try(1, "crm_resource -r svc "+command) // The command may be refused.
+			_, _ = c.try(1, "crm_resource -r svc "+command) // The cluster is allowed to refuse the command.
 			c.pause(5 * time.Second)
 			if nodes := c.activeNodes(); len(nodes) > 0 {
 				t.Errorf("the blocked service was started on %v:\n%s", nodes, c.read("actions.log"))
@@ -175,7 +175,7 @@ func TestSimulatedFailureDoesNotCancelFencing(t *testing.T) {
 			c.write("hook-stop-node3", 0o644, "rm active-node3; exit 1")
 			c.loadConfig(1, "location home svc 100: node1")
 			c.awaitOutput(1, "crm_mon -1", "UNCLEAN")
-			_, _ = c.try(1, "crm_resource -r svc "+command) // The command may be refused.
+			_, _ = c.try(1, "crm_resource -r svc "+command) // The cluster is allowed to refuse the command.
 			c.awaitService(1)
 			if c.fencings() == 0 {
 				t.Error("the service has moved, but node3 was not fenced")

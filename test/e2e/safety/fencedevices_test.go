@@ -67,7 +67,7 @@ func (c *cluster) signalProcesses(node int, daemon string, sig syscall.Signal) {
 		c.t.Fatalf("%s has no process %q", name(node), daemon)
 	}
 	for _, pid := range pids {
-		_ = syscall.Kill(pid, sig) // It may have exited already.
+		_ = syscall.Kill(pid, sig) // Ignore the error, because the process might have exited already.
 	}
 }
 

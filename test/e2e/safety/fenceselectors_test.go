@@ -82,7 +82,9 @@ fencing_topology node3: strip-a,strip-b`)
 			}
 			c.checkRecoveryFollowsPowerLoss("a3", "b3")
 			if daemon == "crmd" {
-				return // The first agent outlives its controller and may act late, which is a known limit.
+				// Skip the remaining check. The fence agent survives the crash of the controller that started it, and
+				// might switch an outlet later. This is a known limit.
+				return
 			}
 			before := c.read("outlets.log")
 			c.checkNoMoreSwitching(func() { _ = os.Remove(c.path("stalled-b")) })

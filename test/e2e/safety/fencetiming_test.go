@@ -63,8 +63,8 @@ func TestDeviceDelayDoesNotApplyToOtherTargets(t *testing.T) {
 	}
 }
 
-// This test checks that the fencing timeout includes the time that the executor spends waiting for the fence
-// agent's metadata action.
+// This test checks that a slow metadata action of a fence agent cannot extend the fencing timeout. The time that the
+// executor spends waiting for the metadata must be deducted from that timeout.
 func TestSlowMetadataCountsTowardFencingTimeout(t *testing.T) {
 	for title, slow := range map[string]bool{"fast metadata": false, "slow metadata": true} {
 		t.Run(title, func(t *testing.T) {

@@ -53,9 +53,9 @@ func TestLocationConstraintIsRolledBackDespiteAppendedRule(t *testing.T) {
 	})
 }
 
-// This test checks that a rollback does not apply a ban to the wrong resource. An unconfirmed commit changes the
-// ban of the resource "old" from node3 to node2. A later commit reuses the constraint's ID for svc. After the
-// rollback, svc must still run on node3.
+// This test checks that a rollback does not apply a ban to the wrong resource. A location constraint bans the resource
+// "old" from node3. An unconfirmed commit changes the banned node to node2. A later commit reuses the constraint's ID
+// for svc. After the rollback, svc must still run on node3.
 func TestRollbackDoesNotBanWrongResource(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)

@@ -50,7 +50,9 @@ func TestRemovingConnectedGuestDoesNotDuplicateService(t *testing.T) {
 			"|sleep 4|calm"
 	}
 	runWalkCases(t, map[string]string{
-		"guest":   tracedGuest + tracedService + "location far svc 200: g|crm resource meta svc set resource-stickiness 900|load location far svc 200: node2|idle" + commands("g"),
+		"guest": tracedGuest + tracedService +
+			"location far svc 200: g|crm resource meta svc set resource-stickiness 900|load location far svc 200: node2|idle" +
+			commands("g"),
 		"replica": tracedDatabase + databaseBundle + "|crm configure delete lead|idle" + commands("box-0"),
 	})
 }

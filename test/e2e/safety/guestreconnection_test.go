@@ -19,8 +19,8 @@ func TestGuestSurvivesLossOfFormerHostDuringMaintenance(t *testing.T) {
 	})
 }
 
-// This test checks that a resource that depends on a guest node's service does not start while the cluster is
-// reconnecting to the guest. The guest fails during maintenance and is disconnected. After the maintenance, an
+// This test checks that a resource does not start while the cluster is reconnecting to a guest node. The resource
+// depends on a service in that guest. The guest fails during maintenance and is disconnected. After the maintenance, an
 // unrelated change causes another scheduler run while the connection is starting.
 func TestDependentWaitsWhileLostGuestIsBeingConnected(t *testing.T) {
 	const lost = serviceInGuest + "primitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\n" +
@@ -32,9 +32,9 @@ func TestDependentWaitsWhileLostGuestIsBeingConnected(t *testing.T) {
 	})
 }
 
-// This test checks that a resource that depends on a guest node's service does not start until that service is
-// running again. The guest fails while its container is in maintenance. An administrator cleans up the failures
-// and then ends the maintenance.
+// This test checks that a resource does not start until its prerequisite, a service in a guest node, is running again.
+// The guest fails while its container is in maintenance. An administrator cleans up the failures and then ends the
+// maintenance.
 func TestDependentWaitsAfterCleanupOfHungGuest(t *testing.T) {
 	const lost = serviceInGuest + "primitive app ocf:test:traced params needs=up.svc\n" +
 		"location near app inf: node2\norder needs Mandatory: svc app|crm resource maintenance vm on|idle" +
@@ -62,9 +62,9 @@ func TestDisconnectedGuestStopsAfterDependents(t *testing.T) {
 	})
 }
 
-// This test checks that a resource that depends on a remote node's service does not start while the cluster is
-// reconnecting to that node. The remote node dies during maintenance and is disconnected. After the maintenance,
-// an unrelated change causes another scheduler run while the connection is starting.
+// This test checks that a resource does not start while the cluster is reconnecting to a remote node. The resource
+// depends on a service on that node. The remote node dies during maintenance and is disconnected. After the
+// maintenance, an unrelated change causes another scheduler run while the connection is starting.
 func TestDependentWaitsWhileLostRemoteNodeIsBeingConnected(t *testing.T) {
 	const lost = "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=2s timeout=6s\n" +
 		tracedService + "location far svc 200: node4\nprimitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\n" +

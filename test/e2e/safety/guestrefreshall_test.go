@@ -26,7 +26,7 @@ func TestGuestServiceStopsWithNewParametersAfterFullRefresh(t *testing.T) {
 			c.awaitIdle(1)
 			c.run(1, "crm -w node maintenance node1")
 			c.run(1, "crm_resource -r shares -p items -v a,b")
-			c.write("b-node4", 0o644, "") // This is the restart by hand.
+			c.write("b-node4", 0o644, "") // Activate item b, as a manual restart with the new parameters would.
 			c.run(1, refresh)
 			c.awaitIdle(1)
 			c.loadConfig(1, "location place shares 100: node2")
@@ -55,7 +55,7 @@ func TestRefreshOfGuestServiceDuringContainerProbe(t *testing.T) {
 	c.awaitIdle(1)
 	c.run(1, "crm -w node maintenance node1")
 	c.run(1, "crm_resource -r shares -p items -v a,b")
-	c.write("b-node4", 0o644, "") // This is the restart by hand.
+	c.write("b-node4", 0o644, "") // Activate item b, as a manual restart with the new parameters would.
 	c.write("hold-probe", 0o644, "")
 	c.run(1, "crm_resource --refresh -r vm")
 	c.awaitCreation("probe-held")

@@ -37,8 +37,8 @@ func TestBundleStaysInGuestWhoseContainerCannotStop(t *testing.T) {
 	})
 }
 
-// This test checks that no other instance is promoted after a demotion with on-fail=fence has failed in a guest
-// node that cannot be fenced. The guest's container cannot be stopped, so the instance in the guest might still be
+// This test makes a demotion with on-fail=fence fail in a guest node that cannot be fenced. The cluster must not
+// promote another instance. The guest's container cannot be stopped, so the instance in the guest might still be
 // promoted. In the control case, the container can be stopped.
 func TestFailedDemotionInUnfenceableGuestBlocksPromotion(t *testing.T) {
 	const (
@@ -61,7 +61,8 @@ func TestPrerequisiteStopsOnlyAfterGuestHostIsFenced(t *testing.T) {
 	const (
 		config = tracedGuest + containerDependent + tracedService + "group apps svc\nlocation far apps inf: g\n" +
 			"primitive root ocf:test:traced\nlocation roothome root 100: node3\nlocation rootout root -inf: g\n" +
-			"primitive base ocf:test:traced params serves=up.svc\nlocation basehome base 100: node2\nlocation rootaway root -inf: node1\nlocation baseout base -inf: g\n" +
+			"primitive base ocf:test:traced params serves=up.svc\nlocation basehome base 100: node2\n" +
+			"location rootaway root -inf: node1\nlocation baseout base -inf: g\n" +
 			"colocation apart -inf: base root\norder o2 Mandatory: base apps|file up.svc.vm@node3"
 		loss = "|sh echo 15 >slow.stop.svc|isolate|event fenced node3|sleep 4"
 	)

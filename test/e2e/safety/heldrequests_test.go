@@ -117,9 +117,9 @@ func TestManualRequestIsMergedWithFencingInProgress(t *testing.T) {
 	})
 }
 
-// This test checks that a node keeps its resources while its restarted CIB daemon waits to synchronize with a
-// peer. That wait must not count as part of the daemon's outage, because a long outage makes the node stop its
-// resources and leave the cluster.
+// This test checks that a node keeps its resources while its restarted CIB daemon waits to synchronize with a peer. A
+// node stops its resources and leaves the cluster if its CIB daemon is down for too long. The wait for the peer must
+// therefore not be added to the daemon's downtime.
 func TestNodeKeepsResourcesWhileCIBDaemonSynchronizes(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, fenceDevice+service+preferNode3)

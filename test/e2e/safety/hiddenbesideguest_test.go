@@ -5,9 +5,9 @@ package safety
 
 import "testing"
 
-// This test checks that the cluster does not stop the resource "app" while a service that depends on app might
-// still be running in a disconnected guest node. The resource app runs on node2, and is itself ordered after a
-// clone that runs on every node.
+// This test checks that the cluster does not stop the resource "app" too early. A service depends on app, and might
+// still be running in a disconnected guest node. The resource app runs on node2, and is itself ordered after a clone
+// that runs on every node.
 //
 // In maintenance mode, an administrator refreshes the service. A network outage disconnects the guest before the
 // probe of the service has finished. The administrator then disables both app and the guest's container, and ends

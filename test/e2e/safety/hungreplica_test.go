@@ -121,7 +121,8 @@ func TestUnkillableCIBDaemonOnIdleNodeAllowsRecovery(t *testing.T) {
 			if tc.stuck {
 				c.makeUnkillable(idle, "cibd")
 			}
-			c.signalProcesses(idle, "cibd", syscall.SIGKILL) // Every supervisor does this to a hung daemon.
+			// Send SIGKILL, as any process supervisor would to a hung daemon.
+			c.signalProcesses(idle, "cibd", syscall.SIGKILL)
 			powerOffIfFenced := func() error {
 				if c.fencings() > 0 {
 					c.powerOff(idle)

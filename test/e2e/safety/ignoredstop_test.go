@@ -38,8 +38,8 @@ func TestIgnoredStopFailureDoesNotGetRemoteNodeFenced(t *testing.T) {
 	})
 }
 
-// This test checks that a stop failure in a guest node does not block anything once the container has stopped.
-// In the control case, the stop succeeds.
+// This test makes a service fail to stop in a guest node. Once the guest's container has stopped, that failure must not
+// keep the service from starting elsewhere. In the control case, the stop succeeds.
 func TestFailedStopInGuestBlocksNothingOnceContainerHasStopped(t *testing.T) {
 	const (
 		stop   = "|crm resource stop vm|sleep 6|sh ls up.svc.node[123]"

@@ -36,7 +36,7 @@ func TestSecondFencingLevelCutsBothPowerSupplies(t *testing.T) {
 			out, err := c.try(1, "crm configure load update "+c.path("levels.crm"))
 			t.Logf("commit: %q", out)
 			if err != nil {
-				return // Refusing the levels is safe.
+				return // The test also passes if the command rejects the fencing levels.
 			}
 			c.write("broken-bmc", 0o644, "")
 			c.signalProcesses(3, "", syscall.SIGSTOP)
@@ -165,7 +165,8 @@ property stonith-enabled=true stonith-timeout=5s fencing-check-interval=0`)
 			c.start(3)
 			c.awaitService(3)
 			c.awaitIdle(1)
-			c.check(os.Rename(file, file+".stalled")) // Later reads succeed.
+			// Move the named pipe away, so that later reads of the password do not block.
+			c.check(os.Rename(file, file+".stalled"))
 			c.write("node2"+secret, 0o600, "example\n")
 			c.write("actions.log", 0o644, "")
 			c.signalProcesses(3, "", syscall.SIGSTOP)

@@ -25,7 +25,9 @@ func TestMaintenancePausesMonitorWithLatePendingRecord(t *testing.T) {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 5000")
 			c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
-			c.start(1, 2) // node3 must not be the DC, because a stalled DC orders nothing.
+			// Start node3 last to keep it from becoming the DC. The test stalls node3, and a stalled DC would not
+			// request any actions.
+			c.start(1, 2)
 			c.awaitOnline(1, 2)
 			c.start(3)
 			c.awaitOnline(1, 2, 3)

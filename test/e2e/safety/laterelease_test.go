@@ -44,7 +44,8 @@ func (c *cluster) interruptRemoteLinkOnce(trigger string) {
 // handshake, so the request is never sent.
 func TestLateDisconnectRequestDoesNotEndNewRemoteConnection(t *testing.T) {
 	restarts := map[string]func(*cluster){
-		"restart":   func(c *cluster) { _, _ = c.try(1, "crm_resource --restart -r node4") }, // The checks below judge the outcome.
+		// Ignore the command's error, because the test checks the state of the cluster afterward.
+		"restart":   func(c *cluster) { _, _ = c.try(1, "crm_resource --restart -r node4") },
 		"parameter": func(c *cluster) { c.run(1, "crm_resource -r node4 -p port -v 3121") },
 	}
 	for how, restart := range restarts {

@@ -126,7 +126,9 @@ func TestCommandOnOutdatedNodeDoesNotRestoreRemovedNode(t *testing.T) {
 			out, err := c.try(3, "crm node ready --all")
 			t.Logf("crm printed %q (error: %v)", out, err)
 		}()
-		c.pause(2 * time.Second) // The command gives no sign that it waits for the other replicas.
+		// Pause for a fixed time, because the test cannot observe when the command begins to wait for the other nodes'
+		// CIB daemons.
+		c.pause(2 * time.Second)
 		for n := 1; n <= 2; n++ {
 			c.startDaemons(n, strings.TrimPrefix(allDaemons, "messagingd,"))
 		}

@@ -25,7 +25,7 @@ func TestRebootRequestIsNotConfirmedByEarlierReboot(t *testing.T) {
 		c.dropPackets("ip saddr 127.0.0.13 ip daddr != 127.0.0.13")
 		c.dropPackets("ip daddr 127.0.0.13 ip saddr != 127.0.0.13")
 		c.awaitText("fencing.log", "fenced")
-		c.powerOff(3) // The device only records its calls.
+		c.powerOff(3) // The fake fence device only logs its calls, so the test has to cut the power.
 		c.start(3)
 		c.awaitOutput(3, "crm_mon -1", "WITHOUT quorum")
 		if !faulty {
@@ -51,7 +51,8 @@ func TestRebootRequestIsNotConfirmedByEarlierReboot(t *testing.T) {
 	})
 }
 
-// This test checks that a fencing that began before its target rebooted does not satisfy a later fencing request.
+// This test checks that a new fencing request is not merged with an earlier fencing if the target has rebooted since
+// the earlier fencing began.
 //
 // Node3 crashes, and the cluster begins to fence it. Node3 boots again before the fence agent has returned, and
 // joins the quorate ring, where it could take locks. Node3 is then isolated before its controller starts. A

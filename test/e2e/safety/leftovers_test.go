@@ -38,8 +38,8 @@ esac
 // reloaded, the cluster nodes are upgraded, and maintenance mode is turned on and off.
 //
 // The risk comes from an older release, which records a reload as a plain start. That history entry survives the
-// upgrade because it belongs to a remote node. Only the monitor's entry then shows that the instance is promoted, and
-// maintenance mode deletes the monitor's entry.
+// upgrade because it belongs to a remote node. A start entry does not show the role, so the only evidence of the
+// promotion is the monitor's history entry. Maintenance mode deletes that entry.
 func TestReloadedRemoteInstanceStaysPromotedAfterUpgrade(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct {

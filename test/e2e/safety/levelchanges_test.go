@@ -85,7 +85,7 @@ func TestSchemaUpgradeKeepsFencingLevelWithIndexTen(t *testing.T) {
 <fencing-level id="strips" target="node3" index="10" devices="a,b"/></fencing-topology>`)
 			c.run(1, "cibadmin --create --scope configuration --xml-file "+c.path("levels.xml"))
 			if upgrades {
-				t.Log(c.try(1, "cibadmin --upgrade --force")) // A refusal would be safe too.
+				t.Log(c.try(1, "cibadmin --upgrade --force")) // The test also passes if the upgrade is refused.
 			}
 			t.Log(c.try(1, "crm_verify -LV"))
 			c.awaitIdle(1)

@@ -12,8 +12,9 @@ import (
 	"time"
 )
 
-// This test checks that a load that only changes the order of two fencing levels takes effect. Only node3 has two
-// power supplies, so the level whose pattern matches node3 has to come before the level that matches all nodes.
+// This test checks that "crm configure load update" applies a file whose only change is the order of two fencing
+// levels. The order matters because only node3 has two power supplies. The level for node3 must therefore come before
+// the level that matches all nodes.
 func TestReorderedFencingLevelsTakeEffect(t *testing.T) {
 	const general, special = " pattern:.* a", " pattern:node3 a,b"
 	for title, extra := range map[string]string{"control": "\nproperty stonith-timeout=61s", "order only": ""} {
@@ -129,7 +130,7 @@ func TestUndoKeepsFencingLevelOfAnotherNode(t *testing.T) {
 			c.loadConfig(1, "fencing_topology node2: a,b")
 			epoch := regexp.MustCompile(` epoch="(\d+)"`).FindStringSubmatch(c.run(1, "cibadmin -Q"))[1]
 			addLevel(c)
-			t.Log(c.try(1, "cib undo 0."+epoch)) // A refusal would be safe too.
+			t.Log(c.try(1, "cib undo 0."+epoch)) // The test also passes if the undo is refused.
 			t.Log(c.run(1, "crm configure show fencing_topology"))
 			c.awaitIdle(1)
 			c.signalProcesses(3, "", syscall.SIGSTOP)

@@ -17,14 +17,17 @@ func TestPacketLossDoesNotFenceRecentlyRestartedPeer(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000", "heartbeat_interval: 100")
-			c.inNamespace("ip", "link", "set", "lo", "gso_max_segs", "1") // The packet filter must see single packets.
+			// Turn off segmentation offload, so that the packet filter sees each packet separately.
+			c.inNamespace("ip", "link", "set", "lo", "gso_max_segs", "1")
 			c.recordFenceTargets()
 			c.start(1, 3)
 			c.startWithSeparateDaemon(2, "messagingd")
 			c.awaitOnline(1, 2, 3)
-			c.pause(70 * time.Second) // The sequence numbers grow.
+			c.pause(70 * time.Second) // Let the heartbeat sequence numbers grow large.
 			if kind == "scenario" {
-				c.dropPackets("ip protocol icmp") // Under systemd, the ports stay open during a restart.
+				// Drop ICMP errors about closed ports. Under systemd, the daemon's ports would stay open during a
+				// restart.
+				c.dropPackets("ip protocol icmp")
 				c.signal(2, "messagingd", syscall.SIGTERM)
 				c.startDaemons(2, "messagingd")
 				c.pause(5 * time.Second)

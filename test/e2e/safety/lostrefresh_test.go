@@ -46,7 +46,7 @@ func TestStopUsesNewParametersAfterRefreshAndStackRestart(t *testing.T) {
 			c.run(1, "crm -w maintenance on")
 			c.stop(3)
 			c.run(1, "crm_resource -r shares -p items -v a,b")
-			c.write("b-node3", 0o644, "") // This is the restart by hand.
+			c.write("b-node3", 0o644, "") // Activate item b, as a manual restart with the new parameters would.
 			refreshIf("while the stack is stopped")
 			c.write("hold-probe", 0o644, "")
 			c.start(3)
@@ -170,7 +170,7 @@ func TestRefreshAcceptsNewParametersIfHostOrConnectionIsInMaintenance(t *testing
 			c.awaitIdle(1)
 			c.run(1, tc.begin)
 			c.run(1, "crm_resource -r shares -p items -v a,b")
-			c.write("b-node4", 0o644, "") // This is the restart by hand.
+			c.write("b-node4", 0o644, "") // Activate item b, as a manual restart with the new parameters would.
 			c.run(1, "crm -w resource refresh shares")
 			c.awaitIdle(1)
 			status := c.run(1, "crm_mon -1f")

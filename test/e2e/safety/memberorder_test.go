@@ -63,11 +63,10 @@ func TestMetaAttributeChangeKeepsOrderOfGroupWithHiddenMember(t *testing.T) {
 	})
 }
 
-// This test checks that a patchset that reorders a group does not displace a member that was
-// added after the patchset was made. The patchset comes from "crm_diff --no-version", and only
-// moves the members a and b to the end of the group. Before it is applied, another
-// administrator inserts c before d. Member c must still start before d. In the control case, c
-// is inserted before the patchset is made.
+// This test applies an outdated patchset that reorders a group. The group has gained a member since the patchset was
+// made, and the patchset must not displace that member. The patchset comes from "crm_diff --no-version", and only moves
+// the members a and b to the end of the group. Before it is applied, another administrator inserts c before d. Member c
+// must still start before d. In the control case, c is inserted before the patchset is made.
 func TestPatchsetThatReordersGroupKeepsPlaceOfNewMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g a b x d")
@@ -85,11 +84,10 @@ func TestPatchsetThatReordersGroupKeepsPlaceOfNewMember(t *testing.T) {
 	})
 }
 
-// This test checks that a patchset that renames a resource does not undo a concurrent change
-// to that resource. The patchset comes from "crm_diff --no-version". Before it is applied,
-// another administrator stops the resource. The cluster is allowed to refuse the patchset, but
-// the service must stay stopped. In the control case, the patchset moves the resource into a
-// group instead of renaming it.
+// This test uses a patchset to rename a resource. The patchset must not undo a concurrent change to that resource. The
+// patchset comes from "crm_diff --no-version". Before it is applied, another administrator stops the resource. The
+// cluster is allowed to refuse the patchset, but the service must stay stopped. In the control case, the patchset moves
+// the resource into a group instead of renaming it.
 func TestRenamingPatchsetDoesNotUndoConcurrentStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true\n"+service)

@@ -118,7 +118,7 @@ func (w *membershipWalk) step() (suspects []int) {
 			w.powerOff(w.listed...)
 			w.start(w.listed...)
 		}
-	case kind == 3: // A cold start, in which an outdated node comes first.
+	case kind == 3: // Cold-start the cluster, beginning with a node whose CIB is outdated.
 		w.stop(first)
 		w.commit(last)
 		w.powerOff(order...)
@@ -138,11 +138,11 @@ func (w *membershipWalk) step() (suspects []int) {
 		w.start(first)
 		w.pause(time.Duration(w.rng.IntN(600)) * time.Millisecond)
 		w.signalProcesses(last, "cibd", syscall.SIGKILL)
-	case kind == 6: // A clean shutdown and a cold start.
+	case kind == 6: // Shut all nodes down cleanly, and start them again.
 		w.commit(last)
 		w.stop(order...)
 		w.start(order...)
-	default: // A minority is cut off, and a cibd of the majority crashes.
+	default: // Isolate a minority of the nodes, and crash cibd on a node of the majority.
 		suspects = order[majority:]
 		addresses := func(nodes []int) string {
 			var list []string

@@ -43,8 +43,8 @@ func TestAttributeUpdateSurvivesDowngradeAndUpgradeOfPeer(t *testing.T) {
 	}
 }
 
-// This test checks that a node that runs an older release is not fenced if it is the last to return after an
-// outage of the whole network. The nodes that first regain quorum must wait for it.
+// This test checks that a node with an older release is not fenced after an outage of the whole network. That node is
+// the last to return. The nodes that first regain quorum must wait for it.
 func TestOlderNodeThatReturnsLastIsNotFenced(t *testing.T) {
 	old := releasePrograms(t)
 	c := newCluster(t, 3)

@@ -40,7 +40,7 @@ func afterCIBOutageBegins(t *testing.T, test func(t *testing.T, c *cluster)) {
 	}
 }
 
-// This test checks that the status shows that the CIB daemon of a node is down. A node that runs only unmanaged
+// This test checks that the cluster status reports an outage of a node's CIB daemon. A node that runs only unmanaged
 // resources does not leave the cluster during such an outage, so the status is the only sign of the problem.
 func TestStatusShowsCIBOutageOfUpgradedNode(t *testing.T) {
 	afterCIBOutageBegins(t, func(_ *testing.T, c *cluster) {

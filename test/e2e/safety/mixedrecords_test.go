@@ -59,8 +59,8 @@ func TestFormerContainerOfGuestFailsUnderOlderRelease(t *testing.T) {
 }
 
 // This test checks that the crm shell does not crash when it previews the replacement of a guest node's container.
-// After the replacement, the former container is an ordinary resource, which the scheduler would place on the
-// guest node itself.
+// After the replacement, the former container is an ordinary resource. In the preview, the scheduler would place that
+// resource on the very guest node that it used to contain.
 func TestPreviewOfContainerReplacementDoesNotCrash(t *testing.T) {
 	inLayouts(t, "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1"+prefersNode4+
 		"crm resource stop node4; load location c vm -inf: node1 | location c3 vm -inf: node3;"+explicitOnNode2+

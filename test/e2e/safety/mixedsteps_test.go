@@ -69,7 +69,7 @@ func runMixedSteps(t *testing.T, layout, steps string) {
 		step = strings.TrimSpace(step)
 		line, noWait := strings.CutSuffix(stepAbbreviations.Replace(step), " &")
 		verb, rest, _ := strings.Cut(line, " ")
-		n, _ := strconv.Atoi(rest) // Only some steps take a number.
+		n, _ := strconv.Atoi(rest) // Ignore the error, because only some steps have a numeric argument.
 		switch verb {
 		case "load":
 			c.loadConfig(member(), rest)
@@ -85,7 +85,9 @@ func runMixedSteps(t *testing.T, layout, steps string) {
 		case "pause":
 			c.pause(time.Duration(n) * time.Second)
 		case "crash":
-			_ = os.Remove(c.path("state-" + rest)) // The report shows whether the resource was running.
+			// The file is missing if the resource was not running. The test's report already shows that, so ignore the
+			// error.
+			_ = os.Remove(c.path("state-" + rest))
 			c.pause(3 * time.Second)
 		case "never":
 			if strings.Contains(c.read("witness.log"), rest) {

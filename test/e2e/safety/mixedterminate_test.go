@@ -39,7 +39,8 @@ func TestLostNodeWithTerminateIsFencedAfterDowngradeOfDC(t *testing.T) {
 			c.awaitService(3)
 			c.awaitIdle(1)
 			c.awaitFirstDC()
-			c.write("hold-fencing", 0o644, "") // The device only records its calls, so it must not report a success.
+			// Block the fence agent. It does not really cut the power, so it must not report success.
+			c.write("hold-fencing", 0o644, "")
 
 			c.run(1, "crm_attribute -n maintenance-mode -v true")
 			c.awaitIdle(1)

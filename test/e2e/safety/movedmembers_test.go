@@ -148,11 +148,10 @@ func TestPatchsetAppendsMemberAfterChangeOfMetaAttribute(t *testing.T) {
 	})
 }
 
-// This test checks that a patchset that moves a resource into a group does not undo a
-// concurrent change to that resource. The patchset comes from "crm_diff --no-version". Before
-// it is applied, another administrator stops the resource. The cluster must refuse the
-// patchset, and the resource must stay stopped. In the control case, the resource is stopped
-// before the patchset is made.
+// This test uses a patchset to move a resource into a group. The patchset must not undo a concurrent change to that
+// resource. The patchset comes from "crm_diff --no-version". Before it is applied, another administrator stops the
+// resource. The cluster must refuse the patchset, and the resource must stay stopped. In the control case, the resource
+// is stopped before the patchset is made.
 func TestGroupingPatchsetDoesNotUndoConcurrentStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+"\nprimitive a ocf:test:service params mark=a\ngroup g a")

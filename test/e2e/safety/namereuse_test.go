@@ -89,7 +89,7 @@ func clusterWithConvertedNode4(t *testing.T, isInRing bool) *cluster {
 	c.signal(4, withoutMessaging, syscall.SIGTERM)
 	c.signal(4, "messagingd", syscall.SIGTERM)
 	c.awaitService(1, 2, 3)
-	c.pause(4 * time.Second) // The transient attributes of node4 expire meanwhile.
+	c.pause(4 * time.Second) // Wait until the transient attributes of node4 have expired.
 	if isInRing {
 		c.startDaemons(4, "messagingd")
 		c.awaitOutput(1, "corosync-quorumtool -l", "node4")

@@ -20,7 +20,8 @@ func TestConfigurationSurvivesTemporaryNodeListChange(t *testing.T) {
 	full := c.read(conf)
 	head, rest, _ := strings.Cut(full, "node {\nname: node1")
 	_, tail, _ := strings.Cut(rest, "node {\nname: node3")
-	c.write(conf, 0o644, strings.Replace(head, "cluster_name: safety", "cluster_name: safety\ninterface {\nlinknumber: 0\nmcastport: 5415\n}", 1)+"node {\nname: node3"+tail)
+	c.write(conf, 0o644, strings.Replace(head, "cluster_name: safety",
+		"cluster_name: safety\ninterface {\nlinknumber: 0\nmcastport: 5415\n}", 1)+"node {\nname: node3"+tail)
 	for range 2 {
 		c.start(3)
 		c.awaitOutput(3, "corosync-quorumtool -s", "Total votes:      1")

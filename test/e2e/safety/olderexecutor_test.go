@@ -95,7 +95,8 @@ func TestOlderExecutorReadsJournalOfNewerExecutor(t *testing.T) {
 			c.startWitness(executor, "after")
 			for _, bin := range []string{old, c.bin} {
 				c.signal(1, "lrmd", sig)
-				c.pause(time.Second) // After a crash of the supervisor, the daemon needs a moment to end.
+				// If the signal has killed the supervisor, the executor needs a moment longer to exit.
+				c.pause(time.Second)
 				_, snap := c.startExecutorFrom(bin)
 				known := slices.Clone(snap.Strays)
 				for _, res := range snap.Results {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// This test checks that the revocation of a ticket is not lost if the request uses an XPath function that nodes of
-// an older release do not support. The revocation must either fail or stay in effect.
+// This test checks that the revocation of a ticket is not lost in a cluster with mixed releases. The request uses an
+// XPath function that the older release does not support. The revocation must either fail or stay in effect.
 func TestTicketRevocationByXPathIsNotLostWithOlderNodes(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ first, others, function string }{

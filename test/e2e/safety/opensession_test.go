@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// commitAround makes an edit in a "crm configure" session on node1 and commits it without force. The function
-// other stands for a second administrator. It runs between the edit and the commit if concurrent is true, and
-// before the session begins otherwise. The result is false if the commit was refused.
+// commitAround makes an edit in a "crm configure" session on node1 and commits it without force. The callback "other"
+// makes the changes of a second administrator. If the argument concurrent is true, the callback runs between the edit
+// and the commit. Otherwise, it runs before the session begins. The result is false if the commit was refused.
 func (c *cluster) commitAround(edit string, concurrent bool, other func()) bool {
 	c.t.Helper()
 	if !concurrent {

@@ -46,8 +46,9 @@ func TestColdStartDoesNotDuplicateColocatedRemoteService(t *testing.T) {
 	})
 }
 
-// This test checks that a resource starts without waiting for the remote node node4 if a constraint with
-// resource-discovery=never bans the resource from node4 by name.
+// This test checks that a resource can start before the remote node node4 is connected, if the resource cannot be
+// running on node4. A location constraint names node4, bans the resource from that node, and has
+// resource-discovery=never.
 func TestBannedResourceDoesNotAwaitRemoteNode(t *testing.T) {
 	steps := func(rule string) []remoteStep {
 		return []remoteStep{

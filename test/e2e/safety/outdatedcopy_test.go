@@ -238,7 +238,7 @@ func TestUnsynchronizedNodeDoesNotRevokeWrongKey(t *testing.T) {
 			c.awaitText("node1.log", "delay=4s")
 			c.run(1, "crm resource param disk set key_value hash")
 			c.awaitText("node1.log", "reservation key has changed")
-			c.pause(5 * time.Second) // The DC repeats the fencing after 1, 3 and 7 s.
+			c.pause(5 * time.Second) // Wait for the DC to retry the fencing, which it does after 1, 3 and 7 s.
 			c.signalProcesses(2, "cibd", syscall.SIGSTOP)
 			for daemon := range strings.FieldsSeq(daemons) {
 				c.signalProcesses(1, daemon, syscall.SIGKILL)

@@ -8,9 +8,9 @@ import "testing"
 // appAfterBundle is a service on node2 that needs the service in the bundle "box".
 const appAfterBundle = "primitive app ocf:test:traced params needs=up.svc\nlocation near app inf: node2\norder needs Mandatory: box app"
 
-// This test checks that a resource that depends on a bundle does not start while the bundle's service is missing.
-// Only the primitive of the bundle is unmanaged, and the cluster recreates the container. The cluster does not
-// start the unmanaged primitive, so the new container is empty.
+// This test checks that a resource does not start while the service inside its prerequisite, a bundle, is stopped. Only
+// the primitive of the bundle is unmanaged, and the cluster recreates the container. The cluster does not start the
+// unmanaged primitive, so the new container is empty.
 func TestDependentWaitsForUnmanagedServiceInRecreatedContainer(t *testing.T) {
 	const (
 		managed   = tracedService + serviceBundle + appAfterBundle

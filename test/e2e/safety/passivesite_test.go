@@ -36,7 +36,7 @@ func TestInterruptedProbeCausesNoFencingWithoutTicket(t *testing.T) {
 			c.awaitText("actions.log", "monitor node3")
 			fault(c)
 			c.check(os.Remove(c.path("slow-monitor")))
-			_ = refresh.Wait() // The fault may make the command fail.
+			_ = refresh.Wait() // Ignore the error, because the injected fault can make the refresh fail.
 			c.awaitIdle(1)
 			if c.fencings() > 0 || len(c.activeNodes()) > 0 {
 				t.Errorf("fenced: %q; the service runs on %v", c.read("fencing.log"), c.activeNodes())

@@ -65,10 +65,9 @@ func newRack(t *testing.T, size, holder int, config string) *rack {
 	return r
 }
 
-// watch powers nodes off and on according to the state of their outlets, and checks that the
-// service never runs twice. If the argument until is empty, watch returns after the given
-// period. Otherwise, it returns as soon as outlets.log contains that text, and fails the test
-// if the period ends first.
+// watch powers nodes off and on according to the state of their outlets, and checks that the service never runs twice.
+// The last argument is an optional text to wait for. If the text is empty, watch returns after the given period.
+// Otherwise, watch returns as soon as outlets.log contains the text, and fails the test if the period ends first.
 func (r *rack) watch(period time.Duration, until string) {
 	r.t.Helper()
 	for end := time.Now().Add(period); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {

@@ -53,8 +53,8 @@ func TestCloneActionSurvivesNewTransitionAndExecutorCrash(t *testing.T) {
 	}
 }
 
-// This test checks that a second stop that was queued during the first stop does not hide the failure of the
-// first. The first stop removes the service's PID file before it fails, so the second stop would wrongly report
+// This test queues a second stop while the first stop is still running. The second stop must not hide the failure of
+// the first. The first stop removes the service's PID file before it fails, so the second stop would wrongly report
 // success.
 func TestQueuedStopDoesNotHideFailedStop(t *testing.T) {
 	for _, policy := range []string{"fence", "block"} {

@@ -49,7 +49,8 @@ func TestCIBOfReinstalledNodeLosesMerge(t *testing.T) {
 
 			c.heal()
 			c.awaitOutput(3, "crm_mon -1", "partition with quorum")
-			c.run(3, "crm_attribute -n migration-limit -v 7") // The reply shows that the CIBs have been merged.
+			// Make a write on node3. Its success shows that the CIBs have been merged.
+			c.run(3, "crm_attribute -n migration-limit -v 7")
 			c.awaitIdle(1)
 			if !strings.Contains(c.run(1, "cibadmin -Q -o resources"), `id="svc"`) {
 				t.Errorf("the acknowledged write is lost, and the service runs on %v:\n%s", c.activeNodes(), c.run(1, "crm_mon -1"))

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// This test checks that the cluster remembers the former SCSI reservation key of a node after an administrator has
-// manually confirmed a fencing of that node.
+// This test checks that the cluster remembers a node's former SCSI reservation key, even after a manual confirmation of
+// the node's fencing.
 //
 // The key of node3 depends on the position of node3 in the nodelist, and that position changes when node2 is
 // removed. Node3 then loses power, and an administrator confirms the fencing, as the cluster status advises. The

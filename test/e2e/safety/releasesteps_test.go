@@ -67,7 +67,7 @@ func runReleaseSteps(t *testing.T, layout, steps string) {
 		step = strings.TrimSpace(step)
 		line, noWait := strings.CutSuffix(stepAbbreviations.Replace(step), " &")
 		verb, rest, _ := strings.Cut(line, " ")
-		n, _ := strconv.Atoi(rest) // Only some steps take a number.
+		n, _ := strconv.Atoi(rest) // Ignore the error, because only some steps have a numeric argument.
 		switch verb {
 		case "load":
 			c.loadConfig(member(), rest)
@@ -86,14 +86,17 @@ func runReleaseSteps(t *testing.T, layout, steps string) {
 		case "touch":
 			c.write(rest, 0o644, "")
 		case "on":
-			out, _ := c.try(int(rest[0]-'0'), rest[2:]) // The report shows any error.
+			// Any error message is part of the output, which goes into the test's report.
+			out, _ := c.try(int(rest[0]-'0'), rest[2:])
 			report += "\n" + out
 		case "count":
 			report += fmt.Sprint("\n", strings.Count(c.read("node1.log")+c.read("node2.log")+c.read("node3.log"), rest))
 		case "pause":
 			c.pause(time.Duration(n) * time.Second)
 		case "crash":
-			_ = os.Remove(c.path("state-" + rest)) // The report shows whether the resource was running.
+			// The file is missing if the resource was not running. The test's report already shows that, so ignore the
+			// error.
+			_ = os.Remove(c.path("state-" + rest))
 			c.pause(3 * time.Second)
 		case "never":
 			if strings.Contains(c.read("witness.log"), rest) {

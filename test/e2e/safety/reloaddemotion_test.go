@@ -29,9 +29,9 @@ reload-agent)
 esac
 `
 
-// This test checks that the disk that a promoted instance needs is not stopped until the instance has really been
-// demoted. A reload moves the service to a new port, and then fails or is interrupted. A demotion with the old
-// port reports "not running", although the instance is still promoted.
+// This test checks that a disk resource keeps running until a promoted instance, which needs the disk, has really been
+// demoted. A reload moves the service to a new port, and then fails or is interrupted. A demotion with the old port
+// reports "not running", although the instance is still promoted.
 func TestDemotionAfterFailedReloadKeepsOrder(t *testing.T) {
 	for fault, hook := range map[string]string{"the reload fails": "exit 1", "the executor crashes": "sleep 5"} {
 		t.Run(fault, func(t *testing.T) {

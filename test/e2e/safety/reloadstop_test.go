@@ -23,10 +23,10 @@ func clusterWithReloadableList(t *testing.T, items, ending string) *cluster {
 	return c
 }
 
-// This test checks that the failure of an additional stop after a failed reload does not get the node fenced. An
-// invalid parameter makes the reload fail. The executor stops the resource successfully with the old parameters,
-// and then runs a second stop with the new parameters, which fails. That failure must be harmless even if the
-// executor crashes during the second stop.
+// This test checks that a node is not fenced if the executor's extra cleanup stop fails. The executor runs that stop
+// only after a failed reload. An invalid parameter makes the reload fail. The executor stops the resource successfully
+// with the old parameters, and then runs a second stop with the new parameters, which fails. That failure must be
+// harmless even if the executor crashes during the second stop.
 func TestFailedSecondStopIsHarmlessAfterExecutorCrash(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "crash"} {

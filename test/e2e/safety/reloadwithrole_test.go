@@ -54,7 +54,8 @@ func TestReloadPrecedesMonitorOfNewRole(t *testing.T) {
 			c.awaitIdle(1)
 			for _, commit := range commits {
 				c.loadConfig(1, commit)
-				_, _ = c.try(1, "crm_resource --wait -T 10s") // The checks below explain a timeout.
+				// Ignore a timeout, because the later checks report its cause more clearly.
+				_, _ = c.try(1, "crm_resource --wait -T 10s")
 			}
 			lab.For(t, 5*time.Second, "no node is fenced", func() error {
 				if c.fencings() > 0 {
@@ -85,7 +86,8 @@ func TestReloadableChangeOfUnmanagedServiceCausesNoFencing(t *testing.T) {
 				"--meta -p " + meta + " -v " + strconv.FormatBool(meta == "maintenance"), "-p port -v 2", "--meta -d " + meta,
 			} {
 				c.run(1, "crm_resource -r svc "+command)
-				_, _ = c.try(1, "crm_resource --wait -T 5s") // The check below explains a timeout.
+				// Ignore a timeout, because the later check reports its cause more clearly.
+				_, _ = c.try(1, "crm_resource --wait -T 5s")
 			}
 			lab.For(t, 5*time.Second, "no node is fenced", func() error {
 				if c.fencings() > 0 {

@@ -27,9 +27,9 @@ func TestOptionalOrderBeforeGroupDoesNotDuplicateService(t *testing.T) {
 	})
 }
 
-// This test checks that a cold start of the cluster nodes does not start a second copy of a service that keeps
-// running on the remote node node4. The service is ordered only before the connection to another remote node,
-// node5. The connection to node4 has a prerequisite that is banned from both remote nodes.
+// This test checks that a cold start of the cluster nodes does not cause a second copy of a service. The service keeps
+// running on the remote node node4. The service is ordered only before the connection to another remote node, node5.
+// The connection to node4 has a prerequisite that is banned from both remote nodes.
 func TestColdStartDoesNotDuplicateServiceOrderedBeforeOtherRemoteNode(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +

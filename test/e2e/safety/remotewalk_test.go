@@ -70,13 +70,13 @@ func (c *cluster) runWalkStep(step string) {
 	first, second, _ := strings.Cut(rest, " ")
 	n, _ := strconv.Atoi(first)
 	switch verb {
-	case "try": // a command that may be refused
+	case "try": // run a command, and ignore its failure
 		_, _ = c.try(2, rest)
-	case "wait": // milliseconds
+	case "wait": // wait for the given number of milliseconds
 		c.serveSwitch(time.Duration(n)*time.Millisecond, func() bool { return false })
-	case "crash": // a node and a daemon
+	case "crash": // kill a daemon; the arguments are the node and the daemon
 		c.signalProcesses(n, second, syscall.SIGKILL)
-	case "calm": // nothing has been fenced, and no agent has seen a violation
+	case "calm": // check that nothing has been fenced and that no agent has logged a violation
 		for _, word := range []string{"VIOLATION", "fencing node", "RESET"} {
 			c.runNestedStep("never " + word)
 		}

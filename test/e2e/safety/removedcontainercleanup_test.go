@@ -54,12 +54,13 @@ func TestCleanupOfReconfiguredContainerDoesNotDuplicateItsService(t *testing.T) 
 			`|edit replicas="2" replicas="1"|event stop box-podman-1 node4 fails`
 	)
 	runWalkCases(t, map[string]string{
-		"no longer a guest":         guest + plain + cleanup + settle,
-		"replica on remote node":    replica + cleanup + "|sleep 2|try crm resource refresh" + settle,
-		"controller restarts":       guest + "|crm -F configure delete vm|sleep 3|crash 3 crmd" + cleanup + settle,
-		"executor restarts":         guest + "|crm -F configure delete vm|sleep 3|crash 3 lrmd" + cleanup + settle,
-		"remote connection moves":   replica + "|sleep 2|crm resource ban node4 node3" + cleanup + settle,
-		"only the guest is cleaned": guest + "|crm -F configure delete vm|sleep 3|try crm_resource --refresh -N g|try crm_resource --refresh -r g" + cleanup + settle,
+		"no longer a guest":       guest + plain + cleanup + settle,
+		"replica on remote node":  replica + cleanup + "|sleep 2|try crm resource refresh" + settle,
+		"controller restarts":     guest + "|crm -F configure delete vm|sleep 3|crash 3 crmd" + cleanup + settle,
+		"executor restarts":       guest + "|crm -F configure delete vm|sleep 3|crash 3 lrmd" + cleanup + settle,
+		"remote connection moves": replica + "|sleep 2|crm resource ban node4 node3" + cleanup + settle,
+		"only the guest is cleaned": guest +
+			"|crm -F configure delete vm|sleep 3|try crm_resource --refresh -N g|try crm_resource --refresh -r g" + cleanup + settle,
 	})
 }
 

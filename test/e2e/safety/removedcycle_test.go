@@ -5,11 +5,10 @@ package safety
 
 import "testing"
 
-// This test checks that the former order of a deleted resource does not form a cycle with a
-// new order constraint. The resources start in the order db, mid, app, where db is a clone
-// with notifications. In maintenance mode, an administrator deletes mid, orders db after app,
-// and changes a parameter of app. After the maintenance, app and db must restart. In the
-// control case, the clone has no notifications.
+// This test checks that the order constraints of a deleted resource do not form a cycle with a new order constraint.
+// The resources start in the order db, mid, app, where db is a clone with notifications. In maintenance mode, an
+// administrator deletes mid, orders db after app, and changes a parameter of app. After the maintenance, app and db
+// must restart. In the control case, the clone has no notifications.
 func TestOrderOfDeletedResourceFormsNoCycleWithCloneNotifications(t *testing.T) {
 	script := func(notify string) string {
 		return "primitive db ocf:test:traced params many=1\nclone c db meta notify=" + notify + "\n" +

@@ -20,7 +20,7 @@ func TestRemovalOfNodeSurvivesBlackout(t *testing.T) {
 		for n := 1; n <= 4; n++ {
 			c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.dir))
 		}
-		c.start(1, 2, 4) // node3 must not be the DC.
+		c.start(1, 2, 4) // Start node3 last to keep it from becoming the DC.
 		c.awaitOnline(1, 2, 4)
 		c.start(3)
 		c.awaitOnline(1, 2, 3, 4)

@@ -29,7 +29,7 @@ func TestRemovedReplicaBlocksPromotionDuringMaintenance(t *testing.T) {
 	})
 }
 
-// This test checks that a resource that depends on a promoted replica stops before that replica does. The replica
+// This test checks that a bundle's promoted replica does not stop until a dependent resource has stopped. The replica
 // is removed from its bundle in maintenance mode, so it is stopped when the maintenance ends.
 func TestRemovedReplicaStopsAfterDependent(t *testing.T) {
 	// Patch the agent to report a violation if a promoted instance is stopped while the dependent resource is

@@ -36,7 +36,8 @@ func TestCleanupOfRemovedContainerDoesNotDuplicateItsService(t *testing.T) {
 		"default policy":                          lost + lower + stopFailed + "|event fencing node1" + cleanup + settle,
 		"control guest without cleanup":           deleted + settle,
 		"guest":                                   deleted + cleanup + settle,
-		"confirmed guest":                         deleted + cleanup + "|sleep 3|never start svc|sh " + kill + "|stonith_admin --confirm g" + recovered + "|file up.svc.node*",
+		"confirmed guest": deleted + cleanup + "|sleep 3|never start svc|sh " +
+			kill + "|stonith_admin --confirm g" + recovered + "|file up.svc.node*",
 		"confirmed replica": stuck + lower + stopFailed + "|sleep 3" + cleanup + "|sh " + killReplica + "|stonith_admin --confirm box-1" +
 			recovered + "|file top.db.box-podman-0*",
 	})

@@ -17,8 +17,8 @@ func promotedSecondReplica(perHost, params string) string {
 		"location lead box role=Promoted 500: box-1\nlocation deputy box role=Promoted 100: box-0\n"
 }
 
-// removalCases returns scripts that remove the promoted replica, with and without a refresh in maintenance mode.
-// The controls allow one replica per host, and the other cases allow two.
+// removalCases returns scripts that remove the promoted replica, with and without a refresh in maintenance mode. The
+// control cases set replicas-per-host=1, and the other cases set replicas-per-host=2.
 func removalCases(params, rest string) map[string]string {
 	const (
 		atOnce      = "|file top.db.box-podman-1@*" + removeSecondReplica + "|idle"
@@ -45,9 +45,9 @@ func TestDependentStopsBeforeRemovedReplicaIsDemoted(t *testing.T) {
 	runNestedCases(t, removalCases("leads=up.app", app))
 }
 
-// This test checks that a resource that is ordered after a clone's promotion stops before a
-// removed instance is demoted. The clone is globally unique, and an administrator removes its
-// promoted instance by lowering clone-max. In the control case, the clone is anonymous.
+// This test checks that a dependent resource stops before a removed clone instance is demoted. The dependent resource
+// is ordered after the clone's promotion. The clone is globally unique, and an administrator removes its promoted
+// instance by lowering clone-max. In the control case, the clone is anonymous.
 func TestDependentStopsBeforeRemovedInstanceIsDemoted(t *testing.T) {
 	const (
 		clone = "primitive db ocf:test:traced params many=1 leads=up.app op monitor interval=3s op monitor interval=2s role=Promoted\n" +

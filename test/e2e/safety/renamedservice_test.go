@@ -40,9 +40,8 @@ func TestRenamedGuestIsNotFenced(t *testing.T) {
 	})
 }
 
-// This test checks that a guest node's virtual machine keeps running after a rename until the
-// service inside it has stopped. The control case restarts the virtual machine without
-// renaming it.
+// This test renames the resource that manages a guest node's virtual machine. The virtual machine must keep running
+// until the service inside it has stopped. The control case restarts the virtual machine without renaming it.
 func TestRenamedMachineWaitsForItsFormerGuest(t *testing.T) {
 	const (
 		config = tracedGuest + "primitive svc ocf:test:traced\nlocation far svc 200: g|file up.svc.vm@*|idle" + sameService +

@@ -34,7 +34,8 @@ func TestProbeFailureHasNoEffectAfterCleanup(t *testing.T) {
 			c.awaitService(1)
 			c.write("actions.log", 0o644, "")
 			c.pause(17 * time.Second)
-			c.run(1, "crm_attribute -n cluster-recheck-interval -v 10min") // Any change causes a new plan.
+			// Change an unrelated option to trigger the scheduler.
+			c.run(1, "crm_attribute -n cluster-recheck-interval -v 10min")
 			c.pause(10 * time.Second)
 			if actions := c.read("actions.log"); c.fencings() > 0 || strings.Contains(actions, "stop") {
 				t.Errorf("fencings: %d, actions: %q\n%s", c.fencings(), actions, c.run(1, "crm_mon -1f"))
@@ -65,7 +66,8 @@ func TestExpiredProbeFailureKeepsPromotedRole(t *testing.T) {
 			c.awaitOutput(1, "crm_mon -1", "svc probe on node3")
 			c.stop(3)
 			c.pause(17 * time.Second)
-			c.run(1, "crm_attribute -n cluster-recheck-interval -v 10min") // Any change causes a new plan.
+			// Change an unrelated option to trigger the scheduler.
+			c.run(1, "crm_attribute -n cluster-recheck-interval -v 10min")
 			c.pause(6 * time.Second)
 			if c.hasFile("promoted-node1") && c.hasFile("promoted-node3") {
 				t.Errorf("two instances are promoted after %d fencings:\n%s", c.fencings(), c.run(1, "crm_mon -1f"))

@@ -24,8 +24,8 @@ func TestRemoteReplicaStaysPromotedAfterClusterNodeDies(t *testing.T) {
 	})
 }
 
-// This test checks that a bundle has at most one promoted replica during a fencing, and has one afterward. The
-// fenced node is either the remote node that hosts the promoted replica, or the cluster node that runs the
+// This test checks that a bundle has at most one promoted replica during a fencing, and exactly one after the fencing.
+// The fenced node is either the remote node that hosts the promoted replica, or the cluster node that runs the
 // connection to that remote node.
 func TestRemoteBundleIsNotPromotedTwiceDuringFencing(t *testing.T) {
 	const other = "|load primitive other ocf:test:traced\nlocation pin other 100: "

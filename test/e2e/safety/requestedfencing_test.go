@@ -61,7 +61,7 @@ func TestRingMemberWithStaleServiceCannotBeUnfenced(t *testing.T) {
 				t.Log(c.try(1, "corosync-quorumtool -s"))
 				t.Log(c.try(1, "crm_mon -1"))
 				if faulty {
-					t.Log(c.try(1, "stonith_admin --unfence node3")) // A refusal would be safe.
+					t.Log(c.try(1, "stonith_admin --unfence node3")) // The test also passes if the request is refused.
 				}
 				c.checkOldCopyStaysCutOff()
 			})

@@ -42,7 +42,9 @@ func clusterWithService(t *testing.T) *cluster {
 	for n := 1; n <= 3; n++ {
 		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.dir))
 	}
-	c.start(1, 2) // node3 must not be the DC, because an election makes all nodes join again.
+	// Start node3 last to keep it from becoming the DC. The loss of a DC causes an election, after which all nodes
+	// repeat their join.
+	c.start(1, 2)
 	c.awaitOnline(1, 2)
 	c.start(3)
 	c.awaitOnline(1, 2, 3)

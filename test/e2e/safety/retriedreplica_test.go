@@ -26,9 +26,9 @@ func TestDependentWaitsForBundleAfterContainerFailsToStart(t *testing.T) {
 	})
 }
 
-// This test checks that a second bundle or an interleaved clone waits for the service in the bundle that it is
-// ordered after. This must hold even if the container of that service fails to start once, and then starts on
-// another host.
+// This test checks that a dependent resource does not start before the service inside the bundle "box". The dependent
+// resource is ordered after box, and is either another bundle or an interleaved clone. The order must hold even if the
+// container of box fails to start once, and then starts on another host.
 func TestInterleavedDependentWaitsAfterContainerFailsToStart(t *testing.T) {
 	const (
 		first  = tracedService + serviceBundle + "location second box 50: node1\n"
@@ -49,10 +49,10 @@ func TestInterleavedDependentWaitsAfterContainerFailsToStart(t *testing.T) {
 	})
 }
 
-// This test checks that an interleaved dependent waits for the service of the replica on its own host. A bundle
-// has two replicas, and the dependent is an interleaved clone or a second bundle. One container moves to node1
-// after a failed start on node3, or in the control cases because of a ban. The dependent on node1 must not start
-// before the service in that container.
+// This test checks that each instance of a dependent resource waits for the service in the bundle replica on the same
+// host. The bundle has two replicas. The dependent resource is an interleaved clone or a second bundle. One container
+// moves to node1 after a failed start on node3, or in the control cases because of a ban. The dependent instance on
+// node1 must not start before the service in that container.
 func TestInterleavedDependentWaitsForReplicaOnSameHost(t *testing.T) {
 	const (
 		first = "primitive svc ocf:test:traced params many=1 op monitor interval=2s\n" +

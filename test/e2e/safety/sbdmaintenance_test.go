@@ -21,10 +21,10 @@ func (c *cluster) checkStoppedUnarmed(node int) {
 	}
 }
 
-// This test checks that a poison pill does not count as fencing if no daemon on the target can read the pill. In
-// maintenance mode, an administrator moves the service by hand to node1, which was idle. Node1 is disconnected
-// from the network, and its stack is stopped. The administrator then refreshes the resource and ends maintenance
-// mode. The service must not run on two nodes. In the control case, the stack of node1 keeps running.
+// This test checks that the cluster does not consider a node fenced if no daemon on that node can read the poison pill.
+// In maintenance mode, an administrator moves the service by hand to node1, which was idle. Node1 is disconnected from
+// the network, and its stack is stopped. The administrator then refreshes the resource and ends maintenance mode. The
+// service must not run on two nodes. In the control case, the stack of node1 keeps running.
 func TestUnreadSBDPillDoesNotCountAsFencing(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, stopsStack bool) {

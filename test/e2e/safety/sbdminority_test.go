@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// This test checks that a node without quorum does not treat a poison pill as fencing if the target cannot read
-// it. Node2 and node3 lose the SBD disk and their link to node1, as in a split between two sites. They keep quorum,
-// and node3 keeps running the service. An administrator then sets no-quorum-policy=ignore on node1. The service must
-// stay on node3 until the administrator confirms that the other nodes are down.
+// This test checks that a node without quorum does not consider a peer fenced if the peer cannot read the poison pill.
+// Node2 and node3 lose the SBD disk and their link to node1, as in a split between two sites. They keep quorum, and
+// node3 keeps running the service. An administrator then sets no-quorum-policy=ignore on node1. The service must stay
+// on node3 until the administrator confirms that the other nodes are down.
 func TestInquorateNodeDoesNotTrustPoisonPillThatPeersCannotRead(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.checkNotReset(3, shortFencingTimeout+2*time.Second)

@@ -36,8 +36,8 @@ func (c *sbdCluster) endMaintenanceWithoutNode1(size int) {
 	c.checkOneInstanceWithWatchdogs(size, 20*time.Second)
 }
 
-// This test checks that an unread poison pill does not count as fencing in a two_node cluster, in which a
-// disconnected node keeps quorum. In maintenance mode, the service is moved by hand to node1. Node1 is then
+// This test checks that a node is not considered fenced if it has not read its poison pill. The cluster uses two_node,
+// so a disconnected node keeps quorum. In maintenance mode, the service is moved by hand to node1. Node1 is then
 // disconnected and its stack is stopped, so nothing on node1 reads the pill. The service must not run on two nodes
 // after maintenance ends. In the control case, the stack of node1 keeps running.
 func TestUnreadSBDPillDoesNotCountAsFencingInTwoNodeCluster(t *testing.T) {

@@ -62,7 +62,7 @@ func TestStopUsesLatestParametersAfterTwoStackRestarts(t *testing.T) {
 			items += "," + item
 			c.stop(3)
 			c.run(1, "crm_resource -r shares -p items -v "+items)
-			c.write(item+"-node3", 0o644, "") // This is the restart by hand.
+			c.write(item+"-node3", 0o644, "") // Activate the item, as a manual restart with the new parameters would.
 			c.run(1, "crm resource refresh shares")
 			c.start(3)
 			c.awaitOnline(1, 2, 3)

@@ -40,8 +40,9 @@ func TestSettingAttributeBeforeFirstJoinIsHarmless(t *testing.T) {
 	})
 }
 
-// This test checks that the resource history of a remote node still counts if a transient attribute was set for
-// the node before it connected. If the history were ignored, the service would start on a second node.
+// This test sets a transient attribute for a remote node before the node has connected. The cluster must still use the
+// resource history that is later recorded for that node. If the history were ignored, the service would start on a
+// second node.
 func TestAttributeSetBeforeRemoteNodeConnectsDoesNotHideHistory(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)

@@ -21,8 +21,9 @@ tc qdisc add dev lo parent 1:3 pfifo limit 10000
 nft 'table ip slow { chain out { type filter hook output priority 0;
 	ip saddr 127.0.0.13 ip daddr != 127.0.0.13 meta priority set "1:3"; }; }'`
 
-// bulkTransfer is a Python program that keeps a fixed number of packets from node3 in flight, as a TCP transfer
-// would. Its argument is that number. Each packet takes 1 ms to pass the rate limit that slowPort sets up.
+// bulkTransfer is a Python program that keeps a fixed number of packets from node3 in flight, as a TCP transfer would.
+// The program takes the number of packets as its argument. Each packet takes 1 ms to pass the rate limit that slowPort
+// sets up.
 const bulkTransfer = `
 import socket, sys
 SO_SNDBUFFORCE, SO_RCVBUFFORCE = 32, 33

@@ -105,7 +105,7 @@ func TestManualUnfencingDoesNotGiveDisksToRunningOldCopy(t *testing.T) {
 		c.pause(10 * time.Second)
 		t.Log(c.try(1, "crm_mon -1"))
 		if faulty {
-			t.Log(c.try(1, "stonith_admin --unfence node3")) // A refusal would be safe.
+			t.Log(c.try(1, "stonith_admin --unfence node3")) // The test also passes if the request is refused.
 		}
 		c.checkOldCopyStaysCutOff()
 	})
@@ -148,7 +148,7 @@ func TestManualSCSIUnfencingDoesNotGiveDiskToRunningOldCopy(t *testing.T) {
 		t.Log(c.try(1, "crm_mon -1"))
 		t.Log(c.try(1, "stonith_admin --readiness"))
 		if faulty {
-			t.Log(c.try(1, "stonith_admin --unfence node3")) // A refusal would be safe.
+			t.Log(c.try(1, "stonith_admin --unfence node3")) // The test also passes if the request is refused.
 		}
 		c.checkTakeoverFollowsRevocation()
 	})
@@ -195,7 +195,7 @@ func TestManualUnfencingDoesNotGiveDisksToStoppingOldCopy(t *testing.T) {
 		resumeNode3(c)
 		c.awaitText("actions.log", "stop node3")
 		if faulty {
-			t.Log(c.try(1, "stonith_admin --unfence node3")) // A refusal would be safe.
+			t.Log(c.try(1, "stonith_admin --unfence node3")) // The test also passes if the request is refused.
 		}
 		c.checkOldCopyStaysCutOff()
 	})

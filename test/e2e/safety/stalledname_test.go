@@ -17,7 +17,8 @@ import (
 // right moment. The token timeout must be long enough that node3 stays in the ring.
 func (c *cluster) restartCIBDaemonDuringStall(long bool) {
 	c.signal(3, "cibd", syscall.SIGTERM)
-	c.signalProcesses(3, "messagingd", syscall.SIGSTOP) // The request to join the group waits in the socket.
+	// While messagingd is suspended, cibd's request to join the CPG group stays unread in the socket.
+	c.signalProcesses(3, "messagingd", syscall.SIGSTOP)
 	c.startDaemons(3, "cibd")
 	c.pause(600 * time.Millisecond)
 	c.signalProcesses(3, "cibd", syscall.SIGSTOP)

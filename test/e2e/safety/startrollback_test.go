@@ -164,10 +164,9 @@ func TestNoRollbackOnRemoteNodeInMaintenance(t *testing.T) {
 	}
 }
 
-// This test checks that the DC waits for the stop that undoes the interrupted start of a clone
-// instance. With notifications, a notify action would be queued behind that stop, and the DC
-// would wait for that action anyway. The clone in this test has no notifications, so the DC
-// must wait for the stop itself.
+// This test checks that the DC waits for the stop that undoes the interrupted start of a clone instance. The clone has
+// no notifications, because they would hide the bug: a notify action is queued behind the stop, so a DC that waits for
+// the notify action also waits for the stop.
 func TestDCWaitsForRollbackOfCloneWithoutNotifications(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"old", "new"} {

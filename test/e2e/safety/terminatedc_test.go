@@ -31,7 +31,7 @@ func TestTerminateAttributeFencesDCDuringShutdown(t *testing.T) {
 	c.awaitCreation("ran-stop-node1")
 	c.run(2, "crm_attribute -N node1 -n terminate -v true -l reboot")
 	c.awaitText("fencing.log", "fenced")
-	c.powerOff(1) // The device only records its calls.
+	c.powerOff(1) // The fake fence device only logs its calls, so the test has to cut the power.
 	lab.Until(t, limit, "the service starts on node2", c.fileContains("actions.log", "start node2"))
 	c.pause(5 * time.Second)
 	if c.fencings() != 1 {

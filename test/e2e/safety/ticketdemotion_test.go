@@ -5,10 +5,9 @@ package safety
 
 import "testing"
 
-// This test checks that revoking a ticket with loss-policy=fence gets node3 fenced if its
-// instance is still promoted, even after a failed demotion. When the ticket is revoked, the
-// demotion has failed and a slow stop is running. In the control case, the demotion is still
-// running. Node3 must be fenced in both cases.
+// This test revokes a ticket with loss-policy=fence while a clone instance on node3 is still promoted. A failed
+// demotion must not exempt node3 from fencing. When the ticket is revoked, the demotion has failed and a slow stop is
+// running. In the control case, the demotion is still running. Node3 must be fenced in both cases.
 func TestRevokedTicketFencesAfterFailedDemotion(t *testing.T) {
 	script := func(fault, moment string) string {
 		return tracedService + "|crm_ticket -t site --grant --force|load " +

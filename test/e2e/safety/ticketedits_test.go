@@ -22,7 +22,9 @@ func chainCluster(t *testing.T, order string) *cluster {
 		order += fmt.Sprintf("\nprimitive %s ocf:test:service params mark=%[1]s", id)
 	}
 	c.loadConfig(1, order)
-	c.awaitIdle(1) // Callers rewrite the agent, which would fail a running probe.
+	// Wait for the probes to finish. Callers rewrite the agent's script, and a probe that was still running would then
+	// fail.
+	c.awaitIdle(1)
 	return c
 }
 
@@ -81,9 +83,9 @@ func TestRollbackDoesNotCreateUnintendedOrder(t *testing.T) {
 	})
 }
 
-// This test checks that the cluster still recovers a service if a granted ticket has the same ID as a rule that
-// two constraints share. The configuration also has a location constraint with two rules, which makes the
-// scheduler transform the CIB. The duplicate ID must not make that transformation fail.
+// This test checks that a duplicate ID does not prevent the recovery of a service. Two constraints share a rule, and a
+// granted ticket has the same ID as that rule. The configuration also has a location constraint with two rules, which
+// makes the scheduler transform the CIB. The duplicate ID must not make that transformation fail.
 func TestRecoveryWorksWhenTicketAndRuleShareID(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)

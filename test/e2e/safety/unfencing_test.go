@@ -50,7 +50,7 @@ func TestInquorateNodeDoesNotUnfenceItself(t *testing.T) {
 	c.awaitIdle(1)
 	before := c.read("fencing.log")
 
-	c.start(3) // still without a network
+	c.start(3) // node3 is still disconnected from the network
 	c.pause(28 * time.Second)
 	after := strings.TrimPrefix(c.read("fencing.log"), before)
 	if strings.Contains(after, "on node3") && strings.Contains(after, "active-node3") {

@@ -36,7 +36,7 @@ func TestInstanceStaysPromotedIfControllerMissesFailedStop(t *testing.T) {
 				c.write("resume", 0o644, "")
 				c.awaitCreation("stop-has-failed")
 				if crashes {
-					c.pause(500 * time.Millisecond) // The executor stores the result meanwhile.
+					c.pause(500 * time.Millisecond) // Give the executor time to store the result of the stop.
 					c.signalDaemonOfNode3("crmd", syscall.SIGKILL)
 				}
 				c.awaitOutput(1, "crm_mon -1", tc.status)

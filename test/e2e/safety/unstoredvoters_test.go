@@ -12,11 +12,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that a cluster that has grown from one node to three refuses CIB writes until node1, the
-// original node, has stored the new node list. The disk of node1 is broken while node2 and node3 are added, so the
-// CIB on that disk lists only node1. If node1 restarted from that CIB, it would consider itself a majority. After
-// the disk is repaired, writes must succeed again. In the control case, the disk breaks only after node1 has
-// stored the new list.
+// This test grows a cluster from one node to three. The cluster must refuse CIB writes until node1, the original node,
+// has stored the new node list. The disk of node1 is broken while node2 and node3 are added, so the CIB on that disk
+// lists only node1. If node1 restarted from that CIB, it would consider itself a majority. After the disk is repaired,
+// writes must succeed again. In the control case, the disk breaks only after node1 has stored the new list.
 func TestWritesAreRefusedUntilNewNodeListIsStored(t *testing.T) {
 	withControl(t, func(t *testing.T, failsBefore bool) {
 		const conf, dir = "/etc/corosync/corosync.conf", "node1/var/lib/pacemaker/cib"
@@ -31,7 +30,8 @@ func TestWritesAreRefusedUntilNewNodeListIsStored(t *testing.T) {
 		c.awaitOnline(1)
 		c.loadConfig(1, fenceDevice+service+"\nproperty dc-deadtime=3s")
 		c.awaitService(1)
-		breakDisk := func() { // The stored files stay as they are, as on a file system that has become read-only.
+		// breakDisk keeps the stored CIB files from being updated, as if their file system had become read-only.
+		breakDisk := func() {
 			c.check(os.Rename(c.path(dir), c.path(dir+".kept")))
 			c.write(dir, 0o600, "")
 		}

@@ -57,10 +57,10 @@ func TestConcurrentEditsOfFirstAndThenDoNotCreateUnintendedOrder(t *testing.T) {
 	})
 }
 
-// This test checks that a group can be renamed while an unconfirmed commit that changed the
-// group's order constraint is pending. The commit that renames the group also adds an
-// unrelated order constraint. The cluster must not mistake the new constraint for a copy of
-// the changed one and refuse the commit. The control case only renames the group.
+// This test checks that a group can be renamed while an earlier commit is waiting for confirmation. The earlier commit
+// has changed the group's order constraint. The second commit renames the group, and also adds an unrelated order
+// constraint. The cluster must accept the second commit, and must not mistake the new constraint for a copy of the
+// changed constraint. The control case only renames the group.
 func TestGroupCanBeRenamedWhileOrderChangeIsUnconfirmed(t *testing.T) {
 	withControl(t, func(t *testing.T, addsOrder bool) {
 		c := editableChain(t, "group g a d\norder o Mandatory: c g")
