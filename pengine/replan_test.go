@@ -78,7 +78,8 @@ func (d *simulatedDC) begin(res *sched.Result) {
 		}
 		for id, a := range d.inFlight {
 			if !slices.ContainsFunc(plan.Running, func(r replan.Moved) bool { return r.Former == id }) {
-				d.t.Fatalf("the plan omits %s on %s (%d), which is running: %v %v %v\n%s\n%s", a.OperationKey, a.OnNode, id, plan.Held, plan.Again, plan.Running, graph.Marshal(res.Graph), strings.Join(d.trace(), "\n"))
+				d.t.Fatalf("the plan omits %s on %s (%d), which is running: %v %v %v\n%s\n%s", a.OperationKey, a.OnNode,
+					id, plan.Held, plan.Again, plan.Running, graph.Marshal(res.Graph), strings.Join(d.trace(), "\n"))
 			}
 		}
 		d.inFlight, d.keys = flight, keys

@@ -89,7 +89,12 @@ func TestReplanDuringEachKindOfAction(t *testing.T) {
 		"a move":         {first: ban("a", "node1"), running: "a_stop_0@node1"},
 		"a migrate_to":   {first: all(meta("a", "allow-migrate", "true"), ban("a", "node1")), running: "a_migrate_to_0@node1"},
 		"a migrate_from": {first: all(meta("a", "allow-migrate", "true"), ban("a", "node1")), running: "a_migrate_from_0@node2"},
-		"a promotion":    {resources: fmt.Sprintf(promotable, false, dummy("a")) + dummy("b"), constraints: afterPromotion, first: promotionScore("node1", "10"), running: "a_promote_0@node1"},
+		"a promotion": {
+			resources:   fmt.Sprintf(promotable, false, dummy("a")) + dummy("b"),
+			constraints: afterPromotion,
+			first:       promotionScore("node1", "10"),
+			running:     "a_promote_0@node1",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if tc.resources == "" {
@@ -184,8 +189,9 @@ func TestNewDCWaitsForPendingOperations(t *testing.T) {
 			first: meta("a", "target-role", "Stopped"), running: "a_stop_0@node1", event: meta("a", "target-role", "Started"), waitsFor: "a_start_0",
 		},
 		"a promotion": {
-			resources: fmt.Sprintf(promotable, false, dummy("a")) + dummy("b"), constraints: `<rsc_order id="o" first="c" first-action="promote" then="b" then-action="start"/>`,
-			first: promotionScore("node1", "10"), running: "a_promote_0@node1", waitsFor: "c_promoted_0",
+			resources:   fmt.Sprintf(promotable, false, dummy("a")) + dummy("b"),
+			constraints: `<rsc_order id="o" first="c" first-action="promote" then="b" then-action="start"/>`,
+			first:       promotionScore("node1", "10"), running: "a_promote_0@node1", waitsFor: "c_promoted_0",
 		},
 	} {
 		d := &simulatedDC{t: t, root: smallCluster(t, tc.resources, tc.constraints)}

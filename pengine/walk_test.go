@@ -216,7 +216,12 @@ func (w *walk) check(a *graph.Action) error {
 
 // execute executes an action. The action fails if the argument bad is true.
 func (w *walk) execute(a *graph.Action, bad bool) {
-	run := simulate.Run{CIB: w.root, Cluster: w.c, Now: testTime, Graph: &graph.Graph{Attributes: w.g.Attributes, Synapses: []*graph.Synapse{{Actions: []*graph.Action{a}}}}}
+	run := simulate.Run{
+		CIB:     w.root,
+		Cluster: w.c,
+		Now:     testTime,
+		Graph:   &graph.Graph{Attributes: w.g.Attributes, Synapses: []*graph.Synapse{{Actions: []*graph.Action{a}}}},
+	}
 	if bad {
 		interval, _ := strconv.ParseUint(a.Attr("CRM_meta_interval"), 10, 32)
 		run.Failures = []string{graph.OpKey(a.Primitive.ID, a.Operation, uint(interval)) + "@" + a.OnNode + "=1"}
@@ -330,7 +335,8 @@ func (w *walk) applyOperation(a *graph.Action, r *status.Resource, bad bool) {
 		w.unsure[placement{p.rsc, a.Attr("CRM_meta_migrate_target")}] = true
 	case "migrate_from":
 		delete(w.unsure, p)
-		w.unsure[placement{p.rsc, a.Attr("CRM_meta_migrate_source")}] = true // until the source has stopped the resource
+		// The resource may be active on the migration's source node until it has been stopped there.
+		w.unsure[placement{p.rsc, a.Attr("CRM_meta_migrate_source")}] = true
 		w.roles[p] = status.RoleStarted
 		delete(w.roles, placement{p.rsc, a.Attr("CRM_meta_migrate_source")})
 	case "promote":

@@ -89,10 +89,10 @@ func (l *Ledger) Find(key graph.Key) (id int, ok bool) {
 	return id, ok
 }
 
-// Ended records the result of an action, and reports whether the DC must run the scheduler
-// again. A plan omits new actions for a set of related resources while the set has unfinished
-// actions from an earlier transition. Ended returns true when the last of those unfinished
-// actions ends. If the action was never fired, Ended records it as failed.
+// Ended records the result of an action, and reports whether the DC must run the scheduler again. While a set of
+// related resources has unfinished actions from an earlier transition, the plan contains no new actions for that set.
+// Ended returns true when the last unfinished action of such a set ends, because the set's new actions can then be
+// planned. If the action was never fired, Ended records it as failed.
 func (l *Ledger) Ended(id int, failed bool) (again bool) {
 	a := l.acts[id]
 	if a == nil || a.state >= Done {

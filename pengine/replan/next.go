@@ -83,8 +83,8 @@ type planner struct {
 	blocked        map[string]bool                  // the sets of related resources that get no new actions
 	blockedNodes   map[string]bool                  // nodes whose fencing or shutdown is in progress but not in the new graph
 	again          bool
-	// migrationNodes is the set of nodes that are the source or the target of a running migration. It covers only
-	// the migrations that the new graph does not take over.
+	// migrationNodes holds the source and target nodes of some running migrations. A migration is included only if the
+	// new graph does not take it over from the previous transition.
 	migrationNodes map[string]bool
 }
 
@@ -132,10 +132,9 @@ func (n *planner) findBlockedSets() {
 		}
 	}
 	for _, a := range begun {
-		// The new graph cannot take over a running action if it orders that action after
-		// another action that has not finished. According to the new graph, the running action
-		// began too early. Fencing is an exception, because fencing a node earlier than
-		// planned does no harm.
+		// Suppose that action B is already running, but the new graph orders B after an unfinished action A. According
+		// to the new graph, B began too early, so the new graph cannot take B over. Fencing is an exception, because
+		// fencing a node earlier than planned does no harm.
 		if !isFencing(a) && !n.areInputsSatisfied(n.synapse[a.ID], map[int]bool{}) {
 			n.block(n.counterparts[a.ID])
 		}
@@ -245,9 +244,9 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		return n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) && n.isCarriedOver(o) }) ||
 			n.isReconnecting(a.OnNode)
 	case isProbe(a) && n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) }):
-		// The node has rejoined the cluster while a fencing action against it is still running, so the node might
-		// go down at any moment. Do not delay the probes, which show what resources run on the node. If the node
-		// went down without having been probed, the DC would have to fence it a second time.
+		// The node has rejoined the cluster while a fencing action against it is still running, so the node might go
+		// down at any moment. Do not delay the node's probes, which show what resources run on the node. If the node
+		// goes down before it has been probed, the DC has to fence it a second time.
 		return n.isBlocked(a)
 	case isProbe(a) && a.RouterNode != "" && a.RouterNode != a.OnNode:
 		// Probe a remote node as early as possible. If the connection to the remote node were lost before the
@@ -276,11 +275,10 @@ func (n *planner) mustArrivalWait(to *graph.Action) bool {
 	return from != nil && n.mustWait(from)
 }
 
-// isReconnecting reports whether the cluster is reconnecting to a remote node in a way that
-// the new graph does not expect. That is the case if the node's connection resource is running
-// a migrate_from that the new graph does not take over. A migrate_from that finished while the
-// scheduler was running counts too. The scheduler considers the remote node unreachable in
-// this situation, although the connection is about to be restored.
+// isReconnecting reports whether the cluster is restoring the connection to a remote node, although the new graph does
+// not expect that. This is the case if a migrate_from of the node's connection resource is running and is not part of
+// the new graph. A migrate_from that finished while the scheduler was running counts too. The scheduler considers the
+// remote node unreachable in this situation, although the connection is about to be restored.
 func (n *planner) isReconnecting(node string) bool {
 	for _, a := range n.l.acts {
 		isArrival := a.src.Operation == "migrate_from" && a.src.OfConnection() && a.src.Primitive.ID == node

@@ -42,7 +42,8 @@ func TestSetsOfRelatedResources(t *testing.T) {
 		{"utilization from a template", `<nvpair id="o1" name="placement-strategy" value="balanced"/>`, "", "", "h", "big", true},
 		{"a resource that is not configured", "", "", "", "gone", "a", false},
 	} {
-		cib, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="p">` + tc.options + `</cluster_property_set></crm_config><resources>` + resources +
+		cib, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="p">` +
+			tc.options + `</cluster_property_set></crm_config><resources>` + resources +
 			`</resources><constraints>` + tc.constraints + `</constraints><tags>` + tc.tags + `</tags></configuration></cib>`))
 		if err != nil {
 			t.Fatal(err)

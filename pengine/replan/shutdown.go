@@ -9,10 +9,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// ShutDownAfterProbes makes the shutdown of each node in g wait for the probes on that
-// node. The scheduler, like Pacemaker's, assumes that a resource that has not been probed
-// is stopped. Without this ordering, a node could shut down during a probe, leave the
-// resource running, and still be considered cleanly shut down.
+// ShutDownAfterProbes makes the shutdown of each node in g wait for the probes on that node. The scheduler, like
+// Pacemaker's, treats an unprobed resource as stopped. Without this ordering, a node could shut down before a probe has
+// found a running resource. The resource would keep running, but the shutdown would still count as clean.
 func ShutDownAfterProbes(g *graph.Graph) {
 	shutdowns := map[string]*graph.Synapse{}
 	for _, s := range g.Synapses {

@@ -19,9 +19,9 @@ ran n2 p monitor rc=7 target=7
 xml nodes <node id="far" uname="far" type="remote"/>
 `
 	const state = `xml status <node_state id="far" uname="far" remote_node="true" `
-	// Add a second remote connection on n1, so that n1 and n2 have the same number of
-	// resources without counting the connection "far". If "far" counts as load on n1, resource
-	// "p" moves to n2. Otherwise, "p" stays on n1.
+	// Add a second remote connection on n1. Apart from the connection "far", n1 and n2 then run the same number of
+	// resources. Resource "p" moves to n2 if the scheduler counts "far" among the resources of n1. Otherwise, "p" stays
+	// on n1.
 	const second = "\nprimitive other ocf:pacemaker:remote\nlocation second other n1 100\nran n1 other start\nlocation ban2 p other -INFINITY"
 	t.Run("the remote node is down", func(t *testing.T) {
 		w := scheduleOnTwoNodes(t, "", config+state+`in_ccm="false" absent="true" node_fenced="1"/>`+second)

@@ -64,7 +64,7 @@ type action struct {
 	s          *scheduler
 	rsc        *rsc
 	node       *node
-	router     *node // the cluster node that forwards the action, if its node's connection changes
+	router     *node // the cluster node that forwards the action while a remote connection changes
 	task       string
 	cancelTask string
 	key        string
@@ -373,7 +373,8 @@ func (s *scheduler) updateRunnable(a *action) {
 		}
 	default:
 		switch s.quorumPolicy(r) {
-		case status.NoQuorumStop, status.NoQuorumFence: // the second applies to a node that is spared from fencing
+		// With no-quorum-policy=fence, a node that is exempt from fencing behaves as with "stop".
+		case status.NoQuorumStop, status.NoQuorumFence:
 			a.clear(runnable)
 			a.setReason("no quorum", true)
 		case status.NoQuorumFreeze:
@@ -431,7 +432,9 @@ func (s *scheduler) newEdge(a *action, rel relation) *orderingEdge {
 // history.
 func (s *scheduler) processIntents() {
 	list := s.c.Intents
-	s.c.Intents = nil // processing an intent may add new ones, which a nested call handles
+	// Processing an intent can add new intents. Clear the list, so that a nested call of this method handles only the
+	// new intents.
+	s.c.Intents = nil
 	for _, i := range list {
 		r := s.of[i.Rsc]
 		unmanaged := i.Managed && !r.Is(status.Managed)

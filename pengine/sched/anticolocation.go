@@ -16,8 +16,8 @@ import (
 // cluster, the primary is therefore neither started nor promoted on the node of such a
 // dependent. A primary that is already running on that node stays there.
 
-// avoidImmovableDependents bans r from each node that runs a resource which is anti-colocated
-// with r and cannot be moved. It does the same for the descendants of r.
+// avoidImmovableDependents enforces the mandatory anti-colocations in which r is the primary resource. If the dependent
+// resource cannot be moved, the method bans r from the dependent's nodes. It does the same for the descendants of r.
 func (r *rsc) avoidImmovableDependents() {
 	for _, k := range r.children {
 		k.avoidImmovableDependents()
@@ -57,9 +57,9 @@ func (r *rsc) isPromotionExcluded(n *node) bool {
 	return false
 }
 
-// excludedNodes returns the nodes that the primary resource of a mandatory anti-colocation
-// must avoid. These are the nodes on which the dependent resource is active and cannot be
-// moved, and all nodes with the same value of the colocation's node attribute.
+// excludedNodes returns the nodes that the primary resource of a mandatory anti-colocation must avoid. If the dependent
+// resource cannot be moved, these are the nodes on which it is active. The result also includes every node that has the
+// same value of the colocation's node attribute as one of those nodes.
 func (c *colocation) excludedNodes() (excluded []*node) {
 	s := c.primary.s
 	if c.score > -infinity || !s.c.IsRunByQuorate() || c.dependent.Top(true) == c.primary.Top(true) {
@@ -88,7 +88,8 @@ func (r *rsc) isImmovableIn(role status.Role) bool {
 	switch {
 	case r.Is(status.Managed), r.Is(status.Failed) && !r.Is(status.Blocked):
 		return false
-	case r.Is(status.IsConnection) && r.InBundle(): // The connection may run on another node than its replica.
+	// Ignore a bundle replica's connection resource, which can run on a different node than the replica.
+	case r.Is(status.IsConnection) && r.InBundle():
 		return false
 	case !r.canHaveRole(role):
 		return false

@@ -112,7 +112,9 @@ func (r *rsc) handleUnassigned() {
 			a.clear(runnable)
 		default:
 			if a.task == taskCancel && r.Role == status.RolePromoted && r.s.c.IsRunByQuorate() {
-				continue // the demotion waits for this cancellation, and the stop waits for the demotion
+				// Keep the cancellation of this monitor. The instance's demotion waits for the cancellation, and its
+				// stop waits for the demotion.
+				continue
 			}
 			if v, has := a.meta.lookup("interval"); has && v != "0" && a.meta.get("op_target_rc") != "7" {
 				a.clear(runnable)

@@ -112,12 +112,13 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 //   - An asymmetrical order blocks the action.
 //   - An earlier scheduling round found the action to be unsafe.
 //
-// The caller keeps the prerequisites of these primitives running. To let prerequisites stop
-// when they must, the actions on unreachable nodes are left out in two cases:
+// The caller keeps the prerequisites of these primitives running. In two cases, however, the prerequisites must stop
+// even if a dependent is on an unreachable node. In these cases, the result omits the stops and demotions on
+// unreachable nodes:
 //
-//   - The local partition has no quorum and must stop its resources. Nearly every
-//     clone then has an instance on an unreachable node. The prerequisites of those
-//     clones would keep running here while the partition with quorum starts them too.
+//   - The local partition has no quorum and must stop its resources. Nearly every clone then has an instance on an
+//     unreachable node. If the prerequisites of those clones kept running in the local partition, they would be active
+//     twice, because the partition with quorum starts them too.
 //   - A prerequisite has lost its ticket and must be stopped or demoted.
 func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 	h := &roleHolds{causes: map[heldRole]*action{}}
@@ -208,8 +209,9 @@ func (o *ordering) followsEnding() bool {
 		o.first.Top(true) != o.then.Top(true) && endsRole(taskOf(o.firstAction, o.firstKey))
 }
 
-// addPrerequisites takes a stop or demotion that must not run. It finds the stops and demotions that are ordered
-// after that action, and records that they must not run either.
+// addPrerequisites protects the prerequisites of a resource that cannot be stopped or demoted. The first argument
+// identifies the blocked stop or demotion. The method finds the stops and demotions that are ordered after the blocked
+// action, and blocks them too.
 func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRole) {
 	r, cause := held.rsc, h.causes[held]
 	if g := r.parent; g.isVariant(status.Group) && g.Ordered {
@@ -231,10 +233,10 @@ func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRo
 	}
 }
 
-// instancesNeededBy returns the instances of r that a dependent primitive needs, and that must
-// therefore not be stopped or demoted. Normally these are the instances on the dependent's
-// host. If the transition would leave fewer than clone-min instances in the needed role, the
-// result is all instances. Without clone-min, the minimum is one instance.
+// instancesNeededBy returns those instances of the prerequisite r that a dependent primitive needs. The cluster must
+// not stop or demote these instances. Normally these are the instances on the dependent's host. If the transition would
+// leave fewer than clone-min instances in the needed role, the result is all instances. Without clone-min, the minimum
+// is one instance.
 func (r *rsc) instancesNeededBy(dependent *rsc, task string) []*rsc {
 	if r.Variant < status.Clone {
 		return []*rsc{r}
@@ -322,8 +324,8 @@ func (held heldRole) blockReplacements(cause *action) (changed bool) {
 // cannot be stopped or demoted. It blocks the start or promotion of B, and reports whether it
 // has blocked any action.
 //
-// There is one exception. If A is kept running only because a blocked resource depends on it,
-// and no stop or demotion of A is scheduled, B is not blocked.
+// There is one exception: B is not blocked if A was going to keep its role anyway. That is the case if no stop or
+// demotion of A is scheduled, and A is protected only because it is the prerequisite of a blocked resource.
 func (held heldRole) blockSuccessors(cause *action, orders map[heldRole][]heldRole) (changed bool) {
 	r := held.rsc
 	if r != cause.rsc && !slices.ContainsFunc(r.findTask(held.task, nil, false), func(a *action) bool { return !a.is(optional) }) {

@@ -155,8 +155,9 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 	if rep.child == nil {
 		return
 	}
-	// Do not assign an instance to a replica whose guest node has failed to start and is still offline. The
-	// instance would wait for the guest node, and that would delay the promotion of the other instances.
+	// Do not assign an instance to a replica whose guest node has failed to start and is still offline. Such an
+	// instance cannot start until the guest node is online, and the promotion of the bundle's other instances would
+	// have to wait for that start.
 	isFailing := rep.Node != nil && !rep.Node.Online && rep.Node.AwaitsConnection()
 	for _, a := range rep.child.allowed.list() {
 		if a.node != rep.Node || isFailing {

@@ -18,13 +18,12 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 	}
 	parts := b.bundle.containers()
 	if k := b.bundle.child; k != nil && (a.task == taskStop || a.task == taskStopped) && b.s.c.IsRunByQuorate() {
-		// An instance of the bundle's primitive might be running outside the replicas, for example directly on a
-		// host. Count the stop of that instance as a part of the bundle's stop.
+		// An instance of the bundle's primitive might be running outside the replicas, for example directly on a host.
+		// The bundle's stop is not complete until that instance has stopped too.
 		parts = slices.Concat(parts, slices.DeleteFunc(slices.Clone(k.children), func(r *rsc) bool { return !r.Is(status.Removed) }))
-		// Also count the stop of a managed instance that runs in an unmanaged container.
-		// Normally only the container's stop is counted, because it implies the instance's
-		// stop. An unmanaged container is never stopped, so the instance's own stop has to be
-		// counted.
+		// The bundle's stop must also wait for a managed instance that runs in an unmanaged container. Normally the
+		// bundle waits only for its containers, because stopping a container also stops the instance inside. The
+		// cluster never stops an unmanaged container, so the bundle has to wait for the instance's own stop instead.
 		for _, rep := range b.bundle.replicas {
 			if !rep.container.Is(status.Managed) && rep.child.Is(status.Managed) {
 				parts = append(parts, rep.child)
@@ -165,11 +164,11 @@ func (b bundleVariant) createProbe(n *node) bool {
 		if probe := rep.remote.latestAction(rep.remote.key(taskMonitor), "", n); probe != nil {
 			any = true
 			if rep.remote.isReportedBy(n) {
-				// The replica's connection resource has no history on this node, but the node
-				// reports that the connection might still be active. Probe the connection at
-				// once, without waiting for the container. If the probe waited, the scheduler
-				// could run between the two probes. It would see a running container without a
-				// connection, and would fence the replica as lost.
+				// The replica's connection resource has no history on this node, but the node reports that the
+				// connection might still be active. Probe the connection at once, without waiting for the container.
+				// Otherwise the scheduler could run after the container's probe but before the connection's probe. The
+				// scheduler would then see a running container without a connection, and would fence the replica as
+				// lost.
 				continue
 			}
 			b.s.addOrdering(ordering{

@@ -27,7 +27,10 @@ func TestCancellationDoesNotOverlapWithChangeOfRemoteConnection(t *testing.T) {
 	} {
 		for _, conn := range []string{"", " meta.allow-migrate=false"} {
 			for _, fencing := range []string{"true", "false"} {
-				for _, clone := range []string{"meta.target-role=Unpromoted", "meta.target-role=Unpromoted meta.notify=true", "meta.target-role=Stopped meta.notify=true"} {
+				for _, clone := range []string{
+					"meta.target-role=Unpromoted", "meta.target-role=Unpromoted meta.notify=true",
+					"meta.target-role=Stopped meta.notify=true",
+				} {
 					for _, extra := range []string{"", "primitive fresh\n", "primitive fresh\norder of fresh dbs then-action=promote\n"} {
 						name := strings.Join([]string{title, conn, fencing, clone, strings.ReplaceAll(extra, "\n", ";")}, "|")
 						w := scheduleOnTwoNodes(t, "", "option stonith-enabled="+fencing+`

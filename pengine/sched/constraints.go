@@ -261,8 +261,8 @@ type location struct {
 	probe status.ProbeMode
 	nodes []place
 	named []*node // the nodes that the constraint selects by name
-	// usesAttributes is true if the scores depend on node attributes, which might be missing after the CIB's
-	// status section has been lost.
+	// usesAttributes is true if the constraint's scores depend on node attributes. Those attributes might be missing
+	// after the CIB's status section has been lost.
 	usesAttributes bool
 }
 

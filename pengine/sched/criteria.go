@@ -139,7 +139,8 @@ func (r *rsc) applyShutdownLock() {
 		}
 	}
 	if n := r.LockNode; n != nil && n.Remote && (n.Connection == nil || n.Connection.Is(status.Removed)) && r.s.c.IsRunByQuorate() {
-		r.LockNode, r.LockTime = nil, time.Time{} // the node will not come back
+		// Drop the shutdown lock. The remote node was removed from the configuration, so it will never rejoin.
+		r.LockNode, r.LockTime = nil, time.Time{}
 	}
 	if r.LockNode == nil {
 		return

@@ -14,10 +14,10 @@ import (
 // can rejoin with its services still running. The node must not be unfenced until those services have stopped, and
 // stopping them might need an administrator's help.
 
-// avoidCutOffNodes keeps resources from moving to a node that was cut off from its disks and has not
-// been unfenced yet. Otherwise, a resource could be stopped for a move that never completes. A resource
-// that is already stopped may still be assigned to the node, unless the unfencing is known to be
-// blocked.
+// avoidCutOffNodes handles nodes that lost access to their disks through fencing and have not been unfenced yet. It
+// prevents running resources from moving to such a node. The unfencing might never succeed, so a resource could stop on
+// its old node and never start on the new one. A resource that is already stopped may still be assigned to the node,
+// unless the unfencing is known to be blocked.
 func (s *scheduler) avoidCutOffNodes() {
 	for _, n := range s.nodes {
 		if n.Standby || !s.isCutOff(n) {

@@ -56,10 +56,10 @@ func (a *action) removesRole() bool {
 	return (a.task == taskStop || a.task == taskDemote) && a.is(runnable) && a.rsc.losesRole(a.task)
 }
 
-// restartsBelow reports whether a promoted resource (the argument "dependent") temporarily
-// loses its prerequisite, which must be a clone or bundle. The receiver is the prerequisite's
-// stop or demotion. The result is true if the transition stops or demotes the prerequisite on
-// the dependent's host, and later promotes the dependent again.
+// restartsBelow reports whether the prerequisite of a promoted resource is interrupted on that resource's host. The
+// argument "dependent" is the promoted resource. The receiver is the stop or demotion of the prerequisite, which must
+// be a clone or bundle. The result is true if the transition stops or demotes the prerequisite on the dependent's host,
+// and later promotes the dependent again.
 func (a *action) restartsBelow(dependent *rsc) bool {
 	n := dependent.soleActiveNode()
 	if a.task != taskStop && a.task != taskDemote || !a.is(runnable) || a.rsc.Variant < status.Clone || n == nil {
@@ -149,10 +149,10 @@ func (a *action) restoresRoleFor(then *action) bool {
 	return false
 }
 
-// isSpareFor reports whether the receiver only starts or promotes extra instances of a
-// prerequisite, which a promoted dependent does not need. Starting or promoting a prerequisite
-// normally forces the dependent to be promoted again. That is unnecessary if the
-// prerequisite's other instances satisfy the order constraint throughout the transition. For
+// isSpareFor reports whether a promoted dependent can ignore the start or promotion of its prerequisite. The receiver
+// is that start or promotion. The dependent can ignore the action if it only adds further instances of the
+// prerequisite. Starting or promoting a prerequisite normally forces the dependent to be promoted again. That is
+// unnecessary if the prerequisite's other instances satisfy the order constraint throughout the transition. For
 // compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (a *action) isSpareFor(promotion *action) bool {
 	if promotion.task != taskPromote || promotion.rsc == nil || a.rsc == nil || a.rsc.Variant < status.Clone ||
@@ -183,10 +183,10 @@ func (a *action) needsLocalInstanceOf(first *action) bool {
 	return canInterleave(first, a) || a.rsc.mustRunWith(first.rsc)
 }
 
-// settleCollectiveOrders re-evaluates the mandatory orderings of groups, clones and bundles until no
-// more actions become required. This lets a restart propagate along a chain of orderings. Normal
-// propagation misses such restarts, because the flags of these resources' pseudo actions are computed
-// on demand.
+// settleCollectiveOrders re-evaluates the mandatory orderings of groups, clones and bundles until no more actions
+// become required. This lets a restart propagate along a chain of orderings. The normal propagation of action flags
+// misses such restarts. It runs when a stored flag changes, but the flags of a group's, clone's or bundle's pseudo
+// actions are computed on demand.
 func (s *scheduler) settleCollectiveOrders() {
 	for before := -1; s.c.IsRunByQuorate(); {
 		required := 0
@@ -320,8 +320,8 @@ func (a *action) replacesDemotion() bool {
 	return a.task == taskStop && a.rsc != nil && a.rsc.Is(status.DemoteFailed) && (!a.is(optional) || a.rsc.Is(status.Blocked))
 }
 
-// actionsAfterDemotionOf returns the actions that this ordering places after the demotion of an
-// instance. It omits the actions of the instance's own clone or bundle.
+// actionsAfterDemotionOf returns the actions that must wait for the demotion of a clone instance because of this
+// ordering. It omits the actions of the instance's own clone or bundle.
 func (o *ordering) actionsAfterDemotionOf(instance *rsc) []*action {
 	if o.first == nil || o.first != instance && !instance.hasAncestor(o.first) || !o.rel.is(relOrdered) {
 		return nil

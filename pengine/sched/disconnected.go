@@ -52,10 +52,10 @@ func (a *action) keepsRoleUnattended() bool {
 	return !r.Any(status.Managed|status.Failed) && r.PendingAction == "" && r.activeOn(a.node) && r.s.runsUnattended(a.node)
 }
 
-// mayLoseUnmanaged reports whether the unmanaged resources on node n might be down by the time
-// a dependent starts. That is the case if n is disconnected, or if n is a guest node whose
-// container stops. A clean disconnection counts as well, because a node that crashes or shuts
-// down during maintenance is also recorded as cleanly disconnected.
+// mayLoseUnmanaged reports whether the unmanaged resources on node n might be down by the time a dependent starts. That
+// is the case if n is disconnected, or if n is a guest node whose container stops. The result is true even if n was
+// disconnected cleanly. If a node crashes or shuts down during maintenance, the CIB also records that as a clean
+// disconnection.
 func (s *scheduler) mayLoseUnmanaged(n *node) bool { return s.lacksConnection(n) || s.endsGuest(n) }
 
 // withholdDependentsOfUnattended blocks each start or promotion that depends on an unmanaged resource, if that
@@ -86,10 +86,10 @@ func endingGuestWarning(n *node) string {
 		"because the unmanaged resource will stop together with that guest node"
 }
 
-// avoidEndingGuests bans a resource from a guest node if an earlier scheduling round has
-// blocked the resource's start there. Such a start is blocked if the guest's container stops,
-// which takes down an unmanaged prerequisite in the guest. The ban helps if the prerequisite
-// is a clone: the resource can then start at once on a node that runs another instance.
+// avoidEndingGuests bans a resource from a guest node if an earlier scheduling round has blocked the resource's start
+// there. This happens if the resource needs an unmanaged prerequisite in the guest, and the guest's container is going
+// to stop. The prerequisite then goes down with the container. If the prerequisite is a clone, the ban lets the
+// resource start at once on a node that runs another instance of the clone.
 func (s *scheduler) avoidEndingGuests() {
 	for _, n := range s.nodes {
 		if len(s.withheld) == 0 || !n.IsGuest() {
@@ -118,9 +118,10 @@ func (a *action) joinsUnmanagedOn(n *node) bool {
 	})
 }
 
-// pinWithheldResources keeps a healthy resource on its current node if an earlier scheduling round has blocked the
-// resource's start on another node. Otherwise, the attempt to move the resource would stop it without starting it
-// again. Clone instances are skipped, because their instance numbers can change between rounds.
+// pinWithheldResources cancels moves that cannot complete. If an earlier scheduling round has blocked a healthy
+// resource's start on another node, the method keeps the resource on its current node. Otherwise, the cluster would
+// stop the resource and then be unable to start it. Clone instances are skipped, because their instance numbers can
+// change between rounds.
 func (s *scheduler) pinWithheldResources() {
 	if len(s.withheld) == 0 {
 		return

@@ -257,8 +257,8 @@ func (s *scheduler) fenceAndShutDown() {
 // migration's source.
 //
 // Until the source node has been fenced, the migrating resource can still arrive on the target node. If the target
-// left the cluster before the source was fenced, the target would have to be fenced too. That would be impossible
-// with watchdog fencing, which cannot fence a node that has already shut down.
+// shuts down before that, it might be left running the resource, and so has to be fenced too. Watchdog fencing cannot
+// do that, because it does not work on a node that has already shut down.
 func (s *scheduler) holdMigrationTargets(managed bool) {
 	for _, n := range s.nodes {
 		for _, target := range n.MigratingTo {

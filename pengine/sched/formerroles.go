@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles a clone or bundle that is no longer configured as promotable but still has
-// a promoted instance. The scheduler demotes that instance. Order constraints refer to the
-// pseudo actions of the whole clone or bundle, so this file creates the pseudo actions for the
-// demotion. It deliberately creates none for promotion. They would make orderings on the
-// promotion appear satisfied, and the dependent resources would keep running.
+// This file handles a clone or bundle that is no longer configured as promotable but still has a promoted instance. The
+// scheduler demotes that instance. Order constraints refer to the pseudo actions of the whole clone or bundle, so this
+// file creates the pseudo actions for the demotion. The file deliberately creates no pseudo actions for promotion. With
+// such actions, an ordering on the promotion would appear to be satisfied, and its dependent resources would keep
+// running.
 
 // hasFormerRole reports whether a clone or bundle that is not promotable has a promoted instance.
 func (r *rsc) hasFormerRole() bool { return r.cannotBePromoted() && len(r.promotedParts()) > 0 }

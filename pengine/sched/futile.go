@@ -5,11 +5,11 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// futileActions holds the keys of actions that are required but can never take effect, and are
-// therefore planned again in every transition. In Pacemaker, such an action of an instance
-// makes the whole clone's action required, so the resources that are ordered after the clone
-// restart forever. This scheduler detects futile actions in one scheduling round, and treats
-// them as optional in the next round. Three kinds of action can be futile:
+// futileActions holds the keys of futile actions. An action is futile if it is required but can never take effect, so
+// that every transition plans it again. In Pacemaker, a futile action of one clone instance makes the corresponding
+// action of the whole clone required. Any resource that is ordered after the clone then restarts in every transition.
+// This scheduler detects futile actions in one scheduling round, and treats them as optional in the next round. Three
+// kinds of action can be futile:
 //
 //   - The start or promotion of a clone instance or of a part of a bundle, if the
 //     action was left out of the graph.
@@ -40,8 +40,8 @@ func (s *scheduler) updateFutileActions() (changed bool) {
 }
 
 // hasEffect reports whether the action really does something in the finished graph. For most actions, that just means
-// being in the graph. The pseudo action of an ordering with clone-min or require-all=false has an effect only if too
-// few prerequisites stay available.
+// being in the graph. An ordering with clone-min or require-all=false has a pseudo action that is treated differently.
+// That action has an effect only if the number of available prerequisites drops below the required minimum.
 func (a *action) hasEffect() bool {
 	if a.minRunnable > 0 {
 		return a.fallsBelowMinimum()

@@ -73,9 +73,9 @@ func (s *scheduler) stopOutsideGuestFirst(f *action) {
 			}
 		}
 	}
-	// Now that these orderings are removed, a group or clone might count as stopped while a
-	// part of it is still running in the guest. To be safe, make starts, promotions and
-	// migrations wait for the fencing.
+	// Without the orderings that were just removed, a group or clone might count as stopped while a part of it is still
+	// running in the guest. To be safe, make all starts, promotions and migrations wait for the fencing of the guest,
+	// unless the fencing itself waits for them.
 	earlier := s.predecessors(f)
 	for _, a := range s.actions {
 		if a.activates() && !earlier[a] {

@@ -63,9 +63,8 @@ func isDisconnectedGuest(n *node) bool {
 // A dependent is a resource that runs outside the guest and depends on a resource that might
 // be running inside.
 //
-// A dependent is omitted if an unprobed resource in the guest might in turn depend on it. Such
-// a dependent has to keep running until the guest's container has stopped; see
-// [scheduler.awaitHiddenDependents].
+// The result omits a dependent that is itself the prerequisite of an unprobed resource that might be in the guest. Such
+// a dependent has to keep running until the guest's container has stopped; see [scheduler.awaitHiddenDependents].
 func (s *scheduler) stopsOfGuestDependents(guest *node, needs requirements) (ends []*action) {
 	isInGuest := func(r *rsc) bool { return r.mayProvideServiceIn(guest) }
 	var outlasting []*rsc
@@ -107,9 +106,9 @@ func (r *rsc) mayProvideServiceIn(guest *node) bool {
 // to start or for the probes in that guest. It does the same for all stops and demotions that
 // are ordered before the receiver.
 //
-// The probes can be skipped because they would run only after the container has restarted, and
-// would therefore find no running resources. The wait for the connection can be skipped
-// because it is only a precaution; see [scheduler.breakConnectionCycles].
+// Waiting for the probes is pointless. They run only after the guest's container has restarted, so they cannot find any
+// running resource. The wait for the connection can be skipped because it is only a precaution; see
+// [scheduler.breakConnectionCycles].
 func (a *action) skipWaitsForGuest(guest *node, seen map[*action]bool) {
 	if seen[a] {
 		return

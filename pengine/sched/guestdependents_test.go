@@ -98,9 +98,12 @@ func TestRecoveryOfGuestIsNotDelayedByDependents(t *testing.T) {
 		ordered = disconnectedGuest + service + "order o p app\n"
 	)
 	for name, c := range map[string]struct{ n1, text, recovery string }{
-		"the host is lost":           {"lost", ordered, "stonith-n1-reboot@n1"},
-		"the guest does not answer":  {"", ordered + "ran n1 g start rc=1 type=remote", "vm_stop_0@n1"},
-		"the dependent is unmanaged": {"attr.standby=true", strings.Replace(ordered, "primitive app", "primitive app meta.is-managed=false", 1), "vm_stop_0@n1"},
+		"the host is lost":          {"lost", ordered, "stonith-n1-reboot@n1"},
+		"the guest does not answer": {"", ordered + "ran n1 g start rc=1 type=remote", "vm_stop_0@n1"},
+		"the dependent is unmanaged": {
+			"attr.standby=true", strings.Replace(ordered, "primitive app", "primitive app meta.is-managed=false", 1),
+			"vm_stop_0@n1",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := scheduleOnTwoNodes(t, c.n1, c.text)

@@ -32,7 +32,8 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 	}
 	proofs, possible := l.actionsProvingStopped()
 	if slices.ContainsFunc(l.ActiveOn, func(host *node) bool { return len(l.findTask(taskStop, host, true)) == 0 }) {
-		possible = false // The plan leaves the container running on that host.
+		// The transition does not stop the container on one of its hosts, so the guest will not go down.
+		possible = false
 	}
 	for _, host := range l.lostHosts() {
 		if s.c.CanFence(host) {
@@ -102,7 +103,8 @@ func (r *rsc) actionsProvingStopped() (proofs []*action, possible bool) {
 		case !n.Unclean:
 			proofs = append(proofs, r.findTask(taskMonitor, n, true)...)
 		case s.c.CanFence(n):
-			proofs = append(proofs, s.fenceOp(n, "", true, "", false)) // fenceAndShutDown decides whether it runs.
+			// Create the fencing action as optional. fenceAndShutDown decides later whether the node is really fenced.
+			proofs = append(proofs, s.fenceOp(n, "", true, "", false))
 		case s.c.Options.FencingEnabled:
 			possible = false
 		}
@@ -141,9 +143,9 @@ func (s *scheduler) awaitUnknownGuests() {
 		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.c.IsRunByQuorate() {
 			continue
 		}
-		// An administrator might have started the container by hand on a host where the container has not been
-		// probed. In that case, the guest's history and the record of its fencing are out of date. The DC deletes
-		// both if a probe finds the container running.
+		// An administrator might have started the container by hand on a host where the container has not been probed.
+		// In that case, the guest's history and the record of its fencing are out of date. The DC deletes the history
+		// and the fencing record if a probe finds the container running.
 		probes, _ := s.of[n.Connection.Launcher].actionsProvingStopped()
 		mayBeOutdated := slices.ContainsFunc(probes, (*action).isProbe)
 		if n.RemoteFenced && !mayBeOutdated {
@@ -258,10 +260,10 @@ func activationsOfUnprobed(list []*rsc, guest *node, mayBeOutdated bool, actions
 	return actions
 }
 
-// The activations method returns the actions that would start or promote a primitive. It includes the start
-// actions if the primitive is inactive, and the promote actions if the primitive is not promoted. For a failed
-// primitive, it always includes both kinds. The reason is that a failed probe makes a resource look active on a
-// node where the resource might never have run.
+// The activations method returns the actions that would start or promote a primitive. It includes the start actions if
+// the primitive is inactive, and the promote actions if the primitive is not promoted. For a failed primitive, it
+// always includes both kinds. The failure might be a failed probe, which makes the resource look active although it
+// might never have run.
 func (r *rsc) activations() (actions []*action) {
 	inDoubt := r.Is(status.Failed) && r.s.c.IsRunByQuorate()
 	if len(r.ActiveOn) == 0 || inDoubt {

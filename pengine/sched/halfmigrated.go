@@ -113,9 +113,9 @@ func (r *rsc) homeNode() *node {
 // relationAfter returns the ordering flags to use when this action is ordered after the action "first". It returns
 // rel unchanged, unless this action is the cleanup stop on the source of a completed migration.
 //
-// A migrated resource keeps running on its target, so the cleanup stop on the source must not force dependent
-// resources or later group members to stop. If the resource is a remote connection, that stop must not affect the
-// actions on the remote node either.
+// A migrated resource keeps running on the target node. Its cleanup stop on the source node must therefore not force
+// dependent resources or later group members to stop. If the migrated resource is a remote connection, the cleanup stop
+// must not affect the actions on the remote node either.
 func (a *action) relationAfter(first *action, rel relation) relation {
 	if !a.is(migrationAbort) || first.rsc == a.rsc || len(a.rsc.ActiveOn) == 0 || a.rsc.activeOn(a.node) || !a.s.c.IsRunByQuorate() {
 		return rel

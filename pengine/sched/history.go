@@ -148,7 +148,9 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 		}
 		hasDigests := func(later *etree.Element) bool { return status.StartedWith(later) != nil }
 		if status.HistoryInterval(op) == 0 && slices.ContainsFunc(ops[i+1:], hasDigests) {
-			continue // The later record may have replaced that of a later start.
+			// Skip this entry, because a later entry holds the digests of a start. That start may be newer than this
+			// entry.
+			continue
 		}
 		if started := status.StartedWith(op); started != nil {
 			op = started // compare with the start, because a promotion or demotion does not apply new parameters
@@ -274,7 +276,9 @@ func (r *rsc) reload(n *node) {
 	a.setReason("resource definition change", false)
 	beforeStop := relOrdered | relThenCancelsFirst
 	if r.s.c.IsRunByQuorate() {
-		beforeStop |= relIfOnSameNode // The final stop on the source of a finished migration leaves the resource running.
+		// Only a stop on the same node cancels the reload. The cleanup stop on the source of a finished migration does
+		// not, because the resource keeps running on the target.
+		beforeStop |= relIfOnSameNode
 	}
 	r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskStop), rel: beforeStop})
 	// For a CIB that comes from Pacemaker, behave like Pacemaker: a demotion cancels the

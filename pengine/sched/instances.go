@@ -448,7 +448,9 @@ func canInterleave(first, then *action) bool {
 		return false
 	}
 	if (first.task == taskPromote || first.task == taskPromoted) && first.rsc.cannotBePromoted() {
-		return false // No instance has a promotion to wait for, so the clone's unrunnable one must block the order.
+		// Do not interleave, because no instance has a promote action to wait for. The ordering must use the clone's
+		// own promote action, which is unrunnable and therefore blocks the dependent.
+		return false
 	}
 	r := then.rsc
 	if strings.HasSuffix(then.key, "_stop_0") || strings.HasSuffix(then.key, "_demote_0") {

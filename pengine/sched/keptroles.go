@@ -18,7 +18,8 @@ func (s *scheduler) monitorKeptRoles() {
 	if !s.c.IsRunByQuorate() {
 		return
 	}
-	for _, change := range s.actions { // The loop does not visit the actions that it creates.
+	// The loop body appends to s.actions. The loop does not visit the appended actions.
+	for _, change := range s.actions {
 		r, n := change.rsc, change.node
 		if change.task != taskPromote && change.task != taskDemote || !r.isVariant(status.Primitive) || n == nil {
 			continue
@@ -28,7 +29,9 @@ func (s *scheduler) monitorKeptRoles() {
 		}
 		switch last := cmp.Or(r.plannedAction(taskStart, n), r.plannedAction(taskStop, n), r.plannedAction(taskDemote, n)); {
 		case last != nil:
-			last.meta.set("replan", "true") // This action ends the monitors. The next plan starts the right ones.
+			// This action ends the resource's monitors. Run the scheduler again afterward, so that it starts the
+			// monitors for the role that the resource has by then.
+			last.meta.set("replan", "true")
 		case r.Any(status.Failed|status.Blocked|status.InMaintenance) || !r.activeOn(n):
 		case n.Remote && !s.canProbeAtOnce(n): // The node has no working connection.
 		case r.Role == status.RolePromoted:

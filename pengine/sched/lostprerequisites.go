@@ -51,7 +51,9 @@ func (s *scheduler) holdGains(dependent *rsc, task string, gains []*action, stay
 			if end.is(pseudo) || !end.belongsInGraph() || !end.interruptsResource() {
 				continue
 			}
-			earlier := s.predecessors(end) // Waiting for one of these would form a cycle.
+			// The dependent's stop or demotion waits for these actions. Making one of them wait for the stop or
+			// demotion would form a cycle.
+			earlier := s.predecessors(end)
 			for _, gain := range gains {
 				if !earlier[gain] && !gain.is(pseudo) && (!staysAvailable || end.isOnHostOf(gain)) {
 					order(end, gain, relOrdered)
@@ -79,10 +81,9 @@ func endingTask(task string) string {
 	return ""
 }
 
-// gainsOfRole returns the planned actions that give the resource's primitives a role that they
-// do not have yet. The argument task selects the role by naming the action that would end it.
-// For taskStop, the result is the starts of inactive primitives. For taskDemote, it is the
-// promotions of primitives that are not promoted.
+// gainsOfRole returns the planned actions that newly start or promote the resource's primitives. The argument task
+// selects between starts and promotions by naming the opposite action. For taskStop, the result is the starts of
+// inactive primitives. For taskDemote, it is the promotions of primitives that are not promoted.
 func (r *rsc) gainsOfRole(task string) (gains []*action) {
 	for _, instance := range r.roleHolders() {
 		for _, p := range instance.primitives() {
@@ -94,10 +95,9 @@ func (r *rsc) gainsOfRole(task string) (gains []*action) {
 	return slices.DeleteFunc(gains, func(a *action) bool { return !a.isRequired() || a.isFutile() })
 }
 
-// lacksRole reports whether a role is missing from the whole resource at some point in the
-// transition, because no instance has the role throughout. The role is Started if the task is
-// a stop, and Promoted if the task is a demotion. Unlike [rsc.losesRole], lacksRole needs no
-// stop or demotion as evidence, so it also works after an instance's history has been erased.
+// lacksRole reports whether no instance of the resource keeps a role throughout the transition. The role is Started if
+// the task is a stop, and Promoted if the task is a demotion. Unlike [rsc.losesRole], lacksRole needs no stop or
+// demotion as evidence, so it also works after an instance's history has been erased.
 func (r *rsc) lacksRole(task string) bool {
 	return !slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool {
 		keeps, _ := instance.roleChange(task)
@@ -105,8 +105,9 @@ func (r *rsc) lacksRole(task string) bool {
 	})
 }
 
-// regainsLostRole reports whether the resource lacks a role on all nodes (see [rsc.lacksRole]), and the transition
-// gives that role to an instance that does not have it yet.
+// regainsLostRole reports whether a resource is started or promoted again after a complete outage. Two conditions must
+// hold. First, no instance keeps the role throughout the transition (see [rsc.lacksRole]). Second, the transition gives
+// the role to an instance that does not have it yet.
 func (r *rsc) regainsLostRole(task string) bool {
 	return r.lacksRole(task) && len(r.gainsOfRole(task)) > 0
 }

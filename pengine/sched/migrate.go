@@ -15,10 +15,13 @@ import (
 // canMigrate reports whether the resource can be live-migrated.
 func (r *rsc) canMigrate(current *node) bool {
 	if r.Is(status.IsConnection) && current == r.HandedTo {
-		return false // an earlier migration of the connection to this node lost its source and never finished
+		// The connection's previous migration, to its current node, never finished because the source node was lost.
+		return false
 	}
 	if r.Role == status.RolePromoted && r.s.c.IsRunByQuorate() {
-		return false // The instance would arrive promoted, but the history of a migration does not record a role.
+		// A promoted instance must not migrate. It would still be promoted on the target, but the history entries of a
+		// migration do not record a role.
+		return false
 	}
 	if r.Is(status.Migratable) && r.isInClonedGroup() && r.s.c.IsRunByQuorate() {
 		// An interrupted migration would split one instance of the cloned group across two nodes, and the order of
@@ -31,7 +34,9 @@ func (r *rsc) canMigrate(current *node) bool {
 		return false
 	}
 	if r.mayBeCutOffOn(current) {
-		return false // The copy may be outdated, and it would regain the disks on the target.
+		// Fencing may have cut the current node off from its disks, so the running resource may have outdated state.
+		// After a migration, the resource could write that state to the disks from the target node.
+		return false
 	}
 	return !current.Unclean && !r.node().Unclean && !r.s.willGuestRestart(r.node()) && !r.replacesOtherInstance() &&
 		!slices.Contains(r.s.noMigration, r.ID)
@@ -85,7 +90,8 @@ func (r *rsc) needsRestartOn(n *node) bool {
 	}
 	op := ops[start]
 	for _, later := range ops[start:] {
-		op = cmp.Or(status.StartedWith(later), op) // The later record may have replaced that of a later start.
+		// A later entry may have overwritten the entry of a newer start. If so, use the parameters of that start.
+		op = cmp.Or(status.StartedWith(later), op)
 	}
 	d := c.CompareDigest(r.Resource, op, n)
 	if secure, has := document.Lookup(op, "op-secure-digest"); c.Sanitized && has && d.Same(secure, d.Secure) {
@@ -174,7 +180,9 @@ func (r *rsc) createMigrationActions(current *node) {
 		to.needs = start.needs
 		last = taskMigrateTo
 		if r.s.c.IsRunByQuorate() && !r.Is(status.IsConnection) {
-			r.orderAfterUnfencing(r.node(), to, relOrdered) // The start, which waits too, is only a pseudo action.
+			// Make the migration wait until the target has been unfenced. It is not enough that the start waits,
+			// because the start of a migrating resource is only a pseudo action.
+			r.orderAfterUnfencing(r.node(), to, relOrdered)
 		}
 	} else {
 		from.needs = start.needs
@@ -262,8 +270,8 @@ func (s *scheduler) orderMigrations(o *ordering) {
 		for _, m := range o.first.primitives() {
 			if m.MigrationTarget != nil {
 				// The migration of m, a group member or clone instance, has already begun and cannot be delayed.
-				// Apply the original ordering directly to m instead. A stop of the prerequisite can then cancel
-				// the migration.
+				// Instead of ordering the migration, apply the original ordering directly to m. The scheduler can then
+				// cancel the migration if the prerequisite stops.
 				orderTasks(m, t1, o.then, t2, o.rel)
 			} else {
 				orderMigrationsOf(m, t1, o.then, t2)

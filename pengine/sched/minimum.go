@@ -107,9 +107,9 @@ func (a *action) delayMigrations() {
 // its start or promotion is still pending.
 func (r *rsc) keepsRole(task string) bool {
 	isPending := func(p *rsc) bool {
-		// The StartPending flag also marks a resource that needs a restart because its agent
-		// has changed. An unmanaged resource is not restarted for that change, so ignore its
-		// flag.
+		// The StartPending flag usually means that a start is in progress. The flag is also set if a resource needs a
+		// restart because its agent has changed. The cluster does not restart an unmanaged resource for that reason, so
+		// ignore the flag in that case.
 		return p.Is(status.StartPending) && !p.hasUnknownDefinition() || task == taskDemote && p.Is(status.PromotePending)
 	}
 	return slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool {

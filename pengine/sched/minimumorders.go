@@ -64,7 +64,9 @@ func (s *scheduler) orderAfterMinInstances(
 // the resource "then". It also orders the receiver before any live migration that replaces that task.
 func (a *action) orderBefore(then *rsc, task string, rel relation) {
 	if !rel.is(relAsymmetric) || !a.s.c.IsRunByQuorate() {
-		rel |= relUnrunnableFirstBlocks // This also stops a running resource, which an asymmetrical order must not do.
+		// This flag also stops the "then" resource if it is already running. An asymmetrical order must not do that, so
+		// it does not get the flag.
+		rel |= relUnrunnableFirstBlocks
 	}
 	a.s.addOrdering(ordering{firstAction: a, then: then, thenKey: then.key(task), rel: rel})
 	if task != taskStart && task != taskStop || !a.s.c.IsRunByQuorate() {
@@ -75,11 +77,10 @@ func (a *action) orderBefore(then *rsc, task string, rel relation) {
 	}
 }
 
-// interleaveMinimumOrders applies interleave=true to some orderings between two clones whose
-// "first" clone has a clone-min. Normally clone-min disables interleaving, because clone-min
-// is typically used for clones that run on different nodes. This method restores interleaving
-// if mandatory colocations keep both clones on the same nodes. It must be called after all
-// constraints have been parsed.
+// interleaveMinimumOrders handles orderings between two clones in which the "first" clone has clone-min and the "then"
+// clone has interleave=true. Normally clone-min disables interleaving, because clone-min is typically used for clones
+// that run on different nodes. This method restores interleaving if mandatory colocations keep both clones on the same
+// nodes. It must be called after all constraints have been parsed.
 func (s *scheduler) interleaveMinimumOrders() {
 	for _, o := range s.minimumOrders {
 		if s.c.IsRunByQuorate() && o.first.cloneMin() > 0 && o.then.Variant >= status.Clone && value.True(o.then.Meta["interleave"]) &&

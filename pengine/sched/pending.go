@@ -32,8 +32,8 @@ func (s *scheduler) awaitPendingStarts() {
 	}
 }
 
-// keepFollowingPseudoActions takes an optional action and forces the pseudo actions that follow it into
-// the graph, as if the action were required.
+// keepFollowingPseudoActions adds to the graph the pseudo actions that are ordered after an optional action. These
+// pseudo actions are normally in the graph only if the action is required.
 func (s *scheduler) keepFollowingPseudoActions(a *action) {
 	for _, out := range a.after {
 		then := out.action

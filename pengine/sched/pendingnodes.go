@@ -48,7 +48,9 @@ func (s *scheduler) withholdForPendingNodes() bool {
 			s.withhold(r.promotionsOfClone(), warning)
 		}
 		if !r.Is(status.Managed) || n.Maintenance || s.stopsForLackOfQuorum() {
-			continue // in these cases, even an active resource would not keep its prerequisites running
+			// Do not block the stops of r's prerequisites. In these cases, the prerequisites would stop even if r were
+			// known to be active.
+			continue
 		}
 		if needs == nil {
 			needs = s.startRequirements()

@@ -153,10 +153,10 @@ func (s *scheduler) connectBeforeProbing() {
 		s.skipProbes(start, n, func(r *rsc) bool { return avoids(r, n) && (isIdle(n) || !r.mayHaveBeenAllowedOn(n, true)) })
 	})
 	forEachStuck(func(start *action, _ *node) { s.skipOptionalOrders(start) })
-	// As a last resort, stop waiting for more probes. On a node that is known to run nothing,
-	// any probe can be skipped. On other nodes, a negative score does not prove that a
-	// resource is not running. There, skip only the probes of the connection's own
-	// prerequisites, which banPrerequisites has banned from the node.
+	// As a last resort, let the connection start without waiting for further probes on its node. If the node is known
+	// to run no resources, any probe can be skipped. On any other node, a resource might be running even though its
+	// score there is negative. On such a node, skip only the probes of the connection's own prerequisites, which
+	// banPrerequisites has banned from the node.
 	forEachStuck(func(start *action, n *node) {
 		banned := s.startRequirements().of(start.rsc)
 		s.skipProbes(start, n, func(r *rsc) bool { return isIdle(n) || avoids(r, n) && slices.Contains(banned, r) })
@@ -173,7 +173,8 @@ func (s *scheduler) predecessors(a *action) map[*action]bool {
 	found := map[*action]bool{}
 	for todo := []*action{a}; len(todo) > 0 && a.belongsInGraph(); todo = todo[1:] {
 		for _, in := range todo[0].before {
-			input := *in // isRequiredInput may clear the relation
+			// Pass a copy of the edge, because isRequiredInput may clear the edge's relation.
+			input := *in
 			if !found[in.action] && in.action.belongsInGraph() && s.isRequiredInput(todo[0], &input) {
 				found[in.action] = true
 				todo = append(todo, in.action)
@@ -202,9 +203,12 @@ func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool)
 	}
 }
 
-// skipOptionalOrders breaks ordering cycles that pass through the start of a connection. It
-// removes the cycle's optional and serializing orderings that delay the connection, the
-// connection's container or one of their prerequisites.
+// skipOptionalOrders breaks ordering cycles that pass through the start of a connection. It removes optional and
+// serializing orderings from the cycle. An ordering is removed only if it delays the connection, the connection's
+// container or one of their prerequisites.
+//
+// Removing a serializing ordering is safe. The rest of the cycle makes the two actions run in the opposite order, so
+// they still cannot overlap.
 //
 // Two serialized actions still cannot overlap after their ordering is removed, because the
 // rest of the cycle makes them run in the opposite order.

@@ -92,9 +92,9 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	}
 }
 
-// applyThisWith applies a colocation to the node scores of its dependent resource r. It undoes
-// the change if r would have no usable node left and the colocation is not meant to stop r.
-// That applies to an optional anti-colocation and to a colocation of r's promoted role.
+// applyThisWith applies a colocation to the node scores of its dependent resource r. Two kinds of colocation must never
+// stop r: an optional anti-colocation, and a colocation of r's promoted role. If such a colocation leaves r without a
+// usable node, the method restores the previous scores.
 func (r *rsc) applyThisWith(c *colocation) {
 	var backup scoreTable
 	if c.dependentRole >= status.RolePromoted || c.score < 0 && c.score > -infinity {
@@ -140,9 +140,10 @@ func (p primitive) createActions() {
 	}
 	r.unmark(stopUnexpected)
 	if multiple {
-		// Do not migrate a resource that is active on several nodes. A migration needs a certificate, which is the
-		// DC's evidence that no other copy of the resource is running. No certificate can be issued here, so the
-		// migration would be planned and refused again and again.
+		// Do not migrate a resource that is active on several nodes. A migration needs a certificate, which is the DC's
+		// evidence that no other copy of the resource is running. The DC cannot issue a certificate for a resource that
+		// is active on several nodes. Every transition would plan the migration, and the migration would be refused
+		// every time.
 		migrate = migrate && !r.s.c.IsRunByQuorate()
 		needStop = needStop || r.MultipleActive == status.MultipleRestart || r.MultipleActive == status.MultipleUnexpected
 		if r.MultipleActive == status.MultipleUnexpected && r.mayKeepExpectedCopy() {

@@ -78,7 +78,9 @@ func (s *scheduler) findEndingOrders() endingOrders {
 			continue
 		}
 		if o.first.parent == o.then.parent && o.first.parent.isVariant(status.Clone) {
-			continue // The record has no instance numbers, so it cannot express the order of a clone's instances.
+			// Skip orderings between the instances of one clone. The history records orderings without instance
+			// numbers, so it cannot express them.
+			continue
 		}
 		first, ok1 := endingOf(o.first, o.firstAction, o.firstKey)
 		then, ok2 := endingOf(o.then, o.thenAction, o.thenKey)
@@ -124,10 +126,9 @@ func (orders endingOrders) after(first ending) []namedTask {
 	return list
 }
 
-// prerequisitesParam returns the value of [status.PrerequisitesParam] for the operations of a
-// primitive. Besides the configured orderings, the value repeats the recorded orderings that
-// involve removed resources. Those would otherwise be lost when the history entry of a pending
-// stop replaces the entry that holds them.
+// prerequisitesParam returns the value of [status.PrerequisitesParam] for the operations of a primitive. The value
+// lists the configured orderings. It also repeats the orderings with removed resources, which exist only in the
+// resource's latest history entry. A pending stop overwrites that entry, so the stop must record those orderings again.
 func (s *scheduler) prerequisitesParam(r *rsc) string {
 	if value, ok := s.former.params[r]; ok {
 		return value

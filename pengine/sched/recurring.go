@@ -225,7 +225,8 @@ func (r *rsc) recurInactive(n *node, op recurringOp) {
 		}
 		m := r.s.opAction(r, op.key, op.name, o, len(r.findExact(op.key, o)) > 0)
 		m.meta.set("op_target_rc", "7")
-		if r.Is(status.Managed) || r.s.c.IsRunByQuorate() { // The probe may find the resource running.
+		// Make the monitor for the Stopped role wait for the probe, because the probe may find the resource running.
+		if r.Is(status.Managed) || r.s.c.IsRunByQuorate() {
 			for _, p := range r.findTask(taskMonitor, o, false) {
 				order(p, m, relUnrunnableFirstBlocks)
 			}

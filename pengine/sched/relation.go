@@ -46,10 +46,9 @@ const relMandatory = relFirstImpliesThen | relThenImpliesFirst | relUnrunnableFi
 
 func (r relation) is(o relation) bool { return r&o == o }
 
-// The strengthens method reports whether r is a mandatory ordering that is stricter than the
-// existing relation. It returns false for the implicit orderings of group members, which lack
-// the relOrdered flag. If those counted as stricter, restarting one member of an unordered
-// group would restart all other members.
+// The strengthens method reports whether r is a mandatory ordering that is stricter than the existing relation. It
+// returns false for the implicit orderings of group members, which lack the relOrdered flag. If the result were true
+// for those implicit orderings, restarting one member of an unordered group would restart all other members.
 func (r relation) strengthens(existing relation) bool {
 	return r.is(relOrdered) && !existing.is(r&relMandatory)
 }
@@ -174,11 +173,10 @@ func (s *scheduler) orderFirst(o *ordering) {
 	}
 }
 
-// hasNothingToEnd reports whether the task is a stop of a stopped resource, or a demotion of a
-// resource that is not promoted. An ordering must not create a placeholder action for such a
-// task, because a placeholder is unrunnable. For example, a placeholder demotion of one group
-// member would make the whole group's demotion unrunnable. Other actions would then stop
-// waiting for the real demotions of the remaining members.
+// hasNothingToEnd reports whether the task is a stop of a stopped resource, or a demotion of a resource that is not
+// promoted. An ordering must not create a placeholder action for such a task, because a placeholder is unrunnable. For
+// example, an unrunnable placeholder for one group member's demotion makes the whole group's demotion unrunnable.
+// Actions that are ordered after the group's demotion then no longer wait for the members that really are demoted.
 func (r *rsc) hasNothingToEnd(task string) bool {
 	role := r.State(true)
 	if task == taskDemote && r.parent.isVariant(status.Group) && r.s.c.IsRunByQuorate() {
@@ -542,7 +540,9 @@ func updateAsymmetric(first, then *action) {
 			return
 		}
 		if (then.task == taskStop || then.task == taskDemote) && then.rsc.s.c.IsRunByQuorate() {
-			return // Nothing asks for the action. It is blocked when a later update makes it required.
+			// This stop or demotion is optional, so do not block it yet. If a later update makes the action required,
+			// that update blocks it.
+			return
 		}
 		on := then.rsc.ActiveOn
 		if role >= status.RoleStarted && then.task == taskStart && len(on) == 1 && on[0] == then.node {

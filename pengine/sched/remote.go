@@ -39,7 +39,8 @@ func (s *scheduler) remoteState(n *node) remoteState {
 		len(r.ActiveOn) > 1 && r.MigrationSource != nil && r.MigrationTarget != nil:
 		return remoteResting
 	case r.Is(status.Failed) && !s.c.Options.FencingEnabled && s.c.IsRunByQuorate() && s.c.ConnectedNode(r.Resource) == nil:
-		return remoteResting // nothing can stop on the node until it is connected again
+		// The cluster cannot stop any resource on the remote node until the node is connected again.
+		return remoteResting
 	}
 	return remoteAlive
 }
@@ -115,10 +116,9 @@ func (s *scheduler) orderRemoteConnections() {
 			continue
 		}
 		conn := s.of[a.node.Connection]
-		// If a resource is moving to the remote node, delay its stop on the old node until the
-		// connection has started. Skip this ordering if the resource is already active on the
-		// remote node, because it could form a cycle: a move of the connection would have to
-		// wait for the resource to stop.
+		// If a resource is moving to the remote node, delay its stop on the old node until the connection has started.
+		// Skip this ordering if the resource is already active on the remote node. In that case, a move of the
+		// connection waits for the resource to stop, so the ordering could form a cycle.
 		if a.task == taskStart && !a.rsc.activeOn(a.node) {
 			for _, v := range slices.Backward(a.rsc.actions) {
 				if b := v; b.node != a.node && b.task == taskStop {
@@ -300,7 +300,8 @@ func (s *scheduler) orderInGuest(a *action, conn *rsc) {
 	switch task := migrationAsStop(a.task); task {
 	case taskStart, taskPromote:
 		if a.rsc.activeOn(a.node) && s.c.IsLeftDisconnected(a.node) {
-			return // the resource keeps running without the connection, and so may its dependents
+			// The resource keeps running although its node is disconnected, so its dependents may keep running too.
+			return
 		}
 		unattended := a.keepsRoleUnattended()
 		if !unattended || l.Is(status.Managed) {

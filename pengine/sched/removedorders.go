@@ -77,7 +77,8 @@ func (s *scheduler) keepFormerOrders() {
 	if len(s.former.removed) == 0 {
 		return
 	}
-	s.completeClones() // A cycle can pass through notifications.
+	// Create the clones' notifications first, because an ordering cycle can pass through a notification.
+	s.completeClones()
 	tasks, planned := s.plannedEndings()
 	successors := map[namedTask][]namedTask{}
 	for _, t := range tasks {
@@ -108,9 +109,9 @@ func (s *scheduler) keepFormerOrders() {
 	s.awaitStopsInsteadOfDemotions(tasks, planned)
 }
 
-// awaitStopsInsteadOfDemotions handles a resource that is stopped without being demoted first.
-// Actions that were recorded as waiting for its demotion wait for its stop instead. The wait
-// is needed because the resource may be in the middle of a promotion that the scheduler cannot
+// awaitStopsInsteadOfDemotions handles a resource that is stopped without being demoted first. The operation history
+// lists the actions that must wait for the resource's demotion. The method makes those actions wait for the resource's
+// stop instead. The wait is needed because the resource may be in the middle of a promotion that the scheduler cannot
 // see. These orderings can contradict the other recorded orderings, so they are added last.
 func (s *scheduler) awaitStopsInsteadOfDemotions(tasks []namedTask, planned map[namedTask][]*action) {
 	for _, t := range tasks {

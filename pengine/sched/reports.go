@@ -17,8 +17,8 @@ import (
 // section was lost. The current score of r cannot answer that question, because the score also
 // depends on transient attributes and on the placement of other resources.
 //
-// A ban that does not depend on node attributes makes the result false. If trustsBans is
-// false, such a ban counts only if it also has resource-discovery=never.
+// The result is false if r is banned from the node regardless of node attributes. If the argument trustsBans is false,
+// such a ban is ignored unless it also has resource-discovery=never.
 func (r *rsc) mayHaveBeenAllowedOn(n *node, trustsBans bool) bool {
 	place, isExclusive := r.allowed.get(n), r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
 	isAdmitted := place != nil && (!isExclusive || place.probe == status.ProbeExclusive)
@@ -69,9 +69,9 @@ func (s *scheduler) besideConnections() map[*rsc]bool {
 	return beside
 }
 
-// bringsAwaitedReport reports whether r is a connection resource that must start in order to unblock other
-// resources. Those resources might be waiting for the remote node to report its active resources, which the node
-// does when it connects. The connection is therefore started even if it is colocated with one of the waiting
+// bringsAwaitedReport reports whether r is a remote connection that must start in order to unblock other resources.
+// When a remote node connects, it reports its active resources. Resources that might be running on the node are blocked
+// until that report arrives. The connection is therefore started even if it is colocated with one of the waiting
 // resources.
 func (r *rsc) bringsAwaitedReport() bool {
 	return len(r.s.withheld) > 0 && r.Is(status.IsConnection) && slices.ContainsFunc(r.s.nodes, func(n *node) bool {

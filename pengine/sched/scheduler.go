@@ -35,7 +35,7 @@ type scheduler struct {
 	orderings       []*ordering         // ordering constraints that applyOrderings will process
 	minimumOrders   []minimumOrder      // see interleaveMinimumOrders
 	locations       []*location         // in the order in which they were unpacked
-	noMigration     []string            // IDs of the resources that an earlier round could neither migrate nor keep running
+	noMigration     []string            // IDs of the resources whose migration an earlier scheduling round found impossible
 	futile          futileActions
 	stranded        strandedTasks
 	former          formerOrderState
@@ -73,7 +73,7 @@ const (
 	promotionConstrained
 	lacksTicket    // the resource must not run, because a ticket is not held
 	nestingAllowed // the resource is a connection whose container may run on a remote node
-	redefined      // the resource runs with an earlier agent or parameters, and no planned reload applies the new ones
+	redefined      // the resource runs with an outdated agent or parameters, and no reload is planned to update them
 )
 
 // rsc extends a [status.Resource] with scheduling state, such as its node scores and actions.

@@ -125,7 +125,8 @@ func (f causeFinder) causeOf(a *action) string {
 	}
 	var cause string
 	if f.waiting[a] {
-		f.causes[a] = "the orders form a cycle through the " + a.describe() // reported if the search loops back to a
+		// Store a provisional cause. It is reported only if the search finds a cycle that leads back to this action.
+		f.causes[a] = "the orders form a cycle through the " + a.describe()
 		cause = f.causeOfWait(a)
 	} else {
 		f.causes[a] = ""

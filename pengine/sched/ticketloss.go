@@ -61,10 +61,10 @@ func (s *scheduler) endingsBeforeTicketLoss() map[*status.Resource]bool {
 	return precedes
 }
 
-// relaxOrdersBeforeTicketLoss weakens the asymmetrical orderings that could block a stop or
-// demotion after a ticket loss. If the first resource of such an ordering is on an unreachable
-// node, the ordering would make the second resource's action unrunnable. The weakened ordering
-// only makes that action wait. [scheduler.skipUnreachableDependents] later removes the wait.
+// relaxOrdersBeforeTicketLoss weakens the asymmetrical orderings that could block a stop or demotion after a ticket
+// loss. If the first resource of such an ordering is on an unreachable node, the ordering would make the second
+// resource's action unrunnable. After the weakening, the second resource's action stays runnable and merely waits for
+// the first resource. [scheduler.skipUnreachableDependents] later removes that wait.
 func (s *scheduler) relaxOrdersBeforeTicketLoss() {
 	yields := s.topsYieldingTickets()
 	if len(yields) == 0 || !s.c.IsRunByQuorate() {
@@ -84,7 +84,7 @@ func (s *scheduler) relaxOrdersBeforeTicketLoss() {
 // unreachable nodes.
 type bypass struct {
 	s           *scheduler
-	unreachable map[*status.Resource]bool // the top-level resources that cannot end a role on some unreachable node
+	unreachable map[*status.Resource]bool // top-level resources whose stop or demotion is stuck on an unreachable node
 	stuck       map[*action]bool          // the results of isStuck
 }
 
@@ -145,7 +145,8 @@ func (s *scheduler) isBeyondReach(n *node) bool {
 func (b bypass) isStuck(a *action) bool {
 	stuck, known := b.stuck[a]
 	if !known {
-		b.stuck[a] = false // The search must end at a cycle.
+		// Store a provisional result, so that the recursion ends if the orderings form a cycle.
+		b.stuck[a] = false
 		stuck = !a.belongsInGraph() ||
 			slices.ContainsFunc(a.before, func(in *orderingEdge) bool { return b.s.wouldWait(a, in) && b.isStuck(in.action) })
 		b.stuck[a] = stuck
@@ -153,9 +154,9 @@ func (b bypass) isStuck(a *action) bool {
 	return stuck
 }
 
-// rewire removes the inputs of an action that cannot run because of an unreachable node. The
-// action waits for the predecessors of those inputs instead. rewire returns the remaining
-// inputs that are part of a stop or demotion, so that the caller can rewire them too.
+// rewire lets an action run without waiting for an unreachable node. It removes each input of the action that is stuck
+// because of such a node, and makes the action wait for that input's predecessors instead. rewire returns those
+// remaining inputs that are part of a stop or demotion, so that the caller can rewire them too.
 func (b bypass) rewire(a *action) (inputs []*action) {
 	skipped := map[*action]bool{}
 	for i := 0; i < len(a.before); i++ { // the loop body appends to the list
@@ -175,9 +176,10 @@ func (b bypass) rewire(a *action) (inputs []*action) {
 	return inputs
 }
 
-// inheritInputs makes an action wait for the predecessors of a skipped input. A predecessor
-// that is stuck is inherited only if it is part of a stop or demotion. The action therefore
-// never waits for a fencing or a connection start that cannot run.
+// inheritInputs is called when an action no longer waits for one of its inputs (the argument "skipped"). It makes the
+// action wait for the predecessors of that input instead. If a predecessor can never run, the action waits for it only
+// if the predecessor is part of a stop or demotion. The action therefore never waits for a fencing or a connection
+// start that cannot run.
 func (b bypass) inheritInputs(a, skipped *action) {
 	for _, in := range skipped.before {
 		if b.s.wouldWait(skipped, in) && (in.action.isPartOfEnding() || !b.isStuck(in.action)) {

@@ -173,7 +173,8 @@ func sweepTicketsAndQuorum(t *testing.T, seed uint64) (text string, w *sweepWorl
 					top.id, first.id, ending[o.thenRole], ending[o.firstRole])
 			}
 			if w.rng.IntN(2) == 0 {
-				text += fmt.Sprintf("colocation c%s%s %[1]s %[2]s INFINITY rsc-role=%s with-rsc-role=%s\n", top.id, first.id, role[o.thenRole], role[o.firstRole])
+				text += fmt.Sprintf("colocation c%s%s %[1]s %[2]s INFINITY rsc-role=%s with-rsc-role=%s\n",
+					top.id, first.id, role[o.thenRole], role[o.firstRole])
 			}
 			w.orders = append(w.orders, o)
 		}

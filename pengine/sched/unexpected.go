@@ -19,7 +19,9 @@ func (r *rsc) mayKeepExpectedCopy() bool {
 		return false // After a failed migration, it is not known on which of the two nodes the resource runs.
 	}
 	if n := r.node(); n != nil && n.Shutdown {
-		return false // A blocked resource is assigned to such a node, and the shutdown has to wait for its stop.
+		// The assigned node is shutting down. A blocked resource can be assigned to such a node, and the shutdown has
+		// to wait until the resource has stopped there.
+		return false
 	}
 	mustStop := slices.ContainsFunc(r.findTask(taskStop, r.node(), true), func(a *action) bool { return !a.is(optional) })
 	return r.activeOn(r.node()) && !mustStop && r.guestToReset() == nil && !slices.Contains(r.s.noMigration, r.ID)

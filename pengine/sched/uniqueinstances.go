@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// keepUnevenInstances keeps instances of a globally unique clone on their current nodes when
-// the instances cannot be spread evenly. Some nodes then have to run extra instances. If a
-// node is going to get an extra instance anyway, it keeps one that it already runs. Without
-// this step, the instances could swap nodes in every transition.
+// keepUnevenInstances keeps instances of a globally unique clone on their current nodes when the instances cannot be
+// spread evenly. Some nodes then have to run extra instances. If a node has to run an extra instance anyway, the method
+// picks an instance that is already running on that node. Without this step, the instances could swap nodes in every
+// transition.
 //
 // The argument "left" is the maximum number of instances to assign. The result is the number
 // of instances that were assigned.

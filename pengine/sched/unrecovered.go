@@ -35,8 +35,9 @@ func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 
 func (r *rsc) isUnrecovered() bool { return r.Is(status.Failed) && !r.Is(status.Managed) }
 
-// roleInDoubt returns the role that the dependents of r need, and reports whether the given
-// failure leaves it uncertain that r has that role.
+// roleInDoubt checks whether the dependents of r can still rely on r after the given failure. The first result is the
+// role (Started or Promoted) in which the dependents need r. The second result is true if r might not have that role
+// because of the failure.
 func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
 	isProbe := status.IsProbe(failure.Task, failure.IntervalMS)
 	changesRole := failure.Task == taskPromote || failure.Task == taskDemote
@@ -77,8 +78,10 @@ func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasSt
 	}
 }
 
-// replanAfterStopOfFailed requests another scheduler run after the stop of each failed
-// resource that the transition does not start again.
+// replanAfterStopOfFailed handles failed resources that the transition stops but does not start again. It requests
+// another scheduler run after each such stop. The reason is that the failure might be cleared while the transition is
+// running. The stop's result then overwrites the last record of the failure, so the resource is allowed to start again.
+// The extra scheduler run plans that start.
 //
 // The failure might be cleared while the transition is running. The stop's result then
 // overwrites the last record of the failure, so the resource may start again. The extra

@@ -153,9 +153,10 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 		return nil, nil // see awaitUnknownGuests
 	}
 	prerequisites, inUse := needs.of(s.of[n.Connection]), s.c.WasInUse(n)
-	// A node in maintenance is not fenced, so the only protection is to block the resources that might run there.
-	// For such a node, include even the resources that are never probed on it. Also include the resources that are
-	// banned from the node, because a ban does not stop a resource during maintenance.
+	// The cluster does not fence a node in maintenance. A resource might be running on the node, so the only way to
+	// avoid a second copy is to block the resource on all other nodes. For such a node, include even the resources that
+	// are never probed on it. Also include the resources that are banned from the node, because a ban does not stop a
+	// resource during maintenance.
 	unfenced := s.c.IsUnknownInMaintenance(n)
 	// When the cluster connects to a node, the node reports its active resources, including those that are never
 	// probed there. Wait for that report, unless the node is being fenced.
@@ -170,9 +171,9 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 			place := r.allowed.get(n)
 			allowed := place != nil && place.score >= 0
 			awaitsProbe := r.mayBeActiveOn(n) && (unfenced || (allowed || inUse) && !r.isExemptFromProbeOn(n))
-			// A ban does not prove that r has stopped on n. If r is never probed on n, only
-			// the node's report of active resources can confirm the stop, so do not rely on
-			// the ban.
+			// A ban from node n does not prove that r has stopped on n. Normally a probe confirms the stop. If r is
+			// never probed on n, only the node's report of its active resources can confirm the stop. In that case,
+			// treat r as possibly running on n despite the ban.
 			trustsBans := r.isDiscoverable(n) && !n.NoProbes || r.launcher != nil || neededByAny[r]
 			mayRun := awaitsProbe || (unfenced || awaitsReport) && (allowed || r.mayHaveBeenAllowedOn(n, trustsBans))
 			mustStart := slices.Contains(prerequisites, r) || (needed[r] || beside[r]) && !allowed && !awaitsProbe
@@ -193,7 +194,8 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 // instances.
 func (r *rsc) conflictsOfHidden() []*action {
 	if top := r.top(); top.isAnonymousClone() && (r.InBundle() || top.CloneMax >= len(r.s.nodes)) {
-		return r.promotionsOfClone() // one instance on each node is allowed
+		// The clone may run an instance on every node, so only promotions can be unsafe.
+		return r.promotionsOfClone()
 	}
 	return r.activations()
 }

@@ -60,8 +60,8 @@ type Cluster struct {
 	statusXML               *etree.Element
 	noReconnect             []string // see Settings.NoReconnect
 	pendingMigrations       []pendingMigration
-	failedMigrations        []*Resource // the resources that a failed migrate_to may have left on its target
-	heldMigrations          []*Resource // resources whose migration target has left in maintenance
+	failedMigrations        []*Resource // resources that might be active on the target of a failed migrate_to
+	heldMigrations          []*Resource // resources whose migration target went offline while in maintenance
 	arrivals                []arrival
 	runByQuorate            *bool // caches the result of IsRunByQuorate
 	stopNeeded              []*Resource

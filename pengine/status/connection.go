@@ -51,7 +51,8 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 	}
 	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
 	if document.Get(state, "absent") == "" {
-		return false // the state was written by Pacemaker, which only restarts the connection
+		// Pacemaker wrote this node_state. After an address change, Pacemaker only restarts the connection.
+		return false
 	}
 	recorded := document.Get(state, AddressAttr)
 	return slices.ContainsFunc(conn.ActiveOn, func(holder *Node) bool {
@@ -75,8 +76,8 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 // fenced because of those resources. The connection stays unmanaged until the node that
 // [ReleasedByAttr] names leaves maintenance.
 //
-// For a remote node, this applies only if the node has active or unprobed resources. For a
-// guest node, it always applies, because a failed attempt to connect would restart the guest.
+// For a remote node, the function acts only if the node has active or unprobed resources. For a guest node, it always
+// acts, because the cluster would restart the guest after a failed attempt to connect.
 func (c *Cluster) extendHolderMaintenance() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(document.Child(state, "lrm"), ReleasedByAttr)

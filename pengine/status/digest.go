@@ -208,7 +208,9 @@ func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest
 func (c *Cluster) compareDigestAs(r *Resource, op *etree.Element, n *Node, task string, intervalMS uint) *Digest {
 	key := digestKey{n, graph.OpKey(r.ID, task, intervalMS), ""}
 	if c.IsRunByQuorate() {
-		key.restartParams = document.Get(op, "op-force-restart") // An upgrade of the agent can change this list.
+		// Include the list of non-reloadable parameters in the cache key, because an upgrade of the agent can change
+		// the list.
+		key.restartParams = document.Get(op, "op-force-restart")
 	}
 	d := c.digests[key]
 	if d == nil {

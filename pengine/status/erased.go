@@ -134,9 +134,9 @@ func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Ele
 // If the resource is the connection to a remote node, the result is nil, because the state of
 // a remote node is tracked separately.
 //
-// If the resource is the connection to a guest node, the function also adds a failed monitor,
-// which causes the guest to be fenced. That connection must be broken, because a refresh does
-// not erase the history of a working connection.
+// If the resource is the connection to a guest node, the function also adds a failed monitor, which causes the guest to
+// be fenced. The guest's connection is certain to have failed. Its history is missing, and a refresh never erases the
+// history of a working connection.
 func assumedHistory(e activelist.Entry, n *Node) *etree.Element {
 	history := document.New("lrm_resource", "id", e.ID, "class", e.Class, "type", e.Type)
 	if e.Provider != "" {

@@ -211,7 +211,8 @@ func (h *entry) keepEffectOfExpired(lastFailure **etree.Element, onFail *OnFail)
 	}
 	if h.r.Role == RoleUnknown && isProbeEntry(h.xml) && h.canProbeAgain() {
 		if !h.isSuperseded() && !slices.Contains(h.n.Unprobed, h.historyID()) {
-			h.n.Unprobed = append(h.n.Unprobed, h.historyID()) // Probe it even if probes are turned off.
+			// Mark the resource as unprobed, so that it is probed again even if probes are disabled.
+			h.n.Unprobed = append(h.n.Unprobed, h.historyID())
 		}
 		return
 	}
@@ -228,7 +229,9 @@ func (h *entry) keepEffectOfExpired(lastFailure **etree.Element, onFail *OnFail)
 		}
 		h.applyFailedState(OnFailRestart)
 	case h.task == "migrate_to" || h.task == "migrate_from":
-		h.applyFailedState(OnFailRestart) // the other node may not have been recovered yet
+		// The failed migration may have left the resource active on the other node, which may not have been recovered
+		// yet.
+		h.applyFailedState(OnFailRestart)
 	}
 }
 

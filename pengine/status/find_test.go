@@ -53,7 +53,10 @@ func TestFindResourceMatchesLinearSearch(t *testing.T) {
 	}
 	compare := func(when string) {
 		t.Helper()
-		for _, id := range []string{"low", "high", "anon", "grp", "grp:0", "grp:2", "in1", "in2", "in1:0", "in1:1", "in2:2", "uniq", "u", "u:0", "u:1", "u:7", "gone", "", "none"} {
+		for _, id := range []string{
+			"low", "high", "anon", "grp", "grp:0", "grp:2", "in1", "in2", "in1:0", "in1:1", "in2:2", "uniq", "u", "u:0",
+			"u:1", "u:7", "gone", "", "none",
+		} {
 			for _, m := range []Match{MatchExact, MatchHistory, MatchAnonBasename, MatchHistory | MatchBasename} {
 				want, got := linearSearch(c, id, m), c.FindResource(id, m)
 				if got != want {

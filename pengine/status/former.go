@@ -140,10 +140,9 @@ func (c *Cluster) connectedGuests() map[string][]string {
 // node_state.
 func mayHoldResources(state *etree.Element) bool { return mayHold(state, showsActive) }
 
-// mayHoldGuestResources is like [mayHoldResources] for a guest node. If the guest's container
-// has stopped, it ignores resources that failed to stop in the guest. They went down with the
-// container, but the guest's history does not show that, because it is not updated after the
-// guest is disconnected.
+// mayHoldGuestResources is like [mayHoldResources] for a guest node. If the guest's container has stopped, the method
+// ignores resources that failed to stop in the guest, because they went down with the container. The guest's history
+// still shows them as active, since nothing updates that history after the guest is disconnected.
 func (c *Cluster) mayHoldGuestResources(state *etree.Element, container string) bool {
 	if histories := c.historiesOf(container); len(histories) > 0 && !slices.ContainsFunc(histories, showsActive) {
 		return mayHold(state, showsActiveAfterStop)

@@ -249,18 +249,17 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 			}
 		}
 	}
-	// A lost remote node must also be fenced if it is the source of a migration that still
-	// needs its cleanup stop. The resource no longer counts as active there, so the node would
-	// otherwise look idle, and the stop could never run. A lost cluster node needs no such
-	// check, because it is always fenced.
+	// A lost remote node must also be fenced if it is the source of a migration that still needs its cleanup stop. The
+	// migrated resource no longer counts as active on the source. Without this check, the lost node would look idle and
+	// would not be fenced, although the cleanup stop can never run there. A lost cluster node needs no such check,
+	// because it is always fenced.
 	needsStop := active || n.IsRemote() && slices.Contains(r.DanglingMigrations, n) && c.IsRunByQuorate()
 	if needsStop && !n.Online && !n.Maintenance && r.Is(Managed) {
 		c.fenceLostNode(r, n)
 	}
 	if active && n.Maintenance && c.IsRunByQuorate() {
-		// The node is in maintenance, so mark the resource as unmanaged now. Otherwise, a
-		// failure of the resource would lead to a stop, and if the node is offline, that stop
-		// would cause the node to be fenced.
+		// The node is in maintenance, so mark the resource as unmanaged now. If the resource stayed managed, its
+		// failure would lead to a stop. On an offline node, that stop would cause the node to be fenced.
 		r.Clear(Managed)
 	}
 	seen := onFail

@@ -177,8 +177,8 @@ func (c *Cluster) wasLostAfterMigration(r *Resource, n *Node, ops []*etree.Eleme
 // succeeded. Normally the resource still has to be stopped on the source to clean up.
 //
 // If the source has shut down, that stop is skipped, because it would cause the source to be fenced. Instead, the
-// resource's history on the source is deleted. If that history were kept and the history on the target were later
-// erased, the migration would look unfinished.
+// resource's history on the source is deleted. Keeping the source's history is unsafe: if the target's history is
+// erased later, the migrate_to on the source looks like an unfinished migration.
 func (h *entry) leaveSource() {
 	r, n := h.r, h.n
 	r.Role = RoleStopped

@@ -82,10 +82,9 @@ func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Ele
 	if sameTransition(from, h.xml) || !h.changedAfter(target, from) {
 		return from
 	}
-	// The resource left the target after this migrate_from, and the migrate_to is the source's
-	// latest start, stop or migration. The migrate_from therefore probably belongs to an
-	// earlier migration. Treat the current migration as unfinished. At worst, this causes one
-	// extra stop.
+	// The migrate_from probably belongs to an earlier migration, for two reasons. The target's history shows that the
+	// resource left the target after the migrate_from. The source's history shows no start, stop or migration after the
+	// migrate_to. Treat the current migration as unfinished. At worst, this causes one extra stop.
 	return nil
 }
 

@@ -67,7 +67,8 @@ func isUnsettled(onSource, to, target *etree.Element) bool {
 	case PrecedesMigration(last, to):
 		return true
 	case sameTransition(last, to):
-		return isProbeEntry(last) // A transition probes the target before it begins the migration.
+		// Within one transition, a probe of the target always runs before the migration.
+		return isProbeEntry(last)
 	}
 	return NewerOp(last, to) < 0
 }
@@ -173,7 +174,8 @@ func (c *Cluster) secureUnprobedTargets() {
 			id, name, _ := strings.Cut(pair, "=")
 			r, target := c.FindResource(StripInstance(id), MatchBasename), c.FindNode(name)
 			if r != nil && c.isAbsentTarget(target) && target.Maintenance {
-				r = c.resourceOfHistory(target, id) // Only the clone instance that has migrated counts as active there.
+				// For a clone, find the instance that has migrated. Only that instance counts as active on the target.
+				r = c.resourceOfHistory(target, id)
 			}
 			if r != nil {
 				c.secureAbsentTarget(r, target)

@@ -201,7 +201,8 @@ func (c *Cluster) CanFence(n *Node) bool { return c.canFence(n, 0) }
 
 func (c *Cluster) canFence(n *Node, depth int) bool {
 	switch {
-	case depth > len(c.Nodes): // The status section shows a container inside its own guest.
+	// Stop the recursion. The status section has a loop, in which a container runs inside its own guest node.
+	case depth > len(c.Nodes):
 		return false
 	case n.IsGuest():
 		for _, h := range n.Connection.Launcher.ActiveOn {

@@ -117,8 +117,8 @@ func (c *Cluster) keepsResourcesUnconnected(n *Node) bool {
 // although its connection is stopped. This state occurs, for example, while a connection
 // restarts. The flag is not set if the connection has already failed to start.
 //
-// The flag is set only if fencing is disabled. In that case, the scheduler normally ignores
-// the history of a disconnected node, and would start a second copy of the node's resources.
+// The flag is needed only if fencing is disabled. Without fencing, the scheduler ignores the history of a disconnected
+// node. Without the flag, it would therefore start a second copy of the node's resources.
 func (c *Cluster) markReconnecting() {
 	if c.Options.FencingEnabled {
 		return

@@ -9,11 +9,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This file keeps track of the failures from which a resource has already recovered. A
-// failure's entry stays in the history. The entry of the successful stop or start that
-// recovered the resource does not, because the next operation overwrites it. To keep the
-// failure from looking current again, the next operation's entry stores the failure's ID in
-// [RecoveredAttr].
+// This file keeps track of the failures from which a resource has already recovered. A failure's entry stays in the
+// history after a successful stop or start has recovered the resource. The entry of that stop or start is lost,
+// however, because the next operation overwrites it. To keep the failure from looking current again, the next
+// operation's entry stores the failure's ID in [RecoveredAttr].
 
 // RecoveredAfter computes the value of [RecoveredAttr] for a new history entry. The first argument
 // is the entry that is being overwritten, and the second is the resource's last failure. Either

@@ -39,7 +39,8 @@ func (c *Cluster) createRemovedResource(e *etree.Element, n *Node) *Resource {
 	}
 	r.Set(Removed)
 	if c.IsRunByQuorate() {
-		c.unpackRequires(r, "", false) // The resource may have overridden a weaker value in rsc_defaults.
+		// Ignore the "requires" value in rsc_defaults. The resource's deleted definition may have had a stricter value.
+		c.unpackRequires(r, "", false)
 	}
 	c.inheritFromFormerBundle(r)
 	c.addTopLevel(r)
@@ -83,10 +84,9 @@ func isReplicaPart(bundle, id, agent string) bool {
 	return ok && rest != "" && strings.Trim(rest, characters) == "" && (agent != "IPaddr2" || strings.Contains(rest, "."))
 }
 
-// removedUniqueInstance recreates an instance of a globally unique clone that exceeds
-// clone-max, because clone-max has been lowered. The argument id is the ID from the history,
-// such as "db:3", and "zero" is the corresponding primitive of the first instance, such as
-// "db:0".
+// removedUniqueInstance recreates a surplus instance of a globally unique clone. An instance becomes surplus when an
+// administrator lowers clone-max. The argument id is the ID from the history, such as "db:3", and "zero" is the
+// corresponding primitive of the first instance, such as "db:0".
 //
 // The instance is added to its clone, so the clone's order constraints apply when it stops.
 // Pacemaker instead treats it as a separate resource without constraints.

@@ -27,7 +27,9 @@ func (c *Cluster) unpackOps(r *Resource, n *Node, ops []*etree.Element) OnFail {
 			policy, next := onFail, r.NextRole
 			c.unpackOp(r, n, success, &lastFailure, &onFail)
 			if h, ok := c.newEntry(r, n, op); ok && h.followsOngoingFailure() {
-				onFail = policy // The success concerns only one of the monitors.
+				// Keep the on-fail policy. This monitor has succeeded, but another monitor of the resource is still
+				// failing.
+				onFail = policy
 				r.SetNextRole(next, "failure")
 			}
 		}

@@ -277,7 +277,8 @@ func (h *entry) applyFailedState(strategy OnFail) {
 		case h.exit == ExitNotRunning:
 			r.Role = RoleStopped
 		case !r.Is(Managed) || h.n.Maintenance:
-			r.Role = RolePromoted // the stop that would end the promoted role cannot run
+			// The cluster cannot stop the instance, so assume that the instance is still promoted.
+			r.Role = RolePromoted
 		default:
 			r.Role = RoleUnpromoted
 		}

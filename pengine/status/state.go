@@ -402,8 +402,9 @@ func (c *Cluster) unpackRemoteAttrs(n *Node, e *etree.Element) {
 	if r != nil && !r.Is(Managed) {
 		n.Maintenance = true
 	}
-	if n.isFencingRequested() && n.mayBeUp() && c.Options.FencingEnabled && c.IsRunByQuorate() { // Pacemaker ignores the request.
-		n.RemoteAbsent = false // An idle machine must be fenced too.
+	// Pacemaker ignores a request to fence a remote or guest node through the terminate attribute.
+	if n.isFencingRequested() && n.mayBeUp() && c.Options.FencingEnabled && c.IsRunByQuorate() {
+		n.RemoteAbsent = false // Fence the node even if it runs no resources.
 		c.FenceNode(n, "fencing was requested", false)
 	}
 	if v, has := n.Attrs["resource-discovery-enabled"]; has && !value.True(v) {

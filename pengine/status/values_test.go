@@ -105,7 +105,16 @@ func TestCompareNamesSortsNumbersByValue(t *testing.T) {
 func sgn(n int) int { return max(-1, min(1, n)) }
 
 func TestParseRoleAcceptsCurrentAndLegacyNames(t *testing.T) {
-	for text, want := range map[string]Role{"Started": RoleStarted, "stopped": RoleStopped, "Master": RolePromoted, "promoted": RolePromoted, "Slave": RoleUnpromoted, "UNPROMOTED": RoleUnpromoted, "": RoleUnknown, "running": RoleUnknown} {
+	for text, want := range map[string]Role{
+		"Started":    RoleStarted,
+		"stopped":    RoleStopped,
+		"Master":     RolePromoted,
+		"promoted":   RolePromoted,
+		"Slave":      RoleUnpromoted,
+		"UNPROMOTED": RoleUnpromoted,
+		"":           RoleUnknown,
+		"running":    RoleUnknown,
+	} {
 		if got := ParseRole(text); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)
 		}

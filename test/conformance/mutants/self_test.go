@@ -21,7 +21,16 @@ func selfComparison(t *testing.T, real crmSimulate) *comparison {
 		t.Fatal(err)
 	}
 	b := &base{Name: "own", text: text, date: defaultDate, now: time.Date(2026, 7, 15, 12, 0, 0, 0, time.UTC)}
-	return &comparison{real: real, ours: runOurs, bases: []*base{b}, tmp: memoryTempDir(t), keep: t.TempDir(), differ: map[string]int{}, maxChanges: 4, rounds: 2}
+	return &comparison{
+		real:       real,
+		ours:       runOurs,
+		bases:      []*base{b},
+		tmp:        memoryTempDir(t),
+		keep:       t.TempDir(),
+		differ:     map[string]int{},
+		maxChanges: 4,
+		rounds:     2,
+	}
 }
 
 const ownSeeds = 20
@@ -32,7 +41,8 @@ func TestIdenticalSimulatorsShowNoDifference(t *testing.T) {
 		h.runSeed(seed, 0)
 	}
 	if h.tried < ownSeeds || h.equal != h.tried || h.all != h.tried || h.varying+h.crashed > 0 {
-		t.Errorf("cluster states: %d tried, %d with equal decisions, %d completely equal, %d varying, %d crashed", h.tried, h.equal, h.all, h.varying, h.crashed)
+		t.Errorf("cluster states: %d tried, %d with equal decisions, %d completely equal, %d varying, %d crashed",
+			h.tried, h.equal, h.all, h.varying, h.crashed)
 	}
 }
 
