@@ -25,9 +25,9 @@ import (
 // A session holds the copy of the configuration that the configure level edits.
 type session struct {
 	conf *config.Config
-	// noAutoCommit disables the automatic commit of pending changes at the end of a script. It is true if changes
-	// are still pending after a commit command with a special option, such as "commit --dry-run" or "commit
-	// --confirm".
+	// noAutoCommit disables the automatic commit of pending changes at the end of a script. It is true if the user has
+	// run a special form of commit, such as "commit --dry-run" or "commit --confirm", and that command has left changes
+	// uncommitted.
 	noAutoCommit bool
 	// awaitsConfirmation is true if an earlier "commit --confirm" is still waiting for confirmation, and the
 	// session's configuration includes that commit's changes. The cluster might roll those changes back at any
@@ -202,8 +202,8 @@ const sessionSyncTimeout = 2 * time.Second
 // date. It first waits briefly for this node's CIB to synchronize with the other nodes. If the synchronization
 // fails, it returns this node's possibly outdated CIB, which is good enough for viewing.
 //
-// If crm is running a single command from its command line, loadSessionBase skips the synchronization. If that
-// command turns out to edit the configuration, editSession synchronizes before the edit.
+// loadSessionBase does not wait for the other nodes if crm is running a single command from its command line. If that
+// command edits the configuration, editSession waits for them before the edit.
 func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upToDate bool, err error) {
 	if !sh.oneShot {
 		brief, cancel := context.WithTimeout(ctx, sessionSyncTimeout)
@@ -216,14 +216,12 @@ func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upTo
 	return root, false, err
 }
 
-// editSession runs a command that edits the session's configuration. It first updates the
-// session's copy of the CIB if that copy was never synchronized, or if another client has
-// changed the configuration. Without the update, the user might set a value that the outdated
-// copy already has but the cluster does not. That edit would appear to change nothing and
-// would never be committed.
+// editSession runs a command that edits the session's configuration. If the argument confirm is true, the next commit
+// writes to the cluster even if the edit has changed nothing.
 //
-// If the argument confirm is true, the next commit writes to the cluster even if the edit
-// changed nothing.
+// Before the edit, editSession updates the session's copy of the CIB if that copy might be outdated. An outdated copy
+// could already contain the value that the user sets, although the cluster has another value. The edit would then
+// appear to change nothing, and would never be committed.
 func (sh *shell) editSession(ctx context.Context, confirm bool, edit func() error) error {
 	s := sh.session // remember this session, because a command that commits replaces sh.session
 	if !s.upToDate {
@@ -353,9 +351,9 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 || slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "-") }) {
 		return errors.New("delete: expected the ids of objects: delete [--force] ID…")
 	}
-	// Stop all the resources before deleting any object. Stopping a resource can require a CIB write that changes
-	// the resource's clone or group. If the session had already deleted that clone or group, the write would
-	// conflict with the deletion.
+	// Stop all the resources before deleting any object. To stop a resource, the shell might have to change the
+	// resource's clone or group in the CIB. That change would conflict with an earlier deletion of the clone or group
+	// in this session.
 	var wrong []error
 	var stopped []string
 	active := sh.currentlyActive(ctx, args)
@@ -407,9 +405,9 @@ func (sh *shell) currentlyActive(ctx context.Context, ids []string) []string {
 		return ran
 	}
 	runs := filterActive(now, conf, ids)
-	// If a resource has stopped after the session began, another client might have set the resource's target-role
-	// to Stopped. Rebase the session onto the current CIB. Otherwise the commit would report a conflict between
-	// the new target-role and the deletion.
+	// A resource might have stopped since the session began, because another client has set its target-role to Stopped.
+	// If so, rebase the session onto the current CIB. Otherwise the commit would report that the deletion of the
+	// resource conflicts with the new target-role.
 	if len(runs) < len(ran) {
 		sh.session.conf = tryRebase(conf, now)
 	}

@@ -141,7 +141,8 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 	if sh.ask == nil {
 		return errors.New("edit needs a terminal; use load, set or filter in scripts")
 	}
-	sh.interactive = true // the editor needs a terminal, so the user can also answer questions
+	// A terminal is attached, so the shell can ask the user questions, such as whether to edit again.
+	sh.interactive = true
 	c, err := sh.parseEditedSelection(args)
 	if err != nil {
 		return err

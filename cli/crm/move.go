@@ -102,16 +102,16 @@ type move struct {
 	force                bool
 }
 
-// The prefers method reports whether id is the ID of the cli-prefer constraint that the command m writes. Only a
-// "move" command with a destination node writes such a constraint.
+// The prefers method reports whether the command m writes a cli-prefer constraint with the given ID. Only a "move"
+// command with a destination node writes such a constraint.
 func (m move) prefers(id string) bool {
 	return m.verb == "move" && m.node != "" && id == "cli-prefer-"+m.resource
 }
 
-// mayBan reports whether id is the ID of a cli-ban constraint that the command m might write. If m is a "ban"
-// command with a node name, only a ban on that node matches. If m has no node name, or is a forced "move", the
-// command bans the resource from its current node. mayBan does not know the current node, so in these two cases a
-// ban of the resource on any node matches.
+// mayBan reports whether the command m might write a cli-ban constraint with the given ID. If m is a "ban" command with
+// a node name, only the ID for that node matches. A command without a node name bans the resource from its current
+// node, and so does a forced "move". mayBan does not know the current node, so for these commands the ID for any node
+// matches.
 func (m move) mayBan(id string) bool {
 	node, isBan := strings.CutPrefix(id, "cli-ban-"+m.resource+"-on-")
 	if m.verb == "ban" && m.node != "" {

@@ -59,8 +59,8 @@ func TestOnceOptionDoesNotRemoveOtherClientsConstraints(t *testing.T) {
 	}
 }
 
-// This test checks which constraints the --once option would remove after each form of "move" and "ban". The
-// option must only remove a constraint that the command could have written.
+// This test checks which constraints the --once option removes after each form of "move" and "ban". The option may
+// remove a constraint only if the command could have written that constraint.
 func TestMoveAndBanIdentifyOwnConstraints(t *testing.T) {
 	prefer, banA, banB := "cli-prefer-web", "cli-ban-web-on-a", "cli-ban-web-on-b"
 	for m, want := range map[move][]string{

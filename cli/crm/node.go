@@ -188,11 +188,10 @@ func nodeModeHandler(verb, name, val string) handler {
 			return err
 		}
 		for _, n := range nodes {
-			// Update the transient value according to the lifetime. With the lifetime
-			// "reboot", set the transient value. Otherwise delete the transient value, because
-			// it would override the permanent value that was written above. As an exception,
-			// keep the transient value if the command turns the attribute off with the
-			// lifetime "forever".
+			// Update the node's transient value of the attribute. If the user gave the lifetime "reboot", set the
+			// transient value. Otherwise delete it, because it would override the new permanent value. There is one
+			// exception: a command that turns the attribute off with the lifetime "forever" leaves the transient value
+			// alone.
 			transient := attrs.Find(c.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: string(c.FindNode(n).ID), Name: name})
 			if reboot || len(transient) > 0 && (!forever || val != "off") {
 				if err := sh.setTransient(ctx, cib.AttrUpdate{Node: n, Name: name, Value: val, Delete: !reboot}); err != nil {
@@ -205,9 +204,9 @@ func nodeModeHandler(verb, name, val string) handler {
 	}
 }
 
-// setPermanent sets a permanent attribute on the nodes that the user named in args. It returns the unpacked
-// cluster and the node names. It uses one copy of the CIB both to look up the nodes and to apply the change. If it
-// looked up the nodes in an earlier copy, it could find a node that has been removed in the meantime.
+// setPermanent sets a permanent attribute on the nodes that the user named in args. It returns the unpacked cluster and
+// the node names. It looks up the nodes in the same copy of the CIB that it changes. An earlier copy might still list a
+// node that has since been removed.
 func (sh *shell) setPermanent(ctx context.Context, args []string, name, val string) (c *status.Cluster, nodes []string, err error) {
 	err = sh.updateConfiguration(ctx, func(conf *config.Config) (err error) {
 		if c, err = unpackCluster(conf.Root(), false); err != nil {

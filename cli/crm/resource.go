@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// valueUsage is the common end of several usage lines, where it follows the resource or node name. It is used by
-// the commands that show, set or delete one attribute or parameter.
+// valueUsage is the syntax for showing, setting or deleting one attribute or parameter. In a command's usage line, it
+// follows the name of the resource or node.
 const valueUsage = "{show NAME|set NAME VALUE|delete NAME}"
 
 func resourceLevel() *level {

@@ -110,7 +110,9 @@ func (sh *shell) confirm(format string, args ...any) bool {
 // dispatch runs one command line. The line may start with level names, as in "configure show". The
 // shell then enters those levels only for the duration of the command.
 func (sh *shell) dispatch(ctx context.Context, list []string) error {
-	if topic, ok := sh.asksForHelp(list); ok { // entering a level may need the cluster, but help must work without one
+	if topic, ok := sh.asksForHelp(list); ok {
+		// Handle a request for help before entering any level. Some levels need a running cluster, but help must work
+		// without one.
 		return help(ctx, sh, topic)
 	}
 	depth := len(sh.levels)
@@ -144,9 +146,9 @@ func (sh *shell) runCommand(ctx context.Context, c *command, args []string) (err
 		}
 	}
 	if c.edits {
-		// After most editing commands, the next commit writes to the cluster even if the command changed nothing.
-		// The command named "edit" is an exception. A user who opens the editor and closes it without a change was
-		// only reading the configuration.
+		// Most editing commands make the next commit write to the cluster, even if they have changed nothing. The
+		// command named "edit" does not. If the user closes the editor without a change, the user only wanted to read
+		// the configuration.
 		return sh.editSession(ctx, c.name != "edit", func() error { return c.run(ctx, sh, args) })
 	}
 	return c.run(ctx, sh, args)

@@ -106,7 +106,9 @@ func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 		t, ok := advisedTimeout(m, op)
 		if !ok {
 			if slices.ContainsFunc(conf.Operations(o.Element), func(e *etree.Element) bool { return document.Get(e, "name") == name }) {
-				continue // an inherited timeout is better than a guess
+				// The agent advises no timeout. Keep the operation's existing or inherited timeout instead of guessing
+				// one.
+				continue
 			}
 			t = defaultTimeout
 		}

@@ -27,8 +27,8 @@ import (
 const (
 	// maxUndos limits the number of commits that a session can undo.
 	maxUndos = 20
-	// maxSkipped limits how far "undo" searches the CIB history for the last change that a user made. It is the
-	// maximum number of automatic changes that the search skips.
+	// maxSkipped limits how far "undo" searches the CIB history for a user's last change. The search skips automatic
+	// changes, and gives up after this many.
 	maxSkipped = 100
 )
 
@@ -59,11 +59,11 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 	return merged.Root(), nil
 }
 
-// checkRollbackReach returns an error if a new commit would prevent the complete rollback of
-// an earlier "commit --confirm" that is still unconfirmed. That happens if the new commit
-// copies or renames a constraint that the rollback would change. The rollback knows only the
-// original constraint, so the new constraints would keep the unconfirmed change. If the new
-// commit is forced, checkRollbackReach prints a warning instead.
+// checkRollbackReach returns an error if a new commit would interfere with the rollback of an unconfirmed "commit
+// --confirm". If the new commit is forced, checkRollbackReach prints a warning instead.
+//
+// A new commit interferes with a rollback if both affect the same constraint and the commit copies or renames that
+// constraint. The rollback restores only the original constraint, so the copy would keep the unconfirmed change.
 func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, mode commitMode) error {
 	diff, _, err := trial.TakeBack(now)
 	if err != nil { // No commit is waiting for confirmation, or its rollback is already impossible.

@@ -31,7 +31,9 @@ import (
 
 const (
 	agentTimeout = 30 * time.Second
-	fencingPoll  = time.Second // how often to poll the fencing history; watching the CIB would miss failed fencing
+	// fencingPoll is how often to poll the fencing history. Polling is necessary because a failed fencing causes no CIB
+	// change.
+	fencingPoll = time.Second
 )
 
 // A notice is one event that is passed to the external agent.
@@ -181,7 +183,9 @@ func resultOf(above document.Trail, e *etree.Element) (n notice, ok bool) {
 }
 
 func watchFencing(ctx context.Context, control crmd.Controller, notify func(notice)) {
-	var known map[string]bool // the events seen so far; those in the first reply predate the watch and are not reported
+	// The map "known" holds the fencing events seen so far. The events in the first reply happened before the watch
+	// began, so they are not reported.
+	var known map[string]bool
 	for going := true; going; going = waitForChange(ctx, nil, fencingPoll) {
 		ask, cancel := context.WithTimeout(ctx, controlTimeout)
 		events, err := control.FenceHistory(ask, "*")

@@ -70,7 +70,8 @@ func (s *source) view(ctx context.Context, show statusview.Options) (*statusview
 	ask, cancel := context.WithTimeout(ctx, cibTimeout)
 	defer cancel()
 	v := &statusview.View{Options: show}
-	var wg sync.WaitGroup // ask both daemons concurrently, since each can be slow on a busy node
+	// Query the CIB daemon and the controller concurrently, because each can be slow on a busy node.
+	var wg sync.WaitGroup
 	defer wg.Wait()
 	if s.cluster {
 		wg.Go(func() { s.askController(ask, v) })

@@ -144,7 +144,8 @@ func removeNode(ctx context.Context, io *cli.IO, c crmd.Controller, name string)
 func spellingInCIB(ctx context.Context, store cib.Store, name string) string {
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {
-		return name // The deletion reports the error.
+		// Ignore the error. If the CIB is unreachable, the later attempt to delete the node reports that.
+		return name
 	}
 	spelling := name
 	for e := range document.Children(document.Section(root, "nodes"), "node") {

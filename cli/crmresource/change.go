@@ -123,7 +123,8 @@ func (k *invocation) printMatches(r *status.Resource) {
 // value.
 func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
-	hasValue := func(child *status.Resource) bool { // an inherited value can be overridden, but not deleted
+	// An inherited value counts only for an update, because a resource can override such a value but cannot delete it.
+	hasValue := func(child *status.Resource) bool {
 		return len(k.nvpairs(child, tag, k.o.arg)) > 0 || verb == "update" && k.o.meta && k.configuredMeta(child) != ""
 	}
 	switch {
@@ -364,9 +365,8 @@ func (k *invocation) deleteParameter() error {
 			return exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
 		}
 		for _, nv := range found {
-			// Make the XPath expression match the nvpair's name too. An nvpair with an id-ref
-			// has no ID of its own, so without the name the expression would match every
-			// nvpair in the attribute set.
+			// Add the nvpair's name to the XPath expression. An nvpair with an id-ref has no ID of its own, so without
+			// the name the expression would match every nvpair in the attribute set.
 			//
 			// If the set has an ID, omit the set's ancestors from the path. The path then
 			// still matches if another client moves the resource into a group.

@@ -58,8 +58,8 @@ func (k *invocation) move() error {
 		return exit.Errorf(exit.Exists, "crm_resource: Error performing operation: %s", exit.Exists)
 	}
 	s, bansSource := k.constraintResourceID(), k.o.force && !there && len(places) == 1
-	// Validate the lifetime and the constraint IDs first, so that a validation error cannot
-	// occur after an existing ban has been removed.
+	// Validate the lifetime and the constraint IDs before changing anything. Otherwise the command could remove an
+	// existing ban and then fail on an invalid argument.
 	if _, err := k.lifetime(); err != nil {
 		return err
 	}
@@ -168,7 +168,9 @@ func (k *invocation) writeLocation(id, score string, n *status.Node, ids ruleIDs
 			return err
 		}
 		rule := document.Add(loc, "rule", "id", ids.rule, "score", score, "boolean-op", "and")
-		if k.o.promoted { // the role must be on the rule; the scheduler ignores it on the enclosing constraint
+		if k.o.promoted {
+			// Set the role on the rule. If a constraint has a rule, the scheduler ignores the constraint's own role
+			// attribute.
 			document.Set(rule, "role", role)
 		}
 		document.Add(rule, "expression", "id", ids.node, "attribute", "#uname", "operation", "eq", "value", n.Name, "type", "string")
@@ -222,10 +224,9 @@ func (k *invocation) removeCLIConstraints(n *status.Node, tell bool) error {
 	return nil
 }
 
-// pathIfUnchanged returns an XPath expression for deleting a constraint that --move or --ban created. The
-// expression matches the constraint only if the constraint's node and expiry time are unchanged. The caller chose
-// the constraint for deletion based on those two values. If they have changed, another client has reused the
-// constraint's ID for a new move or ban, and the new constraint must not be deleted.
+// pathIfUnchanged returns an XPath expression for deleting a constraint that --move or --ban created. The expression
+// matches the constraint only if the constraint's node and expiry time are unchanged. If either value has changed,
+// another client has reused the constraint's ID for a new move or ban. That new constraint must not be deleted.
 func pathIfUnchanged(loc *etree.Element) string {
 	var path strings.Builder
 	path.WriteString(document.Path(loc))
@@ -265,7 +266,9 @@ func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	case n == nil:
 		return isOwn && strings.HasPrefix(id, "cli-ban-") || id == fmt.Sprintf("cli-ban-%s-on-%s", subject, locationNode(loc))
 	}
-	isBan := strings.HasPrefix(id, "cli-ban-") && strings.HasSuffix(id, "-on-"+n.Name) // This excludes the ban of a running restart.
+	// The suffix does not match the temporary ban that --restart creates, because the ID of that ban ends in
+	// "-restart".
+	isBan := strings.HasPrefix(id, "cli-ban-") && strings.HasSuffix(id, "-on-"+n.Name)
 	return id == k.banID(n) || isOwn && isBan && locationNode(loc) == n.Name
 }
 
@@ -273,9 +276,8 @@ func (k *invocation) banID(n *status.Node) string {
 	return fmt.Sprintf("cli-ban-%s-on-%s", k.constraintResourceID(), n.Name)
 }
 
-// isForAnotherResource reports whether a location constraint applies to a resource other than
-// the one on the command line. A constraint on that resource's enclosing group or clone does
-// not count as applying to another resource.
+// isForAnotherResource reports whether a location constraint applies to a resource other than the one on the command
+// line. It returns false for a constraint on the group or clone that contains the resource.
 func (k *invocation) isForAnotherResource(loc *etree.Element) bool {
 	owner := document.Get(loc, "rsc")
 	for r := k.r; r != nil; r = r.Parent {

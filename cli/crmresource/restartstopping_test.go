@@ -15,11 +15,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// This test checks that a restart is refused if the resource already has target-role=Stopped
-// but has not stopped yet. Either an administrator or another restart could have set that
-// value. In the first case, the new restart would start a resource that the administrator
-// wants stopped. In the second case, the new restart would keep the earlier restart from
-// restoring the original target-role.
+// This test checks that a restart is refused if the resource already has target-role=Stopped but has not stopped yet.
+// If an administrator set that value, the restart would start the resource against the administrator's wish. If an
+// earlier restart set the value, the new restart would keep the earlier one from restoring the original target-role.
 func TestRestartIsRefusedWhileResourceIsStopping(t *testing.T) {
 	for _, role := range []string{"Stopped", attrs.StoppedForRestart} {
 		b := newFixture(t)

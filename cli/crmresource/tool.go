@@ -59,7 +59,7 @@ type invocation struct {
 	body  []*etree.Element // the body of the XML result
 	// errors collects nonfatal problems, which are reported in the XML output.
 	errors  []string
-	written bool // the CIB has acknowledged a write of this command
+	written bool // this command has written to the CIB, and the write was acknowledged
 }
 
 // options holds the parsed command line.

@@ -173,7 +173,9 @@ func (c *invocation) cleanup(ctx context.Context) error {
 	// Send the delete request even if this node's copy of the CIB has no state for the ticket. The local copy
 	// might be outdated.
 	path := "/cib/status/tickets/ticket_state[@id=" + xpath.Literal(c.ticket) + "]"
-	if !c.force { // another client may grant the ticket first
+	if !c.force {
+		// Delete the ticket's state only if "granted" is unchanged, because another client might have just granted the
+		// ticket.
 		path += "[string(@granted)=" + xpath.Literal(document.Get(states[0], "granted")) + "]"
 	}
 	if err := c.write(ctx, "clean up ticket", cib.Request{Op: cib.OpDelete, XPath: path}); err != nil {

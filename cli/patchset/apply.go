@@ -97,14 +97,13 @@ type placement struct {
 	change   *etree.Element
 }
 
-// movedComments finds the XML comments that a patchset moves. The result maps each "move"
-// change to its comment, or to nil if the change does not move a comment. Call movedComments
-// before applying any change, because comments have no ID and can be found only by their
-// index.
+// movedComments finds the XML comments that a patchset moves. The result maps each "move" change to its comment, or to
+// nil if the change does not move a comment. Call movedComments before applying any change, because comments have no ID
+// and can be found only by their index.
 //
-// A "move" change gives only the index in the new document, but a comment has the same index
-// in the old document. This is because a patchset lists a comment as moved only if the comment
-// has kept its index while its siblings have changed their positions.
+// A "move" change gives only an XML comment's index in the new document. That index is also valid in the old document,
+// because a patchset matches two comments only if they have the same index. Such a comment is listed as moved when the
+// siblings around it have changed their positions.
 func movedComments(top, diff *etree.Element) map[*etree.Element]*etree.Comment {
 	comments := map[*etree.Element]*etree.Comment{}
 	for change := range document.Children(diff, "change") {
@@ -139,7 +138,7 @@ func applyChange(top, change *etree.Element, comment *etree.Comment) (placement,
 	}
 	if target == nil {
 		if operation == "delete" {
-			return placement{}, nil // the target is already gone
+			return placement{}, nil // the element to delete no longer exists
 		}
 		return placement{}, ErrMismatch
 	}

@@ -29,11 +29,9 @@ const (
 	// created. The patchset is rejected if the members have changed since then, because it
 	// does not say where any new member belongs in the order.
 	attrMembers = "former-members"
-	// attrContent holds the digest of a resource that the patchset deletes. It is added only
-	// if the patchset also creates a primitive, because a move or rename is expressed as a
-	// deletion plus a creation. If the resource has changed since the patchset was created,
-	// the digest no longer matches and the patchset is rejected. Without this check, the
-	// re-created resource would lose that change.
+	// attrContent holds the digest of a resource that the patchset deletes. A patchset moves or renames a resource by
+	// deleting it and creating it again, which would lose any later change to the resource. The patchset is therefore
+	// rejected if the digest no longer matches. The attribute is added only if the patchset also creates a primitive.
 	attrContent = "content-digest"
 )
 

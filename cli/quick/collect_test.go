@@ -21,7 +21,7 @@ func gcPercent() uint64 {
 func TestOnlyTheFirstGarbageCollectionIsDelayed(t *testing.T) {
 	t.Setenv("GOGC", "")
 	usual := gcPercent()
-	runtime.GC() // so that no collection is imminent
+	runtime.GC() // Collect now, so that no garbage collection starts during the test.
 	delayFirstGC()
 	if got := gcPercent(); got != lateGC {
 		t.Fatalf("GC percent = %d, want %d", got, lateGC)

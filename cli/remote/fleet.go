@@ -117,7 +117,7 @@ func Each(nodes []string, do func(i int, node string) error) error {
 			return nil
 		})
 	}
-	_ = g.Wait() // the errors are in errs
+	_ = g.Wait() // Each goroutine stores its error in errs instead of returning it.
 	return errors.Join(errs...)
 }
 

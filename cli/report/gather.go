@@ -149,7 +149,8 @@ func unpack(r io.Reader, dir string) error {
 	for t := tar.NewReader(r); ; {
 		head, err := t.Next()
 		if errors.Is(err, io.EOF) {
-			_, err := io.Copy(io.Discard, r) // read to the end, because an error from the sender is reported only there
+			// Read the rest of the stream, because the sender's error arrives only at the end of the stream.
+			_, err := io.Copy(io.Discard, r)
 			return err
 		}
 		if err != nil {

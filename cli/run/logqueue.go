@@ -30,7 +30,7 @@ type logQueue struct {
 	mu      sync.Mutex
 	text    []byte        // guarded by mu
 	dropped int           // guarded by mu
-	done    chan struct{} // guarded by mu; closed when the queue is empty again, and nil while it is
+	done    chan struct{} // guarded by mu; closed when the queue becomes empty, and nil while the queue is empty
 }
 
 // Write implements io.Writer.

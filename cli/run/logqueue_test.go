@@ -19,7 +19,7 @@ func TestLogQueueDropsLinesWhileReaderHangs(t *testing.T) {
 			_, _ = io.WriteString(q, line)
 			synctest.Wait()
 		}
-		q.flush(t.Context()) // This has to return although nothing reads.
+		q.flush(t.Context()) // The flush must return even though nothing reads the log output.
 		go func() {
 			q.flush(t.Context())
 			w.Close()

@@ -20,12 +20,14 @@ import (
 
 // Timeouts of the supervisor.
 const (
-	readyWait    = 10 * time.Second       // if a daemon is not ready by then, the next one starts anyway
+	readyWait    = 10 * time.Second       // how long to wait for a daemon before starting the next one
 	firstBackoff = 100 * time.Millisecond // delay before the first restart
 	lastBackoff  = 5 * time.Second
 	steadyAfter  = 10 * time.Second // the backoff is reset once a daemon has run this long
 	hangLimit    = 15 * time.Second // a daemon that sends no watchdog ping for this long is killed
-	killGrace    = 15 * time.Second // time to stop after SIGTERM, except for crmd; it must exceed lrmd --grace
+	// killGrace is how long a daemon other than crmd may take to stop after SIGTERM. It must be longer than the value
+	// of lrmd's --grace option.
+	killGrace = 15 * time.Second
 )
 
 // A supervisor starts the daemons in order and stops them in reverse order.
@@ -115,9 +117,9 @@ func (c *child) awaitReady(ctx context.Context) bool {
 // the daemon. A daemon that exits with daemon.ExitFinal is not restarted.
 func (c *child) supervise() {
 	defer close(c.done)
-	// Lock this goroutine to its OS thread to keep the thread alive. If the thread exited, the daemon would be
-	// killed. This is because Linux sends the parent-death signal when the thread that forked a child exits, not
-	// when the whole parent process exits.
+	// Lock this goroutine to its OS thread to keep the thread alive. Linux sends the parent-death signal to a child as
+	// soon as the thread that forked the child exits, even if the parent process keeps running. That signal would kill
+	// the daemon.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	wait := firstBackoff

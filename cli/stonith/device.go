@@ -60,7 +60,8 @@ func localDevices(ctx context.Context, io *cli.IO) ([]fencing.Device, error) {
 	}
 	var self crmd.Status
 	if c, err := cibsource.Controller(io); err == nil {
-		self, _ = c.Status(ctx) // if this fails, the node name is empty and node-specific parameters are left out
+		// Ignore an error. The node name then stays empty, so the devices get no node-specific parameters.
+		self, _ = c.Status(ctx)
 		_ = c.Close()
 	}
 	return fencing.Registered(root, time.Now(), self.Node), nil

@@ -155,7 +155,9 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 	case "deregister-level":
 		return editCIB(ctx, io, o.deregisterLevel)
 	case "fence", "reboot", "unfence", "confirm":
-		if io.Env("CIB_shadow") != "" { // refuse only for shadow copies; scripts that set CIB_file may need to fence
+		if io.Env("CIB_shadow") != "" {
+			// Refuse the command for a shadow copy. Allow it with CIB_file, because scripts that set that variable may
+			// need to fence.
 			return cibsource.RequireCluster(io)
 		}
 	}
@@ -289,7 +291,8 @@ func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action 
 			age := time.Since(e.Completed)
 			return age >= 0 && age < o.tolerance, err
 		case action != "reboot" || e.Action == "on":
-			return false, err // This event may have reversed the older ones.
+			// This newer event might have undone the effect of an older one, so ignore all older events.
+			return false, err
 		}
 	}
 	return false, err

@@ -101,14 +101,17 @@ func TestStonithAdmin(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	c := &fakeController{events: []crmd.FenceEvent{{ID: "1", Target: "node1", Action: "off", State: "failed"}, {ID: "2", Target: "node2", Action: "off", State: "failed"}}}
+	c := &fakeController{events: []crmd.FenceEvent{
+		{ID: "1", Target: "node1", Action: "off", State: "failed"},
+		{ID: "2", Target: "node2", Action: "off", State: "failed"},
+	}}
 	go func() { done <- ipc.Serve(ctx, server.New(c, slog.New(slog.DiscardHandler)), lis) }()
 	defer func() { cancel(); <-done }()
 
 	for _, tc := range []struct {
 		args string
 		code exit.Code
-		want string // text that the output must end with; XML output need only contain it
+		want string // the expected end of text output, or an expected substring of XML output
 	}{
 		{"--history * --verbose", exit.OK, "2 events found"},
 		{"--cleanup --history node1", exit.OK, "cleaning up fencing-history for node node1"},

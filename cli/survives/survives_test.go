@@ -33,7 +33,10 @@ func TestScripts(t *testing.T) {
 		var flags []string
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			var out strings.Builder
-			io := &cli.IO{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Tool: d.Cmd, Paths: paths.Tree{Root: dir}, Env: func(k string) string { return env[k] }}
+			io := &cli.IO{
+				Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Tool: d.Cmd, Paths: paths.Tree{Root: dir},
+				Env: func(k string) string { return env[k] },
+			}
 			code := 0
 			switch d.Cmd {
 			case "cluster":

@@ -87,7 +87,8 @@ func TestRetryReturnsResultOfInterruptedOperation(t *testing.T) {
 				o.request(action)
 				o.letAgentExitWith(4)
 				o.checkResult(4)
-				o.request(action) // The outcome answers only one request.
+				// The result of the interrupted operation is used only once. A second request runs the agent again.
+				o.request(action)
 				o.checkResult(0)
 			})
 		}

@@ -22,9 +22,9 @@ const (
 	pollPeriod = 500 * time.Millisecond
 	slowPolls  = 10 // the number of polls between two runs of the slow checks
 	askTimeout = 3 * time.Second
-	// maxBacklog limits the number of CIB patchsets that a feed queues. A feed does not apply each
-	// patchset on arrival, because that would copy the CIB every time. It applies the whole queue
-	// when a reader needs the CIB or when the cluster is idle.
+	// maxBacklog limits the number of CIB patchsets that a feed queues. Applying a patchset copies the CIB, so a feed
+	// does not apply each patchset on arrival. The feed applies all queued patchsets together, when a reader needs the
+	// CIB or when the cluster is idle.
 	maxBacklog = 500
 )
 
@@ -176,7 +176,7 @@ func (f *Feed) catchUpLocked() {
 	next, err := f.shelf.intern(func() (*etree.Element, error) { return applyPatchsets(f.snapshot.root, f.backlog) })
 	f.backlog = nil
 	if err != nil {
-		f.rewatch() // a new watch starts with a snapshot
+		f.rewatch() // Restart the CIB watch, which then delivers a complete copy of the CIB.
 		return
 	}
 	f.snapshot = next

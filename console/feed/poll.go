@@ -48,7 +48,8 @@ func (p *poller) poll(ctx context.Context) {
 	if errCIB == nil {
 		p.round++
 	}
-	p.Ring.Rotation = 0 // the token rotation time varies, which would make every poll look like a change
+	// Ignore the token rotation time. It varies constantly, so every poll would seem to find a change.
+	p.Ring.Rotation = 0
 	p.Self = cmp.Or(p.Ring.Name, p.Self)
 	p.Denied, p.Silent = errors.Is(errCIB, cib.ErrDenied), nil
 	for i, err := range []error{errRing, errCIB, errController} {

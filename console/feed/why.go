@@ -63,7 +63,9 @@ func (f *Feed) Why(ctx context.Context, s *view.Scene, v *view.Service, node str
 		select {
 		case f.why <- explainRequest{q, s, a}:
 			a.pending = make(chan struct{})
-		default: // the queue is full; the page asks again when the next answer is ready
+		default:
+			// The queue is full, so drop the question. The page asks again after the next explanation has been
+			// computed.
 		}
 	}
 	pending := a.pending
@@ -93,7 +95,7 @@ func (f *Feed) explain(ctx context.Context) {
 			}
 			cancel()
 			if found != nil {
-				found.Fates = nil // this field would keep the whole scheduler result in memory
+				found.Fates = nil // Drop this field, so that the scheduler's result can be freed.
 			}
 			f.update(func() bool {
 				close(in.into.pending)

@@ -200,7 +200,9 @@ func (f *Form) operations(e *etree.Element) {
 			}
 		}
 		if isAdded {
-			document.Unset(added, "id") // the copy of an inherited operation may need this ID
+			// Release the new operation's ID. If an inherited operation has to be copied into the resource, the copy
+			// might need that ID.
+			document.Unset(added, "id")
 			config.AddOperationIn(f.root, e, added)
 		}
 		return nil

@@ -23,9 +23,8 @@ import (
 //  2. In most test cases, another client changes the configuration.
 //  3. The test simulates the controllers' handling of the expired deadline.
 //
-// A stop that was the first half of a restart must be rolled back, unless the other client has
-// also set target-role. A stop that was an ordinary unconfirmed change must always be rolled
-// back.
+// If the console stopped the resource in order to restart it, the stop must be rolled back, unless the other client has
+// also set target-role. If the stop was an ordinary unconfirmed change, it must always be rolled back.
 func TestRollbackAfterConsoleDiesDuringRestart(t *testing.T) {
 	const stop = `<nvpair id="role" value="Stopped"/>`
 	for name, tc := range map[string]struct {

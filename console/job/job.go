@@ -48,7 +48,7 @@ type Job struct {
 	Trial string // the ID of the job's commit, if that commit must be confirmed
 
 	feed   *feed.Feed
-	before *view.Scene // the scene at the start of the current step
+	before *view.Scene // the cluster's state when the current step began
 	epoch  uint64      // the CIB epoch that the job's next write expects to find
 	// fenced is true once the job has fenced a node. The fenced node might change the
 	// configuration when it rejoins, so the job's later writes no longer require the CIB epoch

@@ -93,10 +93,9 @@ func read(ctx context.Context, store cib.Store, headOnly bool) (*etree.Element, 
 	return root, err
 }
 
-// sendWithRetry sends a CIB write, and retries while it is unknown whether the write was
-// applied. All attempts carry the same request ID, so the write cannot be applied twice. A
-// retry that fails to reach the daemon does not show that the write failed, because an earlier
-// attempt may have been applied.
+// sendWithRetry sends a CIB write, and retries while it is unknown whether the write was applied. All attempts carry
+// the same request ID, so the write cannot be applied twice. If a retry cannot reach the daemon, the outcome remains
+// unknown, because the daemon may have applied an earlier attempt.
 func sendWithRetry(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, err error) {
 	req.ID, req.Client = rand.Text(), Client
 	for try := range writeTries {

@@ -105,7 +105,8 @@ func (s *Session) call(q request) (r reply, file *os.File, err error) {
 	}
 	switch {
 	case err != nil:
-		_ = s.Close() // a late reply would be mistaken for the reply to the next request
+		// Close the connection. Otherwise a late reply would be mistaken for the reply to the next request.
+		_ = s.Close()
 		err = fmt.Errorf("login: the login helper is not responding: %w", err)
 	case r.Refused:
 		err = ErrRefused

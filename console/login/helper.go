@@ -50,7 +50,8 @@ func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
 		if err := replyFunc(c)(h.run(ctx, "consoled", "summary")); err != nil {
 			return err
 		}
-		_, _ = readRequest(c) // wait until the output has been read, but serve no more requests
+		// Wait until the client has read the output. Any further request is discarded.
+		_, _ = readRequest(c)
 		return nil
 	}
 	err = errors.Join(c.SetReadDeadline(time.Time{}), send(c, reply{Identity: identity}, nil))

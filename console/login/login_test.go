@@ -45,7 +45,10 @@ func startHelper(t *testing.T) string {
 		fmt.Fprint(c, map[bool]string{true: "\x00\x02OK", false: "\x00\x02NO"}[bytes.Contains(packet, []byte("right"))])
 	})
 	os.Symlink("/bin/echo", tree.Abs("/consoled"))
-	h := Helper{Paths: tree, Libexec: tree.Root, Log: io.Discard, Verify: Saslauthd(mux), Become: func(_ context.Context, name string) (string, error) { return name, nil }}
+	h := Helper{
+		Paths: tree, Libexec: tree.Root, Log: io.Discard, Verify: Saslauthd(mux),
+		Become: func(_ context.Context, name string) (string, error) { return name, nil },
+	}
 	return listen(t, "unixpacket", tree.Abs("/login"), func(c *net.UnixConn) { h.Serve(t.Context(), c) })
 }
 
@@ -72,7 +75,10 @@ func TestLoginGivesAccessToAllowedDaemonSockets(t *testing.T) {
 
 func TestLoginHelperHandsOutSocketsOnlyAfterValidLogin(t *testing.T) {
 	socket := startHelper(t)
-	for _, bad := range [][2]string{{"anna", "wrong"}, {"anna", ""}, {"anna", "right\x00x"}, {"-anna", "right"}, {"an na", "right"}, {"0", "right"}, {"", "right"}} {
+	for _, bad := range [][2]string{
+		{"anna", "wrong"}, {"anna", ""}, {"anna", "right\x00x"},
+		{"-anna", "right"}, {"an na", "right"}, {"0", "right"}, {"", "right"},
+	} {
 		if _, err := Open(socket, bad[0], bad[1]); !errors.Is(err, ErrRefused) {
 			t.Errorf("%q: %v", bad, err)
 		}

@@ -81,7 +81,8 @@ func readReply(c *net.UnixConn) (r reply, file *os.File, err error) {
 	}
 	if list, _ := syscall.ParseSocketControlMessage(control[:nc]); len(list) == 1 {
 		if fds, _ := syscall.ParseUnixRights(&list[0]); len(fds) == 1 {
-			_ = syscall.SetNonblock(fds[0], true) // so that Close interrupts a Read
+			// Make the descriptor nonblocking, so that closing the file interrupts a pending Read.
+			_ = syscall.SetNonblock(fds[0], true)
 			file = os.NewFile(uintptr(fds[0]), "login helper")
 		}
 	}

@@ -62,7 +62,7 @@ type Kind int
 // These are the kinds of step.
 const (
 	Write      Kind = iota // apply Change
-	Borrow                 // apply Change temporarily, until a step of kind Return
+	Borrow                 // apply Change temporarily; a later Return step reverts it
 	Return                 // apply Change to revert the last temporary (Borrow) step
 	TakeBack               // roll back the unconfirmed commit
 	Status                 // apply Edit, which changes the status section

@@ -72,7 +72,8 @@ func Recall(in records.Input, s *Scene) (*Moment, error) {
 func cloneString(s string) string { return strings.Clone(s) }
 
 func (m *Moment) add(c sched.Change, of *Service, text string) {
-	if c.Reason != "" && c.Reason != "node availability" { // omit the reason that nearly every stop has
+	if c.Reason != "" && c.Reason != "node availability" {
+		// The reason "node availability" is omitted, because the scheduler gives it for nearly every stop.
 		text += " (" + c.Reason + ")"
 	}
 	m.Decided = append(m.Decided, cmp.Or(c.Node, status.StripInstance(c.Resource))+" "+text)
@@ -149,10 +150,10 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	for i, m := range moments {
 		before := moments[max(0, i-1)]
 		c := Chapter{Moment: m, Tone: Good, Undoable: undoable}
-		// Each scheduler run is compared with the previous run. The first run in the list has
-		// no predecessor, so make one up from the run's own state. Do not assume that the
-		// cluster had just started: earlier runs may exist whose inputs are unavailable, for
-		// example because the node that stored them has died.
+		// Each scheduler run is compared with the previous run. The first run in the list has no predecessor, so derive
+		// a stand-in from the first run's own state. Do not assume that the cluster had just started at that time.
+		// Earlier runs may exist even though their inputs are unavailable, for example because the node that stored
+		// them has died.
 		if i == 0 {
 			before = &Moment{Epoch: m.Epoch, Quorate: m.Quorate, Failures: m.Failures, Nodes: maps.Clone(m.Nodes)}
 			maps.DeleteFunc(before.Nodes, func(_, state string) bool { return state == "lost" && m.Quorate })

@@ -26,7 +26,9 @@ func TestHistoryReportsEachEventOnce(t *testing.T) {
 		Fences:  []crmd.FenceEvent{{Target: "n3", Completed: at(20)}},
 	}}
 	var got []string
-	for _, c := range s.Story([]*Moment{moment(10, 1, "lost", "n3 is fenced"), moment(12, 1, "lost", "n3 is fenced"), moment(500, 3, "offline", "web stops")}, "", true) {
+	for _, c := range s.Story([]*Moment{
+		moment(10, 1, "lost", "n3 is fenced"), moment(12, 1, "lost", "n3 is fenced"), moment(500, 3, "offline", "web stops"),
+	}, "", true) {
 		got = append(got, fmt.Sprint(c.At.Unix(), len(c.Changed), c.Happened, c.Decided, len(c.Fenced)))
 	}
 	want := []string{"900 1 [] [] 0", "500 1 [n3 is offline] [web stops] 0", "200 1 [] [] 0", "10 0 [n3 is lost] [n3 is fenced] 1"}

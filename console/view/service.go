@@ -23,7 +23,7 @@ type Service struct {
 	Mark
 	ID, Kind, Description         string
 	Up                            bool
-	Stopped                       bool // any part that is not running was stopped on purpose
+	Stopped                       bool // the service, or a part of it, is stopped on purpose
 	Promotable, Cloned, Unmanaged bool
 	Cells                         []Cell   // one for each node in Picture.Nodes
 	On, Promoted                  []string // node names
@@ -113,7 +113,7 @@ func (d pictureBuilder) service(r *status.Resource) *Service {
 		m.deriveState(d.p.Nodes)
 	}
 	if id := document.ID(r.ChildXML); id != "" && d.p.byID[id] == nil {
-		d.p.byID[id] = s // looking up a cloned group's ID returns the clone
+		d.p.byID[id] = s // Let a lookup of the cloned resource's ID find the clone.
 	}
 	for _, name := range s.On {
 		n := d.p.Node(name)

@@ -190,7 +190,8 @@ func TestQueryingAnotherConsoleRequiresTokenAndPinnedKey(t *testing.T) {
 	defer far.Close()
 	token, _ := peers.Share(filepath.Join(c.server.cfg.Settings, "tokens"))
 	file := filepath.Join(t.TempDir(), "clusters")
-	os.WriteFile(file, fmt.Appendf(nil, "a %[1]s 00 %[3]s\na %[1]s %[2]s %[3]s\nb %[1]s 00 %[3]s\nc %[1]s %[2]s x\n", far.URL, cert.Pin(far.Certificate()), token), 0o600)
+	os.WriteFile(file, fmt.Appendf(nil, "a %[1]s 00 %[3]s\na %[1]s %[2]s %[3]s\nb %[1]s 00 %[3]s\nc %[1]s %[2]s x\n",
+		far.URL, cert.Pin(far.Certificate()), token), 0o600)
 	list, err := peers.Fetch(t.Context(), file)
 	if len(list) != 3 || list[0].Verdict != "fine" || !strings.Contains(list[1].Verdict, "pinned") || !strings.Contains(list[2].Verdict, "401") {
 		t.Errorf("%v: %v", list, err)

@@ -33,7 +33,9 @@ func TestPlanIsRejectedAfterTheConfigurationChanges(t *testing.T) {
 			t.Error("the outdated plan was applied")
 		}
 		synctest.Wait()
-		c.BeforeWrite = func() { c.Set(document.Clone(c.Root())) } // only the status changes
+		// Just before the console's write, change the CIB version without changing the configuration, as a status
+		// update does.
+		c.BeforeWrite = func() { c.Set(document.Clone(c.Root())) }
 		c.apply(stop, "Done.")
 	})
 }

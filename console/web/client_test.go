@@ -35,7 +35,8 @@ type client struct {
 func serve(t testing.TB, root *etree.Element) client {
 	cluster := consoletest.New(root)
 	s := New(Config{
-		Node: "node2", Login: cluster.Login, Settings: t.TempDir(), Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError})),
+		Node: "node2", Login: cluster.Login, Settings: t.TempDir(),
+		Log:     slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError})),
 		Summary: func() ([]byte, error) { return []byte(`{"verdict":"fine","at":"2000-01-01T00:00:00Z"}`), nil },
 	})
 	t.Cleanup(s.Close)
@@ -75,7 +76,8 @@ func (c client) expect(line, body string, code int, texts ...string) string {
 	c.Helper()
 	w := c.do(line, body)
 	if w.Code != code || slices.ContainsFunc(texts, func(s string) bool { return !strings.Contains(w.Body.String(), s) }) {
-		c.Errorf("%s %.200s: want %d with %q, got %d: %.1200s", line, body, code, texts, w.Code, regexp.MustCompile(`(<[^>]*>|\s)+`).ReplaceAllString(w.Body.String(), " "))
+		c.Errorf("%s %.200s: want %d with %q, got %d: %.1200s", line, body, code, texts, w.Code,
+			regexp.MustCompile(`(<[^>]*>|\s)+`).ReplaceAllString(w.Body.String(), " "))
 	}
 	return w.Body.String()
 }
@@ -113,7 +115,8 @@ func allPages() []string {
 	list := []string{"/service?id=db&node=node3&at=node2/0", "/history?at=node2/1", "/edit?form=object&kind=location"}
 	const query = "?id=import&q=i&user=reader&e=dies:node1&do=stop&agent=ocf:x:y&recipe=nginx&open=shop&form="
 	for _, rt := range routes() {
-		if path, ok := strings.CutPrefix(rt.pattern, "GET "); ok && rt.need == authCookie && !slices.Contains([]string{"/", "/job", "/events", "/report.tar.gz"}, path) {
+		if path, ok := strings.CutPrefix(rt.pattern, "GET "); ok && rt.need == authCookie &&
+			!slices.Contains([]string{"/", "/job", "/events", "/report.tar.gz"}, path) {
 			list = append(list, strings.TrimSuffix(path, "{$}")+query+"resource")
 		}
 	}

@@ -47,7 +47,9 @@ func (c *call) historyPage() error {
 	if err != nil {
 		return err
 	}
-	if i, err := strconv.Atoi(c.get("i")); err == nil { // the slider was submitted without JavaScript
+	if i, err := strconv.Atoi(c.get("i")); err == nil {
+		// A browser without JavaScript has submitted the slider's position. Redirect it to the selected scheduler
+		// input.
 		http.Redirect(c.w, c.r, urlWith("/history", c.r.Form, "i", "", "at", nameAt(inputs, i)), http.StatusSeeOther)
 		return nil
 	}

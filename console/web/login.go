@@ -21,14 +21,14 @@ import (
 )
 
 const (
-	maxFailures      = 5 // per user and address within failureWindow
+	maxFailures      = 5 // failed logins allowed per user and address within failureWindow
 	failureWindow    = time.Minute
 	checksAtOnce     = 20
 	checksPerAddress = 5 // limits concurrent password checks, so that one address cannot block all logins
 )
 
 type attempt struct {
-	user [sha256.Size]byte // hashed, because names may be long
+	user [sha256.Size]byte // the hash of the user name, which limits the memory for long names
 	from netip.Addr
 }
 

@@ -30,11 +30,13 @@ func FuzzPagesEscapeNames(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		withExampleCluster(t, func(c client) {
-			root := consoletest.Configure(t, c.Root(), "primitive import ocf:x:y description=TEXT params port=TEXT\nnode 3: node3 attributes TEXT=TEXT\nrsc_ticket t TEXT: shop")
+			root := consoletest.Configure(t, c.Root(),
+				"primitive import ocf:x:y description=TEXT params port=TEXT\nnode 3: node3 attributes TEXT=TEXT\nrsc_ticket t TEXT: shop")
 			simulate.Simulate(root, simulate.Options{Inject: simulate.Injections{Ops: []string{"report_monitor_10000@node1=1"}}})
 			document.Set(root, "validate-with", "none")
 			x := "Q" + document.EscapeAttr(text)
-			root, err := document.Parse([]byte(strings.NewReplacer("TEXT", x, "Simulated", x, "node3", "n"+x, "report", "r"+x).Replace(string(document.Compact(root)))))
+			root, err := document.Parse([]byte(strings.NewReplacer(
+				"TEXT", x, "Simulated", x, "node3", "n"+x, "report", "r"+x).Replace(string(document.Compact(root)))))
 			if err != nil {
 				return // a CIB cannot contain this text
 			}

@@ -37,7 +37,7 @@ type page struct {
 	Now               time.Time
 	Consoles          []link // links to the other nodes' consoles
 	Jobs              []jobView
-	OnTrial           *trial.Trial // the commit that awaits confirmation; nil if the Jobs list already shows it
+	OnTrial           *trial.Trial // the unconfirmed commit; nil if it is already shown in Jobs
 	Data              any
 }
 

@@ -24,7 +24,7 @@ import (
 
 const (
 	maxBody        = 1 << 20
-	maxTextBody    = 16 << 20 // for the text of a configuration
+	maxTextBody    = 16 << 20 // the size limit for a request that contains a configuration
 	requestTimeout = 45 * time.Second
 	planTimeout    = 10 * time.Second
 	plansAtOnce    = 2

@@ -221,7 +221,7 @@ func (c *call) startBackgroundTask(start func() (func(context.Context), error)) 
 // event carries the node's time.
 func (c *call) streamEvents() error {
 	open := 0
-	c.scene = nil // do not keep the scene in memory, because a stream lasts for hours
+	c.scene = nil // Release the cluster state, because an event stream can last for hours.
 	c.locked(func() { c.streams++; open = c.streams })
 	defer c.locked(func() { c.streams-- })
 	if open > maxStreams {
@@ -229,7 +229,9 @@ func (c *call) streamEvents() error {
 	}
 	c.w.Header().Set("Content-Type", "text/event-stream")
 	out := http.NewResponseController(c.w)
-	_ = out.SetReadDeadline(time.Time{}) // fails only if deadlines are unsupported, in which case none is set
+	// Remove the read deadline. This fails only if the connection does not support deadlines, and then there is no
+	// deadline to remove.
+	_ = out.SetReadDeadline(time.Time{})
 	for event, changed := "changed", c.feed.Changed(); ; {
 		_ = out.SetWriteDeadline(time.Now().Add(3 * beatPeriod))
 		fmt.Fprintf(c.w, "event: %s\ndata: %d\n\n", event, time.Now().UnixMilli())

@@ -54,7 +54,7 @@ type problem struct {
 
 type row struct {
 	*view.Service
-	Toggle string // the URL that expands or collapses its members
+	Toggle string // the URL that shows or hides the service's members
 	Open   bool
 	Waits  string
 }

@@ -152,9 +152,8 @@ func failureUpdates(node string, names []string, req crmd.CleanupRequest) []cib.
 	return list
 }
 
-// primitiveIDs returns the primitives that a resource name refers to: the resource itself, or
-// the members of a group, clone or bundle. For the name "", which means all resources, it
-// returns one empty name.
+// primitiveIDs returns the primitives that a resource name refers to: the resource itself, or the members of a group,
+// clone or bundle. The name "" means all resources, and yields a list that contains only "".
 func primitiveIDs(root *etree.Element, name string) ([]string, error) {
 	if name == "" {
 		return []string{""}, nil

@@ -20,9 +20,8 @@ import (
 // maxTag limits the length of a caller's tag, which is stored in the fencing history on every node.
 const maxTag = 64
 
-// errAwaitDC is the error for a request that needs a DC immediately, when there is no DC. It would be unsafe to
-// postpone such a request until a DC has been elected, because the state of the target node might change in the
-// meantime.
+// errAwaitDC is the error for a request that cannot wait for a DC to be elected. Postponing such a request would be
+// unsafe, because the state of the target node might change before the election ends.
 var errAwaitDC = fmt.Errorf("%w: wait until crm_mon shows a DC, check the state of the node, and repeat the command", crmd.ErrNoDC)
 
 // requestFencing asks the DC to fence a node. If there is no DC, an "off" or "reboot" request is postponed until a
@@ -45,7 +44,9 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	call := fenceCall{token: ev.Token, req: req}
 	if n := b.Peers.ByName(ev.Node); n != nil {
 		call.boot, call.controller = b.Record(n).Boot(), n.Member
-		if n.Online() { // For an absent node, this node's knowledge may stay older or newer than the DC's.
+		if n.Online() {
+			// Include the target's boot ID only if the target is online. For an absent target, this node and the DC
+			// might remember different boot IDs indefinitely.
 			req.BootID = call.boot
 		}
 	}
@@ -56,13 +57,10 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	return nil
 }
 
-// DCChanged resends the pending fencing requests to the new DC. The exception is a reboot request whose target has
-// already rebooted after the request was made. DCChanged fails such a request, because the new DC would reboot the
-// target a second time.
-//
-// DCChanged also fails any pending manual confirmation (stonith_admin --confirm) instead of resending it, because
-// only the administrator knows whether the node is still down. It fails a pending unfencing request too, because
-// the target might have been fenced after the request was made.
+// DCChanged resends the pending fencing requests to the new DC. Three kinds of request fail instead of being resent. A
+// reboot request fails if the target has rebooted since the request, because the new DC would reboot the target again.
+// A manual confirmation (stonith_admin --confirm) fails because only the administrator knows whether the node is still
+// down. An unfencing request fails because the target might have been fenced since the request.
 func (b *Book) DCChanged() {
 	for _, target := range slices.Sorted(maps.Keys(b.manuals)) {
 		b.Fenced(fencing.Event{Target: target, Action: "off", Device: "manual_ack"}.Lapsed())

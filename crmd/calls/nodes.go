@@ -24,13 +24,13 @@ import (
 // the reply. By then the caller might have added the node again, and the DC would delete the new entry.
 type removal struct {
 	node         string
-	deletesEntry bool       // false if the local CIB lacks the entry, which is then left to the DC
-	write        step.Token // the deletion, or 0 if it has not begun
+	deletesEntry bool       // false if the local CIB has no entry for the node; the DC then deletes any entry
+	write        step.Token // the CIB write that deletes the entry, or 0 if that write has not begun
 }
 
-// removeNode sends all controllers a message that tells them to discard their state for a node that has
-// permanently left the cluster. The caller gets its reply only after the messaging layer has delivered that
-// message. Until then, this controller cannot know whether the other controllers are receiving its messages.
+// removeNode tells all controllers that a node has permanently left the cluster, so that they discard their state for
+// the node. The caller gets its reply only after the messaging layer has delivered this notification. Until then, this
+// controller cannot know whether the other controllers are receiving its messages.
 func (b *Book) removeNode(ev step.RemoveNode) error {
 	if err := b.checkOutsideRing(ev.Node); err != nil {
 		return err

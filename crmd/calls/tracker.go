@@ -42,7 +42,7 @@ type fenceCall struct {
 
 	// The next two fields describe the target node at the time of the call.
 	boot       string             // the target's boot ID, or ""
-	controller messaging.MemberID // the target's controller, if it had one
+	controller messaging.MemberID // the target's controller, or zero if none was running
 
 	mayHaveRebooted bool // see [Book.observeRing]
 }

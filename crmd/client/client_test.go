@@ -127,7 +127,10 @@ func TestResponsesRoundTripOverGRPC(t *testing.T) {
 		t.Errorf("%v %q\n%s", err, d.asked, diff)
 	}
 	d.events = []crmd.FenceEvent{
-		{ID: "x", Target: "node2", Action: "off", Device: "d", Client: "c", Origin: "o", Dlg: "g", State: "failed", Reason: "why", Completed: time.Unix(1600000000, 5).UTC()},
+		{
+			ID: "x", Target: "node2", Action: "off", Device: "d", Client: "c", Origin: "o", Dlg: "g",
+			State: "failed", Reason: "why", Completed: time.Unix(1600000000, 5).UTC(),
+		},
 		{ID: "y", Target: "node2", State: "pending"},
 	}
 	events, err := c.FenceHistory(ctx, "*")

@@ -69,7 +69,8 @@ func TestFencedNodeStopsResourcesIfStillRunning(t *testing.T) {
 // machines boot, but node3 does not start its controller. The cluster cannot know which resources run on node3. It
 // must therefore fence node3 before starting any resource, as if node3 were not in the ring.
 func TestNodeWithoutControllerIsFencedAtStartup(t *testing.T) {
-	config := strings.Replace(fencedConfig(), "<nodes/>", `<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/><node id="3" uname="node3"/></nodes>`, 1)
+	config := strings.Replace(fencedConfig(), "<nodes/>",
+		`<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/><node id="3" uname="node3"/></nodes>`, 1)
 	c := newCluster(t, 2410, 3, config)
 	c.boot(0)
 	c.boot(1)
@@ -125,7 +126,8 @@ func TestFencingIsUnconfirmedWhileTargetStaysInRing(t *testing.T) {
 // withStorageFencing returns the configuration with provides=unfencing set on the fence device. Such a device
 // fences a node by cutting off the node's access to its disks, and unfences the node by restoring that access.
 func withStorageFencing(config string) string {
-	return strings.Replace(config, `type="fence_sim">`, `type="fence_sim"><meta_attributes id="fm"><nvpair id="fm1" name="provides" value="unfencing"/></meta_attributes>`, 1)
+	return strings.Replace(config, `type="fence_sim">`,
+		`type="fence_sim"><meta_attributes id="fm"><nvpair id="fm1" name="provides" value="unfencing"/></meta_attributes>`, 1)
 }
 
 // This test checks that resources fail over after storage fencing, which cuts a node off from its disks but leaves
@@ -163,7 +165,8 @@ func TestResourcesRecoverAfterStorageFencing(t *testing.T) {
 // This test checks that a node is fenced if it joins the ring but its controller does not start within
 // node-pending-timeout.
 func TestPendingNodeIsFencedAfterTheTimeout(t *testing.T) {
-	c := formedCluster(t, 2460, strings.Replace(fencedConfig(), `<nvpair id="o1"`, `<nvpair id="o9" name="node-pending-timeout" value="1min"/><nvpair id="o1"`, 1))
+	c := formedCluster(t, 2460, strings.Replace(fencedConfig(), `<nvpair id="o1"`,
+		`<nvpair id="o9" name="node-pending-timeout" value="1min"/><nvpair id="o1"`, 1))
 	n := c.nodes[(c.dc().i+1)%3]
 	c.crash(n.i)
 	c.waitFor("failover", 30*time.Second, func() bool { return c.isIdle() && c.allRunning() })

@@ -9,15 +9,13 @@ import (
 	"time"
 )
 
-// This test checks that a rebooted node stays in the cluster if it becomes the DC while the
-// fencing that rebooted it is still unfinished. As the new DC, the node must complete a
-// fencing operation that targets the node itself.
+// This test checks that a rebooted node stays in the cluster if it becomes the DC before its own fencing has finished.
+// As the new DC, the node must complete that fencing itself.
 //
-// The node has two power supplies. It boots as soon as the first supply is switched on again,
-// which is before the fencing has finished. The test kills the old DC's controller while the
-// second supply is being switched on. The rebooted node has not seen the earlier steps, in
-// which the supplies were switched off. It therefore cannot tell whether the fencing is aimed
-// at its current boot or at an earlier boot.
+// The fencing target has two power supplies. It boots as soon as the first supply is switched on again. While the
+// second supply is being switched on, the test kills the old DC's controller. The target has not seen the earlier steps
+// of the fencing, which switched the supplies off. It therefore cannot tell whether the fencing applies to its current
+// boot or to an earlier boot.
 func TestRebootedNodeStaysInClusterAfterTakingOverItsOwnFencing(t *testing.T) {
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,

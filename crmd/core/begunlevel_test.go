@@ -104,7 +104,9 @@ func TestFailedFencingIsNotRetriedAfterTargetRejoins(t *testing.T) {
 	withControl(t, "heuristic", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, "fence_heuristics_ping", hasFirst)
 		target := (c.dc().i + 1) % 3
-		c.killCRM(target, 100*time.Millisecond) // The youngest controller does not become the DC when it returns.
+		// Restart the target's controller. With the shortest uptime, it will lose the DC election when the partition
+		// heals.
+		c.killCRM(target, 100*time.Millisecond)
 		c.runFor(time.Minute)
 		c.deadDevice = "fence"
 		c.split(map[int]int{target: 1})

@@ -11,15 +11,15 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// This test checks that an injected failure causes exactly one recovery after the executor has
-// lost its journal. Without the journal, the executor's call IDs start at 1 again. An
-// administrator then injects a resource failure. The record of that failure must get a call ID
-// from the new sequence. With a high call ID from the old sequence, the failure would look
-// newer than the stop and start that recover the resource, and would be recovered again.
+// This test checks that an injected failure causes exactly one recovery after the executor has lost its journal.
+// Without the journal, the executor's call IDs start at 1 again. An administrator then injects a resource failure. The
+// record of that failure must get a call ID from the new sequence. A high call ID from the old sequence would make the
+// failure look newer than its own recovery. The cluster would then recover the resource a second time.
 func TestInjectedFailureIsRecoveredOnceAfterExecutorLosesJournal(t *testing.T) {
 	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
 	n := c.nodes[2]
-	n.lrm.begin(queue.Saved{LastCall: 100_000}) // The node has been up for a long time.
+	// Start with a high call ID, as on a node that has been up for a long time.
+	n.lrm.begin(queue.Saved{LastCall: 100_000})
 	n.deliverLater("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
 	c.runFor(30 * time.Second)
 	n.lrm.begin(queue.Saved{})

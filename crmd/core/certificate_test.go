@@ -66,7 +66,8 @@ func TestCertificateStatesWhyStartIsSafe(t *testing.T) {
 		{strings.ReplaceAll(fencedConfig(), "<constraints/>", `<constraints/><rsc_defaults><meta_attributes id="d">
 			<nvpair id="d1" name="requires" value="quorum"/></meta_attributes></rsc_defaults>`), (*cluster).crash, "[probe-negative waived]"},
 	} {
-		c := formedCluster(t, 9, strings.Replace(row.config, "<constraints/>", `<constraints><rsc_location id="l" rsc-pattern="r." node="node1" score="5"/></constraints>`, 1))
+		c := formedCluster(t, 9, strings.Replace(row.config, "<constraints/>",
+			`<constraints><rsc_location id="l" rsc-pattern="r." node="node1" score="5"/></constraints>`, 1))
 		row.fault(c, 0)
 		if c.runFor(5 * time.Second); fmt.Sprint(c.grounds) != row.want || !c.allRunning() {
 			c.fatalf("the grounds are %v, want %s", c.grounds, row.want)

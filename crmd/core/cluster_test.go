@@ -118,11 +118,13 @@ func TestNothingStartsWhileFencingFails(t *testing.T) {
 		c.fatalf("%d attempts in ten minutes", n)
 	}
 	c.runFor(10 * time.Minute)
-	if n := tries(); n != 11 { // The recheck interval has passed once.
+	if n := tries(); n != 11 {
+		// One more attempt is expected, because cluster-recheck-interval has passed once.
 		c.fatalf("%d attempts in twenty minutes", n)
 	}
 	works = true
-	c.fenceCauseAt[on] = c.now + 15*time.Minute // The crash still justifies the fencing.
+	// Tell the simulation's checker that the earlier crash is still a valid reason to fence the node.
+	c.fenceCauseAt[on] = c.now + 15*time.Minute
 	c.waitFor("fencing", 15*time.Minute, func() bool { return c.isIdle() && c.allRunning() })
 }
 
@@ -310,7 +312,7 @@ func TestOperationResultIsNotLostDuringJoin(t *testing.T) {
 	for at := range 60 {
 		c := newCluster(t, 300+uint64(at), 3, config)
 		c.slow["r0 start"], c.slow["r1 start"], c.slow["r2 start"] = time.Second, 1003*time.Millisecond, 1010*time.Millisecond
-		c.writeTakes["node2"] = 20 * time.Millisecond // The next DC's writes are slow.
+		c.writeTakes["node2"] = 20 * time.Millisecond // Slow down the CIB writes of node2, the next DC.
 		for i := range c.nodes {
 			c.boot(i)
 			c.runFor(50 * time.Millisecond) // node3 boots last, so that it does not become the DC.

@@ -19,10 +19,9 @@ import (
 // that is paused and later resumed sees one quorate ring followed directly by another. During the pause, the other
 // nodes might have formed a quorate ring without that machine.
 
-// keptQuorum reports whether the local node had quorum without interruption while the ring
-// changed. It counts only the votes of nodes that have certainly stayed in the local node's
-// ring. The proof that a node has stayed is that its controller never left the controllers'
-// process group. The vote of a node without a controller therefore never counts.
+// keptQuorum reports whether the local node had quorum without interruption while the ring changed. It counts a node's
+// vote only if that node has certainly stayed in the local node's ring. This is certain only if the node's controller
+// never left the controllers' process group. The vote of a node without a controller is therefore never counted.
 func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	v := c.view
 	var doubtful uint32
@@ -46,7 +45,8 @@ func (c *Core) hasOldMemberWithoutController(entered []*peer.Node) bool {
 	})
 }
 
-// noteMissedQuorum records that another partition might have had quorum until now, without this node.
+// noteMissedQuorum records that the other nodes might have formed a quorate partition without this node, up to the
+// present moment.
 func (c *Core) noteMissedQuorum() {
 	v := c.view
 	c.distrustRecords()
@@ -61,10 +61,9 @@ func (c *Core) noteMissedQuorum() {
 	}
 }
 
-// distrustRecords marks as unverified what this controller has recorded about the state of
-// each node. If an unverified record and the CIB disagree on whether a node is down, the CIB
-// wins. The function compares the records with the CIB immediately, because this controller
-// might already have received the CIB of another partition.
+// distrustRecords marks this controller's record of each node's state as unverified. If an unverified record and the
+// CIB disagree on whether a node is down, the controller believes the CIB. distrustRecords compares the records with
+// the CIB immediately, because the controller might already have received the CIB of another partition.
 func (c *Core) distrustRecords() {
 	c.view.Nodes.Distrust()
 	if c.view.Root != nil {

@@ -34,13 +34,12 @@ type Core struct {
 	dcState         wire.DCState
 	trial           rollbackCountdown
 	daemons         *daemons
-	// votedAfter is this controller's uptime at the moment when it sent its latest election
-	// vote. The field is updated when the ring delivers that vote back to this controller.
+	// votedAfter is this controller's uptime at the moment when it sent its latest election vote. The field is updated
+	// when the ring delivers that vote back to this controller.
 	//
-	// The field is used to estimate how old a received message can be at most. All nodes
-	// receive messages in the same order. If a message is delivered after the vote, every node
-	// has therefore received the message after the vote was sent. The time at which this
-	// controller reads the message would underestimate the age, because the message might have
+	// The time of this controller's latest vote limits the age of later messages. All nodes receive messages in the
+	// same order. If a message is delivered after the vote, no node can have received the message before the vote was
+	// sent. The time at which this controller reads a message gives no such limit, because the message might have
 	// waited in a backlog.
 	votedAfter time.Duration
 	// replacesDCUntil is the time until which this node tries to replace a DC that runs an older release.
@@ -56,8 +55,8 @@ func New(cfg view.Config, now step.Time) *Core {
 	return &Core{view: v, node: local.New(v), calls: calls.New(v), daemons: newDaemons()}
 }
 
-// Step handles one event, does the work that the event has made possible, and returns the
-// actions that the caller has to execute.
+// Step handles one event, and then does any pending work that no longer has to wait. It returns the actions for the
+// caller to execute.
 func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 	v := c.view
 	v.Now = now
@@ -108,7 +107,7 @@ func (c *Core) joinGroupIfReady() {
 func (c *Core) State() fsa.State { return c.view.State }
 
 // Document returns the current CIB, or nil if no CIB snapshot has arrived yet. Only the caller of [Core.Step] may
-// modify the returned document. It applies each patchset to the document immediately before it delivers the
+// modify the returned document. That caller applies each patchset to the document immediately before it delivers the
 // corresponding [step.CIBChanged] event.
 func (c *Core) Document() *etree.Element { return c.view.Root }
 

@@ -41,20 +41,20 @@ const (
 	avoidDCFor = 2 * time.Minute
 	// handoverInterval is the least time between two attempts to hand over the DC role.
 	handoverInterval = 10 * time.Second
-	// dropOutAfter is how long the controller waits before it exits, after it has asked for its own node to be
-	// fenced. The delay gives the request time to reach the DC.
+	// dropOutAfter is the delay between two steps: the controller asks the DC to fence this node, and then the
+	// controller exits. The delay gives the request time to reach the DC.
 	dropOutAfter = 2 * time.Second
 )
 
 // daemons tracks the outages of the local daemons.
 type daemons struct {
 	outages    map[step.Daemon]*outage.Tracker
-	ticking    bool          // timerDaemons is set
+	ticking    bool          // the timer for the next check (timerDaemons) is running
 	checkedAt  time.Duration // when the daemons were last checked
 	reported   string        // the daemons that were last logged as unusable
-	unfitUntil time.Duration // until when this node avoids the DC role
+	unfitUntil time.Duration // the end of the period in which this node avoids the DC role
 	handOverAt time.Duration // when this node may next try to hand over the DC role
-	dropOutAt  time.Duration // when this controller exits after asking to be fenced, or 0 if it has not asked
+	dropOutAt  time.Duration // when to exit after requesting this node's fencing; 0 if not requested
 	runFailed  time.Duration // when the latest scheduler run failed, or 0 if it succeeded
 	// peers holds the outages that the other nodes have reported in messages. The status section cannot be used as
 	// the source, because it is not updated while CIB daemons are down.
@@ -133,8 +133,8 @@ func (c *Core) observeDaemons(ev step.Event) {
 		if ev.Msg.JoinConfirm == nil || ev.From != c.view.Member || c.daemonsInStatus() == "" {
 			return
 		}
-		// This controller has just joined, and the cluster status still shows an outage that the previous
-		// controller process on this node reported. Set the timer so that the next check updates the status.
+		// This controller has just joined. The cluster status might still show an outage that was reported before the
+		// controller restarted. Set the timer so that the next check updates the status.
 	default:
 		return
 	}
@@ -197,7 +197,7 @@ func (c *Core) checkDaemons() {
 	if names != "" {
 		d.unfitUntil = v.Now.Mono + avoidDCFor
 		if v.Now.Mono >= d.handOverAt && c.anyPeer(func(unusable string) bool { return unusable == "" }) {
-			c.handingOver = false // Try again, even if an earlier election found no better DC.
+			c.handingOver = false // Allow another handover, even if the last one found no better DC.
 		}
 		c.handOver()
 	}
@@ -209,10 +209,9 @@ func (c *Core) checkDaemons() {
 // escalateLongOutages takes the irreversible steps that follow a long daemon outage, such as
 // withdrawing this node from the cluster or requesting that this node be fenced.
 //
-// It begins these steps only if the daemon is still failing. The length of the outage is not
-// enough to decide, because an outage counts as ongoing until the daemon has stayed up for a
-// while. During that time, the daemon is already working again, and this node might have
-// started new resources.
+// It begins these steps only if the daemon is still failing. A long outage alone is not enough, because an outage is
+// considered over only after the daemon has stayed up for a while. Until then, the daemon might already be working
+// again, and this node might have started new resources.
 func (c *Core) escalateLongOutages() {
 	now, d := c.view.Now.Mono, c.daemons
 	if d.unusableNames(now, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon) == "" {
@@ -221,10 +220,9 @@ func (c *Core) escalateLongOutages() {
 	}
 	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
 	case vital != "" && c.canBeReplaced():
-		// The second argument tells Withdraw whether this node can still stop its resources.
-		// It is true until the executor itself has been failing for withdrawAfter, even if the
-		// CIB daemon failed earlier. If the executor is down for a shorter time, the stop
-		// operations wait for it to return.
+		// The second argument tells Withdraw whether this node can still stop its resources. The argument is false only
+		// if the executor itself has been failing for withdrawAfter. During a shorter outage of the executor, the stop
+		// operations wait for the executor to return.
 		if c.node.Withdraw(vital, d.failingNames(now, step.ExecutorDaemon) == "") {
 			c.requestOwnFencing(vital)
 		}
@@ -244,8 +242,8 @@ func (c *Core) escalateLongOutages() {
 // requestOwnFencing asks the DC to fence this node because a local daemon is unusable. A little later, it also
 // makes the controller exit, in case the DC cannot fence the node.
 //
-// An exit without the request would not reliably get the node fenced. The failing daemon might work between its
-// crashes, and the restarted controller would then rejoin the cluster before the node counted as lost.
+// Exiting alone would not reliably get the node fenced. If the failing daemon works between its crashes, the restarted
+// controller can rejoin the cluster before the DC considers the node lost.
 func (c *Core) requestOwnFencing(names string) {
 	v, d := c.view, c.daemons
 	switch {

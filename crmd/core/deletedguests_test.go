@@ -22,7 +22,7 @@ func (c *cluster) restartStacks(nodes ...*simNode) {
 	}
 }
 
-// The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
+// The simulation's checker reports an error if r1 starts on another node while r1 is still running in the guest.
 func TestDeletingGuestInMaintenanceCausesNoDuplicateStart(t *testing.T) {
 	for name, upkeep := range map[string]func(c *cluster, guest *simNode){
 		"nothing else happens": func(*cluster, *simNode) {},

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The simulation's checker fails these tests if r0 starts elsewhere while it still runs on the remote node.
+// The simulation's checker fails the tests in this file if r0 starts on another node while r0 is still running on the
+// remote node.
 
 const farConnection = "//primitive[@id='far']"
 

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
+// The simulation's checker reports an error if r1 starts on another node while r1 is still running in the guest.
 func TestRecoveryWaitsUntilDeletedUnprobedGuestStops(t *testing.T) {
 	erasures := map[string]func(c *cluster, inner *simNode){
 		"refresh of a failed container": func(c *cluster, _ *simNode) {

@@ -23,7 +23,7 @@ func TestMigrationTargetIsFencedAfterLossOfStatusSection(t *testing.T) {
 			c.runFor(100 * time.Millisecond)
 			c.requestShutdown(1)
 			c.runFor(10 * time.Second)
-			c.crash(1) // The node leaves the ring too.
+			c.crash(1) // Power off the machine, so that the node also leaves the ring.
 			c.runFor(10 * time.Second)
 			if restart {
 				for _, i := range []int{0, 2} {

@@ -51,10 +51,9 @@ func sbdPairConfig() string { return strings.Replace(fencedConfig(), "fence_sim"
 // This test checks that a node leaves its watchdog armed if it shuts down without stopping its resources. The
 // watchdog is needed because an absent peer could still get the vote of the quorum device.
 //
-// First, node2 is isolated. Node2 runs no resources, so it is not reset by its watchdog. Node1 then stops its
-// cluster stack in maintenance mode, and the quorum device gives its vote to node2. Node2 does not know that node1
-// has shut down, and assumes that node1's watchdog will reset node1. The simulation fails the test if r0 runs on
-// both nodes.
+// In the test, node2 is isolated first. Node2 runs no resources, so it is not reset by its watchdog. Node1 then stops
+// its cluster stack in maintenance mode, and the quorum device gives its vote to node2. Node2 does not know that node1
+// has shut down, and relies on node1's watchdog to reset node1. The simulation fails the test if r0 runs on both nodes.
 func TestWatchdogStaysArmedIfAbsentPeerCanGainQuorum(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]

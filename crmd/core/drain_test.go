@@ -173,7 +173,8 @@ func TestLossOfMessagingDaemonDuringShutdown(t *testing.T) {
 func TestIsolatedNodeStopsNothingInMaintenanceMode(t *testing.T) {
 	for i := range 3 {
 		c := formedCluster(t, 1110+uint64(i), unfencedConfig())
-		c.configure("crm_config", `<crm_config><cluster_property_set id="o"><nvpair id="om" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>`)
+		c.configure("crm_config",
+			`<crm_config><cluster_property_set id="o"><nvpair id="om" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>`)
 		n := c.nodes[i]
 		had := len(n.lrm.active)
 		n.inGroup, n.noBus = false, true

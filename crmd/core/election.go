@@ -69,7 +69,7 @@ func (c *Core) ownVote() *wire.Vote {
 		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID, Fencing: c.ownRuns(),
 	}
 	if self := v.Peers.Find(v.Cfg.Self); self != nil && self.Name != "" {
-		vote.Name = self.Name // A reload may have renamed this node.
+		vote.Name = self.Name // A reload of corosync.conf may have renamed this node.
 	}
 	if v.Cfg.BootAge > 0 {
 		vote.BootAge = v.Cfg.BootAge + vote.Uptime
@@ -110,7 +110,9 @@ func (c *Core) onElectionTimeout() {
 	}
 	c.awaitVotes()
 	if slices.Contains(missing, v.Member) {
-		return // Only a controller whose own vote has arrived may ask to end the round.
+		// This controller's own vote has not been delivered yet, so the controller must not ask to end the election
+		// round.
+		return
 	}
 	v.Log(step.Warn, "some controllers have not voted; deciding the election without them", "members", len(missing))
 	v.Send(&wire.Message{Force: &wire.Force{Round: v.Election.Round()}})

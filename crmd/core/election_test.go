@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// This test checks that a new DC is elected promptly after the crash of a DC that was the only voter in the last
-// election. In the first election, the votes of the two other members are lost, so a timeout decides the election
-// with only the DC's vote. The DC then crashes, and the two other members must vote again.
+// This test checks that a new DC is elected promptly after a crash of the DC, even if no other member voted in the last
+// election. In that election, the votes of the two other members are lost, and a timeout decides the election with only
+// the DC's vote. The DC then crashes, and the two other members must vote again.
 func TestNewDCIsElectedPromptlyIfOnlyVoterCrashes(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	old := c.dc()

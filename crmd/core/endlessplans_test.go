@@ -43,10 +43,9 @@ func TestUniqueCloneStabilizesAfterMove(t *testing.T) {
 	})
 }
 
-// This test checks that an order constraint that blocks the stop of a clone does not cause a needless demotion.
-// The constraint is asymmetrical, and allows the clone to stop only after the resource "spare" has started. That
-// resource is disabled. However, the clone has no reason to stop, so the scheduler must not demote the promoted
-// instance.
+// This test checks that the scheduler does not needlessly demote a clone instance when the clone's stop is blocked. An
+// asymmetrical order constraint allows the clone to stop only after the resource "spare" has started, and "spare" is
+// disabled. However, the clone has no reason to stop, so its promoted instance must stay promoted.
 func TestBlockedStopCausesNoRepeatedDemotions(t *testing.T) {
 	withControl(t, "disabled", func(t *testing.T, disabled bool) {
 		l := layout{basicLayout: basicLayout{

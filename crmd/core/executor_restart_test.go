@@ -53,7 +53,7 @@ func TestDaemonCrashesDuringStopCauseNoFencing(t *testing.T) {
 	c.awaitAgent(c.nodes[2], "r0", "stop", time.Minute)
 	c.killCRM(2, 100*time.Millisecond)
 	c.runFor(20 * time.Second)
-	c.failures["r0 stop node3"] = 0 // the killed stop has had no effect
+	c.failures["r0 stop node3"] = 0 // The interrupted stop leaves r0 running.
 	c.nodes[2].lrm.restart()
 	clear(c.failures)
 	c.runWithoutFencing(5 * time.Minute)
@@ -122,7 +122,8 @@ func TestDemotionPrecedesStopOfPrerequisite(t *testing.T) {
 			c.modify("constraints", `<rsc_location id="ban" rsc="r2" node="`+c.runningOn("r2")+`" score="-INFINITY"/>`)
 		},
 		"stop": func(c *cluster) {
-			c.modify("resources", `<primitive id="r2"><meta_attributes id="p"><nvpair id="p1" name="target-role" value="Stopped"/></meta_attributes></primitive>`)
+			c.modify("resources",
+				`<primitive id="r2"><meta_attributes id="p"><nvpair id="p1" name="target-role" value="Stopped"/></meta_attributes></primitive>`)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -146,7 +147,8 @@ func TestMonitorResumesAfterAbortedReloadOrRestart(t *testing.T) {
 			c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 			c.slow["r0 "+tc[1]] = 2 * time.Second
 			set := func(v string) {
-				c.modify("resources", `<primitive id="r0"><instance_attributes id="p"><nvpair id="p1" name="`+tc[0]+`" value="`+v+`"/></instance_attributes></primitive>`)
+				c.modify("resources",
+					`<primitive id="r0"><instance_attributes id="p"><nvpair id="p1" name="`+tc[0]+`" value="`+v+`"/></instance_attributes></primitive>`)
 			}
 			set("new")
 			c.awaitAgent(c.nodes[2], "r0", tc[1], time.Minute)

@@ -100,7 +100,8 @@ func TestRebootActionUnfencesNodeOnlyAfterRejoin(t *testing.T) {
 func TestNodesAreUnfencedAgainAfterParameterChange(t *testing.T) {
 	c := newCluster(t, 2602, 3, fabricConfig("fence")).bootAndSettle()
 	c.fenceRuns = nil
-	c.nodes[(c.dc().i+1)%3].last["cib"] = c.now + 3*time.Second // This node receives the change late.
+	// Delay the CIB change on one node that is not the DC.
+	c.nodes[(c.dc().i+1)%3].last["cib"] = c.now + 3*time.Second
 	c.configure("resources", deviceParameter("devices", "/new"))
 	c.runFor(20 * time.Minute)
 	for _, n := range c.nodes {
@@ -119,9 +120,8 @@ func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
 	c.wantRuns(n, "fence off, port off, port off, fence on by itself, port on")
 }
 
-// This test checks that a new DC unfences a node after the previous DC has had that node fenced from storage. With
-// the chosen random seeds, the previous DC requests the fencing and then loses the DC role before the fence device
-// acts.
+// This test checks that a new DC unfences a node even if the storage fencing of that node was requested by the previous
+// DC. With the chosen random seeds, the previous DC loses the DC role before the fence device acts.
 func TestNewDCUnfencesNodeAfterLateStorageFencing(t *testing.T) {
 	for _, seed := range []uint64{1047, 1054} {
 		c := newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port"))
@@ -166,8 +166,10 @@ func TestFencingDelayDeterminesSurvivorOfTwoNodeSplit(t *testing.T) {
 		if seed < 4 {
 			c.configure("resources", deviceParameter("pcmk_delay_base", winner+":5s"))
 		} else {
-			c.configure("crm_config", `<crm_config><cluster_property_set id="o"><nvpair id="p" name="priority-fencing-delay" value="5s"/></cluster_property_set></crm_config>`)
-			c.configure("resources", `<resources><primitive id="r0"><meta_attributes id="m"><nvpair id="m1" name="priority" value="9"/></meta_attributes></primitive></resources>`)
+			c.configure("crm_config",
+				`<crm_config><cluster_property_set id="o"><nvpair id="p" name="priority-fencing-delay" value="5s"/></cluster_property_set></crm_config>`)
+			c.configure("resources",
+				`<resources><primitive id="r0"><meta_attributes id="m"><nvpair id="m1" name="priority" value="9"/></meta_attributes></primitive></resources>`)
 			c.configure("constraints", `<constraints><rsc_location id="home" rsc="r0" score="100" node="`+winner+`"/></constraints>`)
 		}
 		c.split(map[int]int{0: 1})

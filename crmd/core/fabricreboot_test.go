@@ -78,9 +78,8 @@ func fenceForFailedStopAcrossSplit(t *testing.T, seed uint64) {
 	c.runFor(time.Second)
 	c.deadDevice = ""
 	c.split(map[int]int{dc.i: 1, other.i: 1})
-	// Node n is both the DC and the fencing target. Make it fail right after it has announced
-	// the result of its own fencing: drop its other messages, so that it cannot begin an
-	// election.
+	// Node n is both the DC and the fencing target. Make it crash right after it has announced the result of its own
+	// fencing. Drop all its other messages, so that it cannot begin an election first.
 	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool {
 		return from == n && c.fenced[n.name] > 0 && m.FenceEvent == nil
 	}

@@ -48,10 +48,9 @@ func TestFailureExpiryDoesNotEraseNewFailure(t *testing.T) {
 	}
 }
 
-// This test checks that the recovery of r1 is not delayed while the cluster clears an expired
-// failure of r0. The transition that clears the failure does not wait for the clearing to
-// complete. The test's timing makes that transition end while the next scheduler run is in
-// progress.
+// This test checks that the recovery of r1 is not delayed while the cluster clears an expired failure of r0. A
+// transition requests the clearing, and ends without waiting for it. The test is timed so that this transition ends
+// during the next scheduler run.
 func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
 	c := withExpiringFailure(t, 1500*time.Millisecond)
 	c.crashResource("r1")

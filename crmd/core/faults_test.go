@@ -25,7 +25,8 @@ import (
 func (c *cluster) injectFault(i int) {
 	kinds := []func(int){
 		c.crash, c.crash, c.powerOn, c.killController, c.partitionAtRandom, func(int) { c.heal() }, c.killResource, c.failStart, c.killExecutor,
-		c.killExecutor, c.killTransitionEngine, c.requestShutdown, c.hangAgent, c.killMessagingBriefly, c.fenceAsOperator, c.restartStack, c.standbyBriefly, c.killExecutorAndController,
+		c.killExecutor, c.killTransitionEngine, c.requestShutdown, c.hangAgent,
+		c.killMessagingBriefly, c.fenceAsOperator, c.restartStack, c.standbyBriefly, c.killExecutorAndController,
 		c.bootWithoutControllerIfDown, c.fakeFencingSuccess,
 	}
 	kinds[c.rng.IntN(len(kinds))](i)
@@ -150,7 +151,8 @@ func (c *cluster) fenceAsOperator(i int) {
 	if d := c.dc(); d != nil {
 		c.tracef("an operator has %s fenced", c.nodes[i].name)
 		c.noteFencingCause(c.nodes[i].name)
-		c.causeLoggedAt[c.nodes[i].name] = c.now // The log names the operation and its client.
+		// Count the cause as logged, because the log names the fencing operation and the client that requested it.
+		c.causeLoggedAt[c.nodes[i].name] = c.now
 		d.handleEvent(step.Fence{Token: step.Token(1<<41 + c.seq), Node: c.nodes[i].name, Action: "reboot"})
 	}
 }
@@ -218,7 +220,8 @@ func TestFencedNodeIsResetIfProbesAreUnfinished(t *testing.T) {
 	c.devicesLie, c.fenceAnswerDelay = true, 5*time.Second
 	c.killCRM(n.i, time.Hour)
 	c.waitFor("a device that misses", time.Minute, func() bool { return c.falseSuccessAt > 0 })
-	c.slow["r0 monitor"] = 8 * time.Second // The device answers before the probe does.
+	// Slow down the probe, so that the fence device reports its result first.
+	c.slow["r0 monitor"] = 8 * time.Second
 	c.restartStack(n.i)
 	if c.runFor(30 * time.Second); c.resets != 1 || !c.allRunning() {
 		c.fatalf("%d resets", c.resets)

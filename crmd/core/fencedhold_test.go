@@ -27,9 +27,9 @@ func TestSlowQuorumDeviceCausesNoSecondFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a node is fenced a second time if it stays in the ring for too long after the first
-// fencing. Here the node stays longer than the ring should need to detect its loss, so the node might have
-// survived the first fencing.
+// This test checks that a node is fenced a second time if it stays in the ring for too long after the first fencing.
+// Here the ring has had enough time to detect the loss of the node, but still lists the node. The node might therefore
+// have survived the first fencing.
 func TestFencingIsRepeatedIfTargetStaysInRing(t *testing.T) {
 	for _, hold := range []time.Duration{0, 18 * time.Second} {
 		t.Run(hold.String(), func(t *testing.T) {

@@ -18,15 +18,13 @@ import (
 // between two executions. Call RecheckFence before each execution that could fence or unfence the target.
 func (c *Core) RecheckFence(a step.RunFence) error { return c.node.RecheckFence(a) }
 
-// ownRuns returns a report of the fence device executions ("runs") on this node, for inclusion
-// in this node's election vote. It returns nil if there are no runs to report.
+// ownRuns returns a report of the fence device executions ("runs") on this node, for inclusion in this node's election
+// vote. It returns nil if there are no runs to report.
 //
-// The report includes the boot ID of a fencing target only if the target cannot have rebooted
-// and started resources without this controller noticing. With power fencing, that is
-// impossible: if the target had done so in another partition, that partition would first have
-// powered off this node, and this controller would not be running. With watchdog or storage
-// fencing, this controller could survive the fencing of its node, so the report omits the boot
-// ID.
+// The report includes a fencing target's boot ID only if the cluster uses power fencing alone. The risk is that the
+// target has rebooted and started resources in another partition, unnoticed by this controller. With power fencing,
+// that partition must first power off this node, so a controller that is still running has missed nothing. With
+// watchdog or storage fencing, this controller can survive the fencing of its node, so the boot ID might be outdated.
 func (c *Core) ownRuns() *wire.FenceRuns {
 	v := c.view
 	runs := v.Fences.OwnRuns(v.Now.Mono)

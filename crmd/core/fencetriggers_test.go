@@ -29,7 +29,7 @@ func TestFailedMonitorCausesFencingIfConfigured(t *testing.T) {
 
 func TestUnseenNodesAreFencedConcurrentlyIfAllowed(t *testing.T) {
 	for _, row := range []struct {
-		option, limit string // the option to turn off
+		option, limit string // the cluster option to turn off, and the concurrency limit
 		first, all    int
 	}{{"maintenance-mode", "-1", 2, 2}, {"maintenance-mode", "1", 1, 2}, {"concurrent-fencing", "-1", 1, 2}, {"startup-fencing", "-1", 0, 0}} {
 		config := strings.Replace(fencedConfig(), `<nvpair id="fi1"`, `<nvpair id="l" name="pcmk_action_limit" value="`+row.limit+`"/><nvpair id="fi1"`, 1)

@@ -58,13 +58,14 @@ func answerOf(r *wire.FenceRan) fencing.Answer {
 // onFenceEvent records the new state of a fencing operation. It runs on every node.
 func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 	v := c.view
-	e = v.VetFencing(e) // The result may be stale if this node was away while the result was in transit.
+	// The fencing result might be outdated if this node was cut off from the others while the result was in transit.
+	e = v.VetFencing(e)
 	e.Back = e.Back || v.IsHearsay(from, e)
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
 	answeredAt := v.Fences.SwitchedOffAt(v.Now.Mono, e.ID)
-	// A fencing target that is isolated might record its own fencing as failed. If this node
-	// has done so and the fence device later reports success, the success overrules the
-	// failure, and this node must react to having been fenced.
+	// This node might be the fencing target. While it was isolated, it might have recorded its own fencing as failed.
+	// If the fence device later reports success, that report replaces the recorded failure, and this node must react as
+	// a fenced node.
 	overruled := strings.EqualFold(e.Target, v.Cfg.Name) && v.Fences.Overrules(e)
 	news := v.Fences.Record(v.Now.Mono, e) || overruled
 	if e.State == fencing.StatePending {
@@ -120,7 +121,9 @@ func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 	}
 	for _, e := range events {
 		if e.State != fencing.StatePending && !e.Manual() {
-			c.calls.Fenced(e) // The result may have been announced while this node was away.
+			// Reply to any client that is waiting for this fencing. This node might have missed the original
+			// announcement of the result.
+			c.calls.Fenced(e)
 		}
 	}
 }

@@ -153,7 +153,7 @@ func TestDaemonOutageCausesNoFencingDuringMaintenance(t *testing.T) {
 	c := formedUnderNode1(t, 2)
 	n := c.nodes[2]
 	n.handleEvent(step.CIBLost{})
-	n.last["cib"] = c.now + time.Hour // The node sees no more changes.
+	n.last["cib"] = c.now + time.Hour // Stop delivering CIB changes to the node.
 	c.runFor(8 * time.Second)
 	c.setClusterOption("maintenance-mode", "true")
 	c.runFor(time.Minute)

@@ -32,7 +32,7 @@ func (c *cluster) replaceContainer(r *simNode, container, xpath, xml string) {
 	}
 }
 
-// The simulation's checker fails this test if r1 starts elsewhere while it still runs in the former guest.
+// The simulation's checker reports an error if r1 starts on another node while r1 is still running in the former guest.
 func TestReplacingContainerRestartsGuestNodeOnce(t *testing.T) {
 	withControl(t, "the former guest is unreachable", func(t *testing.T, unreachable bool) {
 		c := withEditedRemotes(t)

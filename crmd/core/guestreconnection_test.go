@@ -18,7 +18,7 @@ type orderedRemote struct {
 	node         *simNode
 	service      string
 	host, spare  *simNode
-	startedAlone bool // r2 has started while the service ran nowhere
+	startedAlone bool // r2 has started while the service was not running on any node
 	endedFirst   bool // the service has ended while r2 was running
 }
 
@@ -69,11 +69,10 @@ func (s *orderedRemote) setMaintenance(scope string, on bool) {
 <nvpair id="up-%[1]d-1" name="maintenance" value="%[3]t"/></instance_attributes></node>`, s.host.i+1, s.host.name, on))
 }
 
-// This test checks that r2 does not start until the cluster knows that the prerequisite of r2
-// is running. The prerequisite is a service on a remote or guest node. During maintenance, the
-// service dies, and a network failure disconnects its node. After the maintenance, the cluster
-// tries to reconnect to the node. Meanwhile, an unrelated change triggers another scheduler
-// run, which must not start r2 either.
+// This test checks that r2 does not start until the cluster knows the state of a service on which r2 depends. That
+// service runs on a remote or guest node. During maintenance, the service dies, and a network failure disconnects its
+// node. After the maintenance, the cluster tries to reconnect to the node. Meanwhile, an unrelated change triggers
+// another scheduler run, which must not start r2 either.
 func TestDependentResourceWaitsForRemoteReconnection(t *testing.T) {
 	for _, tc := range [][2]string{{"inner", "cluster"}, {"inner", "host"}, {"far", "cluster"}, {"far", "host"}} {
 		t.Run(tc[0]+" "+tc[1], func(t *testing.T) {
@@ -197,7 +196,9 @@ func TestDisconnectedGuestIsRecoveredAfterMaintenance(t *testing.T) {
 				s.runFor(time.Minute)
 				event(s)
 				s.runFor(time.Minute)
-				s.endedFirst = false // a crash ends the service, whatever the cluster does
+				// If the event was a crash, it has ended the service before r2 stopped. That is not the cluster's
+				// fault.
+				s.endedFirst = false
 				s.banContainer()
 				s.setMaintenance(scope, false)
 				s.runFor(3 * time.Minute)

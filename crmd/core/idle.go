@@ -8,10 +8,9 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 )
 
-// noteIdleNodes marks a node as stopped if its controller has exited cleanly and the CIB now
-// shows no active resource on the node. It looks only at nodes whose resources still seemed
-// active when the controller exited. Such a node has to be checked again later, because the
-// result of its last stop operation can reach the CIB after the exit.
+// noteIdleNodes marks a node as stopped if its controller has exited cleanly and the CIB now shows no active resource
+// on the node. It checks only nodes that still seemed to have active resources when their controller exited. The result
+// of such a node's last stop operation can reach the CIB after the exit.
 func (c *Core) noteIdleNodes() {
 	v := c.view
 	for _, r := range v.Nodes.All() {

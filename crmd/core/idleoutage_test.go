@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// forEachIdleOutage runs a test on a cluster in which node3 runs no resources. It repeats the test for the two
-// daemons that a probe requires (the CIB daemon and the executor), and for each way to make r0 unmanaged. The test
-// receives two functions. The function "fail" makes the chosen daemon unusable on node3, and the function
-// "setManaged" makes r0 managed or unmanaged.
+// forEachIdleOutage runs a test on a cluster in which node3 runs no resources. A probe needs both the CIB daemon and
+// the executor, so the test is run once for each of these daemons. It is also repeated for each setting that makes r0
+// unmanaged. The test receives two functions. The function "fail" makes the chosen daemon unusable on node3, and the
+// function "setManaged" makes r0 managed or unmanaged.
 func forEachIdleOutage(t *testing.T, test func(c *cluster, fail func(), setManaged func(bool))) {
 	settings := map[string]func(c *cluster, managed bool){
 		"is-managed":       func(c *cluster, managed bool) { c.setMeta("r0", "is-managed", fmt.Sprint(managed)) },

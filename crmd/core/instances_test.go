@@ -93,9 +93,9 @@ func TestStorageFencingDuringRefreshLeavesNoResourceRunning(t *testing.T) {
 	})
 }
 
-// This test checks that the cluster stops a running resource if a refresh triggers a probe that fails with
-// "invalid parameter" or "not installed". The cluster must stop the resource on its current node before it starts
-// the resource elsewhere.
+// This test checks that the cluster stops a running resource after a failed probe. A refresh triggers the probe, which
+// returns "invalid parameter" or "not installed". The cluster must stop the resource on its current node before
+// starting the resource elsewhere.
 func TestResourceIsStoppedIfProbeFailsAfterRefresh(t *testing.T) {
 	for _, exit := range []int{2, 5} {
 		c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()

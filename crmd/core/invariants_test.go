@@ -71,7 +71,8 @@ func (c *cluster) checkMayRun(l *simLRM, op lrmd.Op) {
 			c.reportViolation("%s during its %s", what, other.Action)
 		}
 	}
-	guest := l.n.far != nil && l.n.far.container != "" // A guest boots empty and is not probed.
+	// A guest node runs no resources when it boots, so the cluster does not probe it.
+	guest := l.n.far != nil && l.n.far.container != ""
 	if op.Action == "start" && slices.Contains(all, op.Resource) && l.last[op.Resource] == "" && !guest {
 		c.reportViolation("%s, where it was not probed since the boot", what)
 	}
@@ -101,7 +102,8 @@ func (c *cluster) checkOneDCPerRing() {
 func (c *cluster) checkNoActionsPlanned() {
 	g, _ := runScheduler(document.Clone(c.dc().root), c.time().Wall)
 	for _, s := range g.Synapses {
-		if a := s.Actions[0]; a.Kind != graph.PseudoEvent && a.Operation != "clear_failcount" { // An expired fail count may wait for the next recheck.
+		// Ignore clear_failcount, because an expired fail count may remain until the next cluster recheck.
+		if a := s.Actions[0]; a.Kind != graph.PseudoEvent && a.Operation != "clear_failcount" {
 			c.showCIB()
 			c.fatalf("the cluster is idle, but the scheduler plans a %s:\n%s", a.Operation, graph.Marshal(g))
 		}

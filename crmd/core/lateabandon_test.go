@@ -20,7 +20,9 @@ func TestRecoveryContinuesIfIsolatedDCAbandonsFencing(t *testing.T) {
 		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 		dc := c.dc()
 		lost, isolated := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
-		c.killCRM(isolated.i, 100*time.Millisecond) // The younger controller loses the election after the merge.
+		// Restart the controller of the node that will be isolated. With the shorter uptime, that controller will lose
+		// the DC election after the merge.
+		c.killCRM(isolated.i, 100*time.Millisecond)
 		c.runFor(5 * time.Second)
 		c.prefer(lost)
 		c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)

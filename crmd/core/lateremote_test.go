@@ -67,7 +67,9 @@ func TestDCIgnoresOutdatedFencingOfRemoteNodeAfterIsolation(t *testing.T) {
 			c.runFor(2 * time.Second)
 			c.dropMessage = nil
 			c.heal()
-			c.runFor(3 * time.Minute) // The simulation fails the test if r0 starts while it runs on the remote node.
+			// The simulation reports an error if r0 starts on a second node while r0 is still running on the remote
+			// node.
+			c.runFor(3 * time.Minute)
 		})
 	}
 }
@@ -77,9 +79,8 @@ func (c *cluster) fenceFailsOn(n *simNode) {
 	c.dropMessage = func(_, to *simNode, m *wire.Message) bool { return to == n && m.FenceRun != nil }
 }
 
-// announceAsFormerDC makes a node announce a successful fencing that is unknown to all other nodes. This imitates
-// a node that was the DC of another partition, and that receives the answer of a fence device just as the
-// partitions merge.
+// announceAsFormerDC makes a node announce a successful fencing that is unknown to all other nodes. This imitates the
+// former DC of another partition, when a fence device answers that DC just as the partitions merge.
 func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 	c.send(from, &wire.Message{FenceEvent: &wire.FenceEvent{
 		ID: "old", Target: target, Action: "reboot", Device: "fence", Client: "stonith_admin", Origin: from.name,
@@ -92,7 +93,8 @@ func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 func TestOldFencingDoesNotApplyToConnectedRemoteNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.announceAsFormerDC(c.nodes[(c.dc().i+1)%3], "far")
-	c.runFor(time.Minute) // The simulation fails the test if r0 starts while it runs on the remote node.
+	// The simulation reports an error if r0 starts on a second node while r0 is still running on the remote node.
+	c.runFor(time.Minute)
 	if !c.isPlacedOnRemotes() {
 		c.fatalf("r0 runs on %q", c.runningOn("r0"))
 	}

@@ -5,10 +5,10 @@ package config
 
 import "testing"
 
-// This test checks that editing a constraint conflicts with a concurrent commit that copies
-// the constraint. One client edits an ordering constraint on a group. The other client deletes
-// the group, which copies the constraint to the former members, and in some cases creates a
-// new group. The conflict must be reported whichever client commits last.
+// This test checks that a rebase reports a conflict if one client edits a constraint while another client copies it.
+// The first client edits an ordering constraint on a group. The second client deletes the group, and the deletion
+// copies the constraint to each former member. In some cases, the second client then creates a new group. The conflict
+// must be reported regardless of which client commits last.
 func TestRebaseReportsConflictIfConstraintIsCopiedAndEdited(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive d lsb:d;group g a d;order o Optional: c g")
 	for _, edit := range []string{"delete g", "delete g;group h a b", "delete g;group g a b"} {
@@ -21,9 +21,9 @@ func TestRebaseReportsConflictIfConstraintIsCopiedAndEdited(t *testing.T) {
 	}
 }
 
-// This test checks that deleting or renaming a constraint conflicts with a concurrent commit
-// that copies the constraint. The constraint orders a group. The concurrent commit deletes the
-// group, which copies the constraint to the former members.
+// This test checks that a rebase reports a conflict if one client deletes or renames a constraint while another client
+// copies it. The constraint is an ordering constraint on a group. The second client deletes the group, and the deletion
+// copies the constraint to each former member.
 func TestRebaseReportsConflictIfConstraintIsCopiedAndRemoved(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive c lsb:c;primitive d lsb:d;group g a d;order o Optional: c g")
 	for _, edit := range []string{"delete o", "delete o;order p Mandatory: c g", "rename o p"} {

@@ -19,8 +19,8 @@ import (
 // lists the related attribute that holds the resource's role or action, such as rsc-role.
 var resourceAttributes = []struct {
 	tag, attr string
-	// This field describes the XML attribute that holds the resource's role or action. That attribute has one name
-	// in a resource set, such as "role", and another name in a constraint without sets, such as "rsc-role".
+	// The field "more" names the XML attribute that holds the resource's role or action. The attribute has two names. A
+	// resource set uses a name such as "role", and a constraint without sets uses a name such as "rsc-role".
 	more []struct{ set, attr string }
 }{
 	{"rsc_location", "rsc", nil},
@@ -31,12 +31,10 @@ var resourceAttributes = []struct {
 	{"rsc_order", "then", []struct{ set, attr string }{{"action", "then-action"}}},
 }
 
-// transferConstraints changes the constraints of the listed resources to refer to another resource, such as their
-// new group. It changes each constraint that refers to exactly one listed resource.
-//
-// A constraint might instead refer to several listed resources and to no other resource. Such a constraint is
-// deleted if the group makes it redundant (see [Config.groupReplaces]), unless it contradicts the group.
-// All other constraints are left unchanged.
+// transferConstraints makes the constraints of the listed resources refer to another resource, such as their new group.
+// If a constraint names exactly one listed resource, that name is replaced. If a constraint names several listed
+// resources and no other resource, the group might make the constraint redundant (see [Config.groupReplaces]). A
+// redundant constraint is deleted, unless it contradicts the group. All other constraints are left unchanged.
 func (c *Config) transferConstraints(from []string, to *etree.Element) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		named := slices.Compact(slices.Sorted(slices.Values(grammar.Mentions(grammar.ObjectOf(con, "")))))
@@ -176,7 +174,9 @@ func (c *Config) needsSet(ref *etree.Element) bool {
 // resources in attributes.
 func (c *Config) removeResourceSets(con *etree.Element, refs []*etree.Element) {
 	if con.Tag == "rsc_colocation" && refs[0].Parent() == refs[1].Parent() {
-		slices.Reverse(refs) // within a set, each resource is placed with the one before it
+		// In a colocation set, each resource is placed with the previous resource. The simple form names the dependent
+		// resource first.
+		slices.Reverse(refs)
 	}
 	i := 0
 	for _, a := range resourceAttributes {

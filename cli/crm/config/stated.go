@@ -20,9 +20,10 @@ import (
 // value that the outdated original already has, but that the cluster does not have. The comparison finds no
 // change, yet the value must be written to the cluster.
 
-// The state method adds an object by calling the given function. It then marks the object's elements as explicitly
-// set by the user, except for member resources. If the object is merged into an existing node or set of options,
-// an nvpair is marked only if its name appears in the new definition.
+// The state method adds an object to the configuration by calling the function add. It then records that the user has
+// set the object's elements explicitly. Member resources are left out of this record. The function add might merge the
+// object into an existing node or set of options. In that case, an nvpair is recorded only if the new definition
+// contains its name.
 func (c *Config) state(o grammar.Object, add func(grammar.Object) error) error {
 	names := map[string]bool{}
 	for nv := range document.All(o.Element, "nvpair") {
@@ -51,12 +52,13 @@ func (c *Config) stateAttr(e *etree.Element, name, value string) {
 // edits that left a value unchanged. Call ForgetStated after the cluster has acknowledged those edits.
 func (c *Config) ForgetStated() { clear(c.stated) }
 
-// applyStated writes the user's explicitly set values into the result of a merge. If the merged document had a
-// different value, applyStated overwrites that value and reports a conflict.
+// applyStated writes the values that the user has set explicitly into the result of a merge. If the merged document has
+// a different value, applyStated overwrites that value and reports a conflict.
 //
-// A merge applies only values that have changed, so applyStated makes every explicitly set value look changed. It
-// creates a copy of the edited configuration and replaces these values with a dummy value. It then computes the
-// difference from that copy to the edited configuration, and applies the difference to the merged document.
+// A merge normally skips an explicitly set value if the value is the same as before the edit. To make all these values
+// look changed, applyStated copies the edited configuration and replaces them with a dummy value in the copy. It then
+// computes the difference from the copy to the edited configuration, and applies that difference to the merged
+// document.
 func (c *Config) applyStated(merged *etree.Element) (*etree.Element, []merge.Conflict) {
 	const unknown = "\x00" // XML does not allow this character.
 	blank := document.Clone(c.root)

@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks how a rebase combines concurrent edits. In each case, the user redefines or renames an object,
-// and another client changes the configuration at the same time. The case specifies a CIB section, and whether
-// that section must end up with the user's version or the other client's version. The case also lists the objects
-// that must be reported as conflicts.
+// This test checks how a rebase combines concurrent edits. In each case, the user redefines or renames an object, and
+// another client changes the configuration at the same time. Each case names a CIB section and says whose version of
+// that section must remain: the user's or the other client's. The case also lists the objects that must be reported as
+// conflicts.
 func TestRebaseResolvesConcurrentStructuralEdits(t *testing.T) {
 	const (
 		resources = "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive f stonith:f;primitive h stonith:h;"

@@ -55,9 +55,9 @@ func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(i
 	}
 }
 
-// overruleMember makes a meta attribute of a group or clone take effect for one member. To achieve this, it
-// removes or overrides the member's own value for the attribute. If the member's value differs from the new value,
-// overruleMember first calls the function overrule, and keeps the member's value if that function returns false.
+// overruleMember makes a meta attribute of a group or clone take effect for one member. It removes or overrides the
+// member's own value for the attribute. If the member has a different value, overruleMember first asks the callback
+// overrule for permission. If the callback returns false, the member keeps its value.
 func (c *Config) overruleMember(member *etree.Element, name, value string, overrule func(id, has string) bool) {
 	const tag = "meta_attributes"
 	own, kept := slices.DeleteFunc(pairs(member, tag, name), c.isShared), false
@@ -126,7 +126,9 @@ func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 		return
 	}
 	for _, nv := range slices.DeleteFunc(found, c.isShared) {
-		c.dropPair(nv) // avoid a duplicate, which crm_resource and crm_attribute would refuse to update
+		// Remove the overridden pair before adding a new one. crm_resource and crm_attribute refuse to update an
+		// attribute that occurs twice.
+		c.dropPair(nv)
 	}
 	c.addPair(e, tag, setID, name, value)
 }

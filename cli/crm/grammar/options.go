@@ -81,8 +81,9 @@ func targetOf(level *etree.Element) target {
 // one fencing level.
 func readTopology(r *reader) (*etree.Element, error) {
 	e := document.New("fencing-topology")
-	var at []string                        // the attributes of the target
-	target, levels := "", map[string]int{} // A target that is named again continues with its next level.
+	var at []string // the attributes of the target
+	// The map "levels" counts the fencing levels of each target. If a target is named twice, its numbering continues.
+	target, levels := "", map[string]int{}
 	level := func(attrs []string, index int, devices string) {
 		document.Add(e, "fencing-level", append(append([]string{}, attrs...), "index", itoa(index), "devices", devices)...)
 	}

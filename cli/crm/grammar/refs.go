@@ -20,7 +20,7 @@ const forceSetsKeyword = "_rsc_set_"
 // A refSyntax describes how one kind of constraint names its resources, both in the crm language
 // (as in db:Promoted) and in XML (as in rsc="db").
 type refSyntax struct {
-	suffix string   // what the text after a resource's colon means: "role" or "action"
+	suffix string   // what the suffix in RESOURCE:SUFFIX specifies: "role" or "action"
 	values []string // the allowed suffixes
 	simple []string // the attributes that name resources outside sets, such as rsc and with-rsc
 	tail   func(attr, suffix string) string

@@ -115,13 +115,14 @@ func (w *writer) canRoundTrip(o Object) bool {
 		return false
 	}
 	ctx := *w.ctx
-	ctx.Provider = nil // parse with the default provider, heartbeat, which is the only one that the text omits
+	// Parse with the default OCF provider, heartbeat. The text spells out every other provider.
+	ctx.Provider = nil
 	again, err := Parse(&ctx, list)
 	return err == nil && Alike(o.Element, again.Element)
 }
 
-// isMisreadAsLine reports whether printing a clause on its own line would make the clause parse incorrectly later.
-// The cause is the way that [words.Commands] reads lines: it splits the input at line breaks even inside quotes,
+// isMisreadAsLine reports whether a clause would be parsed incorrectly if it were printed on a line of its own. This
+// can happen because [words.Commands] splits its input at every line break, even inside quotes. That function also
 // trims each line, and skips lines that look like comments.
 func isMisreadAsLine(clause string) bool {
 	trimmed := strings.TrimSpace(clause)
@@ -177,10 +178,9 @@ func Alike(e, read *etree.Element) bool {
 		slices.EqualFunc(members, readMembers, func(a, b *etree.Element) bool { return document.ID(a) == document.ID(b) })
 }
 
-// splitChildren splits an element's children into two lists for [Alike] to compare: the nested resources, and all
-// other children. If the element is a part of an object rather than a whole object, each XML comment in it is
-// returned as a dummy element. The dummy element deliberately makes the comparison fail, because the crm language
-// cannot express a comment in that position.
+// splitChildren splits an element's children into two lists for [Alike] to compare: the nested resources, and all other
+// children. The crm language can attach a comment to a whole object, but not to a part such as an attribute set. If the
+// element is such a part, splitChildren returns a dummy element for each XML comment, so that the comparison fails.
 func splitChildren(e *etree.Element) (members, others []*etree.Element) {
 	for _, c := range e.Child {
 		switch c := c.(type) {

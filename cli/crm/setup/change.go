@@ -66,9 +66,8 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 			"stop the resources first, and then use --force", name, via)
 	}
 	if shiftsOthers {
-		// Check that the removal does not break fencing with fence_scsi. This check runs even
-		// with --force. Removing a dead node always requires --force, so those removals would
-		// otherwise never be checked.
+		// Check that the removal does not break fencing with fence_scsi. Do not skip this check for --force. A dead
+		// node can be removed only with --force, and its removal must be checked too.
 		if root, err := c.readCIB(ctx, via); err != nil {
 			return nil, err
 		} else if err := checkStableKeys(root, c.Now); err != nil {

@@ -21,7 +21,7 @@ type Step struct {
 	what  string
 	nodes []string
 	do    action
-	undo  action // optional; a rollback runs it even on the nodes where the step failed
+	undo  action // reverts the action, or is nil; it also runs on nodes where the action failed
 	final bool   // the point of no return: failures in this or later steps are not rolled back
 }
 

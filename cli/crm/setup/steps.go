@@ -183,9 +183,9 @@ func (c Cluster) readMemberConfigs(ctx context.Context, hosts []string) (*member
 	})
 }
 
-// editConfStep returns a step that applies the same edit to corosync.conf on every member. editConfStep also
-// applies the edit to r, the caller's in-memory copies of the file. If the argument via is not empty, the step
-// finishes by reloading the configuration with corosync-cfgtool -R on the node that via names.
+// editConfStep returns a step that applies the same edit to corosync.conf on every member. editConfStep also applies
+// the edit to r, the caller's in-memory copies of the file. The argument via optionally names a node. The step then
+// finishes by running corosync-cfgtool -R on that node, which reloads the configuration.
 func (c Cluster) editConfStep(r *memberConfigs, via, what string, edit func(*ringconf.File)) (Step, error) {
 	hosts, before, after := r.hosts, r.texts, make([]string, len(r.texts))
 	for i, text := range before {

@@ -144,15 +144,17 @@ func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 	if i > 0 {
 		since = t.Transitions[i-1].At
 		if end := t.Transitions[i-1].End; !end.IsZero() && tr.At.Sub(end) > time.Second {
-			since = end // skip the previous transition's results, which came too early to be the trigger
+			// The previous transition ended more than a second before tr, so its results cannot have triggered tr. Skip
+			// them.
+			since = end
 		}
 	}
 	end := tr.End
 	if end.IsZero() && i+1 < len(t.Transitions) {
 		end = t.Transitions[i+1].At
 	}
-	// The log entries for configuration changes have timestamps in whole seconds. For these entries, round the
-	// start of the time range down to a whole second, so that the range does not miss one.
+	// The log entry for a configuration change has a timestamp in whole seconds, so it can appear to precede the time
+	// range. To include such entries, round the beginning of the range down to a whole second for them.
 	before = slices.DeleteFunc(t.Within(since.Truncate(time.Second), tr.At).Log, func(e Entry) bool {
 		return e.At.Before(since) && e.Program != "cib"
 	})

@@ -30,7 +30,7 @@ const (
 // A Transition is one saved scheduler run.
 type Transition struct {
 	Node, Name string    // the DC that ran the scheduler, and the input's file name without its extension
-	At, End    time.Time // End is zero if the log does not record it
+	At, End    time.Time // when the transition began and ended; End is zero if the log does not record it
 
 	packed  []byte
 	decided bool
