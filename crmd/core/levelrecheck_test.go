@@ -11,11 +11,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that a fence agent is not started if the target has rebooted and rejoined.
-// RecheckFence, which is called just before an agent starts, must return an error in that
-// case, even if the power device is not the first device in its fencing level. The test slows
-// down the scheduler, so that the DC has not canceled the fencing yet and RecheckFence has to
-// detect the reboot by itself.
+// This test checks that a fence agent is not started if the target has rebooted and rejoined. The controller calls
+// RecheckFence just before it starts an agent. That call must return an error here, even if the power device is not the
+// first device in its fencing level. The test slows down the scheduler, so that the DC has not canceled the fencing yet
+// and RecheckFence has to detect the reboot by itself.
 func TestSecondFenceDeviceDoesNotRunAfterTargetReboot(t *testing.T) {
 	withControl(t, "second device", func(t *testing.T, hasFirst bool) {
 		c := levelCluster(t, harmlessAgent, hasFirst)

@@ -42,10 +42,10 @@ func (c *Core) setController(n *peer.Node) {
 	}
 }
 
-// notifyIfBack notifies the DC if a fencing target has returned to the cluster, so that the DC
-// stops waiting for proof that the target is down. The argument r is the target's record. Call
-// notifyIfBack only if r was in the state [nodes.Unconfirmed] before the current event, which
-// means that a device had reported success but the target was not yet known to be down.
+// notifyIfBack notifies the DC if a fencing target has returned to the cluster, so that the DC stops waiting for proof
+// that the target is down. The argument r is the target's record. Call notifyIfBack only if r was in the state
+// [nodes.Unconfirmed] before the current event. In that state, a device has reported success, but the target is not yet
+// known to be down.
 func (c *Core) notifyIfBack(r *nodes.Record) {
 	if c.dc != nil && !r.Is(nodes.Unconfirmed) {
 		e := r.Report().Event
@@ -61,10 +61,9 @@ func (c *Core) checkCrashLoop(n *peer.Node) {
 	c.checkCrashLoops()
 }
 
-// checkCrashLoops checks each node that is in a crash loop or is being evacuated, and ends that state if the
-// node's controller has stayed up for long enough. A single timer tracks the deadlines of all these nodes, so
-// checkCrashLoops then sets the timer to the earliest remaining deadline. As a result, a node whose controller
-// keeps restarting does not delay another node's return to service.
+// checkCrashLoops ends a node's crash loop or evacuation once the node's controller has stayed up for long enough. Each
+// node has its own deadline, but all nodes share one timer, which checkCrashLoops sets to the earliest remaining
+// deadline. A node whose controller keeps restarting therefore does not delay another node's return to service.
 func (c *Core) checkCrashLoops() {
 	var first nodes.Mark
 	for _, n := range c.view.Peers.All() {
@@ -106,10 +105,9 @@ func (c *Core) noteRemoteContact(a *graph.Action) {
 	}
 }
 
-// noteMissedJoins marks members as joined if they joined while this controller was in another partition. Without
-// this step, this controller would treat these members as absent when it became the DC, and would delete their
-// transient attributes. The method acts only while the DC is idle, because the members have then completed their
-// joins.
+// noteMissedJoins marks members as joined if they joined while this controller was in another partition. Otherwise this
+// controller might later become the DC, treat these members as absent, and delete their transient attributes. The
+// method acts only while the DC is idle, because the members have then completed their joins.
 func (c *Core) noteMissedJoins() {
 	if !c.dcState.Idle {
 		return
@@ -142,8 +140,8 @@ func (c *Core) noteActivation(inv *wire.Invoke) {
 	}
 }
 
-// noteMissedOrders marks every node as possibly running resources that this controller does
-// not know about, because another DC might have started them.
+// noteMissedOrders records that another DC might have started resources on any node without this controller's
+// knowledge.
 func (c *Core) noteMissedOrders() {
 	v := c.view
 	for _, n := range v.Peers.All() {

@@ -35,7 +35,9 @@ func (c *Core) onGroupJoined(self messaging.MemberID) {
 // onGroupLost handles the loss of the connection to the process group. The controller then
 // joins the group again.
 func (c *Core) onGroupLost() {
-	c.view.WasQuorate = false // A restarted messaging daemon is alone at first, which is not a loss of quorum.
+	// A restarted messaging daemon is alone in its ring at first. Clear WasQuorate, so that this does not look like a
+	// loss of quorum.
+	c.view.WasQuorate = false
 	const why = "the messaging daemon went away"
 	v := c.view
 	v.Member, v.Members = messaging.MemberID{}, nil
@@ -63,7 +65,8 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 			if len(cc.Joined) > 0 {
 				v.RejoinedRing = cc.Ring.Seq
 			}
-			if len(cc.Left) > 0 { // Members without a controller are checked in onQuorum.
+			// This handles departed controllers. The method onQuorum handles departed nodes that had no controller.
+			if len(cc.Left) > 0 {
 				c.node.NoteMissedOrders()
 			}
 		case len(cc.Joined) > 0 && (!v.Quorum.Quorate || v.MayHaveRivals()):
@@ -91,7 +94,9 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 		}
 	}
 	if len(cc.Joined) > 0 {
-		v.Fences.Outdate("") // The new members may have been in the same partition as a fencing target.
+		// Mark all earlier fence device results as outdated. A fencing target might have been alive in the partition
+		// from which the new members come.
+		v.Fences.Outdate("")
 		c.beginRound(roundName(cc))
 	} else {
 		c.shrinkRound()
@@ -155,10 +160,9 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 // This is the case if the node had active resources when it was lost, and has not completed
 // its join yet.
 //
-// If the controller of such a node exits cleanly, the exit does not prove that the resources
-// have stopped, because an earlier boot of the node might have started them. The caller
-// therefore treats the exit like a crash. That is safe, because the node then stays lost, as
-// if it had never returned.
+// Resources might be left from an earlier boot of a lost node. A clean exit of the node's new controller does not prove
+// that those resources have stopped, so the caller treats the exit like a crash. The node then stays lost, as if it had
+// never returned.
 func (c *Core) isStillLost(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)
@@ -269,9 +273,9 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	c.warnIfNoFencing()
 }
 
-// learnAbsentNodes completes the peer cache from the CIB. It adds the nodes that are listed only in the CIB, and
-// fills in missing node names. The controller can then track the state of every cluster node, and can find a
-// fencing target by name. It also forgets the cluster nodes whose names have passed to remote nodes.
+// learnAbsentNodes completes the peer cache from the CIB. It adds the nodes that are listed only in the CIB, and fills
+// in missing node names. The controller can then track the state of every cluster node, and can find a fencing target
+// by name. If a remote node now has the name of a removed cluster node, the method also forgets that cluster node.
 func (c *Core) learnAbsentNodes() {
 	v := c.view
 	listed := document.Section(v.Root, "nodes")

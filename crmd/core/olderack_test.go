@@ -31,7 +31,7 @@ func TestCanceledStopOnOlderReleaseDoesNotCountAsSuccess(t *testing.T) {
 		`<rsc_location id="ban" rsc="r0" node="node1" score="-INFINITY"/>`+
 		`<rsc_location id="l0" rsc="r0" node="node2" score="1000"/>`)
 	c.runFor(time.Second)
-	older.lrm.cancel("r1", "stop", 0) // as the executor of 70c3bf3 does for a refresh
+	older.lrm.cancel("r1", "stop", 0) // The second release cancels a queued stop during a refresh.
 	c.startRefresh("r1")
 
 	c.waitFor("r0 to stop", time.Minute, func() bool { return !older.lrm.active["r0"] })

@@ -111,7 +111,9 @@ func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
 		for baseName, base := range bases {
 			for _, trigger := range []string{"disable", "standby", "failure", "power"} {
 				if k.name == "promoted-stop" && baseName == "primitive" && trigger == "power" {
-					continue // The surviving instances cannot stop, so the lost prerequisite has to start under them.
+					// Skip this combination, in which the order cannot be kept. The dependent instances are not allowed
+					// to stop, so they are still running when the lost prerequisite starts again.
+					continue
 				}
 				t.Run(k.name+"/"+baseName+"/"+trigger, func(t *testing.T) {
 					first := "bases"

@@ -17,9 +17,9 @@ func isCloneName(name string) bool {
 	return strings.HasPrefix(name, "cl") && (!strings.HasSuffix(name, " promoted") || strings.HasPrefix(name, "cldual"))
 }
 
-// A need value describes a dependency between two resources: the resource in the field "then" requires the
-// resource in the field "first". If the field "local" is true, both resources must be on the same node. A resource
-// name that ends in "+" stands for the promoted role of that resource.
+// The type "need" describes a dependency between two resources: the resource in the field "then" requires the resource
+// in the field "first". If the field "local" is true, both resources must be on the same node. A resource name that
+// ends in "+" stands for the promoted role of that resource.
 type need struct {
 	first, then string
 	local       bool

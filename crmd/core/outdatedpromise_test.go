@@ -11,11 +11,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that a returning node adopts watchdog settings that changed during its
-// absence. When node3 returns, its "promise" (a node attribute that stores the watchdog
-// timeout on which other nodes may rely) still has the old value. Node3 must apply the new
-// settings without being reset, and must run resources. It must not keep rewriting its
-// self-fencing attributes in the CIB.
+// This test checks that a returning node adopts watchdog settings that changed during its absence. A node attribute,
+// called the promise, tells the other nodes which watchdog timeout they may rely on. When node3 returns, its promise
+// still has the old value. Node3 must apply the new settings without being reset, and must run resources. It must not
+// keep rewriting its self-fencing attributes in the CIB.
 func TestReturningNodeAdoptsSelfFencingSettingsChangedDuringAbsence(t *testing.T) {
 	for _, absence := range []string{"stopped", "crashed", "controller", "stack"} {
 		for title, tc := range map[string]struct {

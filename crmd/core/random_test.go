@@ -40,7 +40,10 @@ func TestRandomFaultsAreSafeWithoutFencing(t *testing.T) {
 		c := newCluster(t, seed, 3+int(seed%3), unfencedConfig())
 		c.runRandomFaults(func(i int) {
 			whole := !slices.ContainsFunc(c.nodes, func(n *simNode) bool { return n.noBus || n.up && !n.crm })
-			kinds := []func(int){c.crash, c.powerOn, c.bootWithoutControllerIfDown, func(int) { c.heal() }, c.killResource, c.failStart, c.killTransitionEngine, c.requestShutdown, c.restartStack}
+			kinds := []func(int){
+				c.crash, c.powerOn, c.bootWithoutControllerIfDown, func(int) { c.heal() }, c.killResource,
+				c.failStart, c.killTransitionEngine, c.requestShutdown, c.restartStack,
+			}
 			if whole {
 				kinds = append(kinds, c.partitionAtRandom, c.partitionAtRandom)
 			}
@@ -108,7 +111,8 @@ func newRandomCluster(t *testing.T, seed uint64) *cluster {
 	if seed%4 == 0 {
 		c.after(time.Second, func() { c.churnAttribute(150 * time.Millisecond) })
 	}
-	if seed%5 < 2 { // Fenced machines reboot by themselves, and some devices wait for that.
+	if seed%5 < 2 {
+		// Fenced machines reboot by themselves, and the fence device might answer only after the reboot.
 		c.reboots, c.fenceAnswerDelay = true, c.jitter(6*time.Second)
 	}
 	if seed%7 == 0 {

@@ -46,7 +46,8 @@ func TestShutdownLockPinsResourcesToNode(t *testing.T) {
 }
 
 func TestExpiredFailureLeavesNoRecord(t *testing.T) {
-	c := formedCluster(t, 6, strings.Replace(unfencedConfig(), "<operations>", `<meta_attributes id="m"><nvpair id="m1" name="failure-timeout" value="30s"/></meta_attributes><operations>`, 1))
+	c := formedCluster(t, 6, strings.Replace(unfencedConfig(), "<operations>",
+		`<meta_attributes id="m"><nvpair id="m1" name="failure-timeout" value="30s"/></meta_attributes><operations>`, 1))
 	recorded := func() bool { return document.ByID(c.dc().root, "lrm_rsc_op", "r0_last_failure_0") != nil }
 	c.killResource(int(c.runningOn("r0")[4] - '1'))
 	c.waitFor("the failure", 11*time.Second, recorded)
@@ -69,7 +70,8 @@ func TestUnfencingIsRepeatedOnlyAfterParameterChange(t *testing.T) {
 	want(1)
 	c.modify("constraints", `<rsc_location id="all" rsc-pattern="r." node="node1" score="5"/>`)
 	want(1)
-	c.modify("resources", `<primitive id="fence"><instance_attributes id="fi"><nvpair id="disks" name="devices" value="/dev/sdb"/></instance_attributes></primitive>`)
+	c.modify("resources",
+		`<primitive id="fence"><instance_attributes id="fi"><nvpair id="disks" name="devices" value="/dev/sdb"/></instance_attributes></primitive>`)
 	want(2)
 }
 

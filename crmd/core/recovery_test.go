@@ -93,7 +93,8 @@ func TestRecoveryProceedsWhileAttributesChange(t *testing.T) {
 	c.runFor(2 * time.Second)
 	c.crashResource("r0")
 	took := c.waitFor("recovery", time.Minute, c.runsOnce("r0"))
-	if took > 2500*time.Millisecond { // This allows 1 s for the monitor, 400 ms for two scheduler runs, and time for the agents.
+	// The limit allows 1 s for the monitor, 400 ms for two scheduler runs, and some time for the agents.
+	if took > 2500*time.Millisecond {
 		c.fatalf("recovery took %v", took)
 	}
 }
@@ -173,7 +174,8 @@ func TestUnusedAttributeDoesNotTriggerScheduler(t *testing.T) {
 	if c.graphs != graphs+1 {
 		c.fatalf("%d scheduler runs for an attribute in a rule", c.graphs-graphs)
 	}
-	c.configure("constraints", `<constraints><rsc_location id="m" rsc="r1"><rule id="mr" score="-1"><expression id="me" attribute="temperature" operation="lt" value="0"/></rule></rsc_location></constraints>`)
+	c.configure("constraints",
+		`<constraints><rsc_location id="m" rsc="r1"><rule id="mr" score="-1"><expression id="me" attribute="temperature" operation="lt" value="0"/></rule></rsc_location></constraints>`)
 	graphs = c.graphs
 	c.setAttr("node1", "temperature", "33")
 	c.runFor(time.Second)
@@ -266,7 +268,8 @@ func TestRecoveryProceedsWhileConfigurationChanges(t *testing.T) {
 	c.churnConfiguration(100 * time.Millisecond)
 	c.runFor(2 * time.Second)
 	c.crashResource("r0")
-	if took := c.waitFor("recovery", time.Minute, c.runsOnce("r0")); took > 2500*time.Millisecond { // This allows time for the monitor, the scheduler runs and the agents.
+	// The limit allows time for the monitor, the scheduler runs and the agents.
+	if took := c.waitFor("recovery", time.Minute, c.runsOnce("r0")); took > 2500*time.Millisecond {
 		c.fatalf("recovery took %v", took)
 	}
 }

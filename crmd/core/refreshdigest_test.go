@@ -43,9 +43,8 @@ func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 // This test changes a resource parameter, which requires a restart, and refreshes the resource
 // before that restart happens.
 //
-// A managed resource must still be restarted. The probe that follows the refresh does not show
-// that the service uses the new parameters, because a probe always runs with the configured
-// ones.
+// A managed resource must still be restarted. The probe after the refresh always runs with the new parameters, so it
+// cannot show which parameters the service really uses.
 //
 // An unmanaged resource must not be restarted. An administrator might have restarted its
 // service by hand, so the cluster assumes that the service already uses the new parameters.
@@ -65,7 +64,8 @@ func TestRefreshCancelsRestartOnlyForUnmanagedResource(t *testing.T) {
 			config := strings.Replace(fencedConfig(), `<operations><op id="r0m"`, state("old")+`<operations><op id="r0m"`, 1)
 			c := newCluster(t, 2, 3, preferNode(config, "node3", "r0")).bootAndSettle()
 			c.modify("constraints", `<rsc_order id="r0-r1" first="r0" then="r1"/>`)
-			c.startRefresh("r0") // The record of a probe that finds the service must not count as a failure.
+			// The refresh causes a probe that finds r0 running. That result must not count as a failure.
+			c.startRefresh("r0")
 			c.setMeta("r0", "is-managed", tc.managed)
 			c.runFor(5 * time.Second)
 			c.slow["r1 stop"] = 10 * time.Second // This delays the restart of r0 until after the refresh.

@@ -8,11 +8,10 @@ import (
 	"time"
 )
 
-// This test checks that a promoted instance still counts as promoted if it is refreshed during
-// a notify or reload operation. The refresh erases the instance's history, and the result of
-// the operation arrives afterward. That result must not become the only record in the history:
-// it would prevent a new probe but does not show the role, so the instance would count as
-// unpromoted.
+// This test checks that a promoted instance still counts as promoted if it is refreshed during a notify or reload
+// operation. The refresh erases the instance's history, and the result of the operation arrives afterward. That result
+// must not become the only record in the history. Such a record would keep the cluster from probing the instance again.
+// The record does not show the role, so the instance would count as unpromoted.
 func TestInstanceStaysPromotedIfRefreshedDuringNotifyOrReload(t *testing.T) {
 	setParameter := func(c *cluster, value string) {
 		c.modify("resources", `<clone id="dbs"><primitive id="db"><instance_attributes id="db-params">

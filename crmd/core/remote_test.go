@@ -93,7 +93,8 @@ func TestLostRemoteNodeReconnectsAfterOneFencing(t *testing.T) {
 		c.cutRemote(far, time.Hour)
 		c.waitFor("r0 elsewhere", 12*time.Second, func() bool { return !far.up && c.allRunning() })
 		if params != "" {
-			c.runFor(10 * time.Minute) // This is longer than the first connection attempts of all nodes together.
+			// Wait until every cluster node has had time for its first attempt to connect.
+			c.runFor(10 * time.Minute)
 		}
 		c.bootRemote(far)
 		c.waitFor("back", time.Minute, c.isPlacedOnRemotes)
@@ -161,7 +162,9 @@ func TestRandomFaultsAreSafeWithRemoteNodes(t *testing.T) {
 			case kind == 4:
 				c.hangs[all[i%2]+" "+[]string{"start", "monitor", "stop"}[c.rng.IntN(3)]+" "+r.name] = true
 			case kind == 5:
-				if r.lrm.active[all[i%2]] { // A start in progress would revive the resource without the checker's knowledge.
+				// Kill the resource only if it has finished starting. An unfinished start would bring the resource back
+				// without the checker's knowledge.
+				if r.lrm.active[all[i%2]] {
 					r.lrm.end(all[i%2])
 				}
 			case c.dc() != nil:

@@ -104,7 +104,9 @@ func TestDependentResourceStopsWhenHostOfUnmanagedGuestDies(t *testing.T) {
 func TestUnmanagedRemoteNodeKeepsResourcesIfFencingIsDisabled(t *testing.T) {
 	for _, u := range upkeeps {
 		if u.node == "inner" && u.event == "holder stops" {
-			continue // Without fencing, everything on a cluster node that has left counts as stopped.
+			// Skip this case. Without fencing, the cluster assumes that a guest has stopped when the guest's host
+			// leaves.
+			continue
 		}
 		t.Run(u.String(), func(t *testing.T) {
 			c := withEditedRemotes(t)

@@ -62,16 +62,17 @@ func TestStoppingRemoteDaemonCleanlyCausesNoFencing(t *testing.T) {
 		}
 		if maintained {
 			far.far.cut = false
-			c.modify("nodes", `<node id="`+holder.name[4:]+`"><instance_attributes id="upkeep"><nvpair id="upkeep-1" value="false"/></instance_attributes></node>`)
+			c.modify("nodes",
+				`<node id="`+holder.name[4:]+`"><instance_attributes id="upkeep"><nvpair id="upkeep-1" value="false"/></instance_attributes></node>`)
 			c.waitFor("a new connection", time.Minute, c.isPlacedOnRemotes)
 			c.checkRemoteWasLeftAlone()
 		}
 	})
 }
 
-// withAddressedRemote forms a cluster in which the connection resource of the remote node "far" has a server
-// address. The address is also copied to the parameter "state", so that a change of address restarts the
-// connection. The copy is needed because the simulated agents can reload every parameter except "state".
+// withAddressedRemote forms a cluster in which the connection resource of the remote node "far" has a server address. A
+// change of address must restart the connection, but the simulated agents reload every parameter except "state". The
+// function therefore copies the address to that parameter.
 func withAddressedRemote(t *testing.T) *cluster {
 	t.Helper()
 	return withEditedRemotes(t, `<instance_attributes id="far-p">`, `<instance_attributes id="far-p">`+
@@ -164,7 +165,7 @@ func TestUnmanagedRemoteNodeSurvivesLossOfConnectionHost(t *testing.T) {
 		c.runFor(5 * time.Second)
 		c.crash(c.holderOf(c.remote("far")))
 		c.runFor(time.Minute)
-		c.cleanUp(crmd.CleanupRequest{Resource: "r2", Node: c.dc().name}) // Any event leads to a new plan.
+		c.cleanUp(crmd.CleanupRequest{Resource: "r2", Node: c.dc().name}) // Trigger a scheduler run.
 		c.runFor(time.Minute)
 		c.checkRemoteWasLeftAlone()
 	})

@@ -17,7 +17,7 @@ func (c *cluster) deleteAndSettle(xpath string) {
 	c.runFor(5 * time.Second)
 }
 
-// The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
+// The simulation's checker reports an error if r1 starts on another node while r1 is still running in the guest.
 func TestRemovingGuestAfterRefreshCausesNoDuplicateStart(t *testing.T) {
 	withControl(t, "the removal precedes the probes", func(t *testing.T, early bool) {
 		c := withEditedRemotes(t)
@@ -50,7 +50,7 @@ func TestResourcesAreNotLockedToRemovedNode(t *testing.T) {
 	}
 }
 
-// The simulation's checker fails this test if r0 starts elsewhere while it still runs on the remote node.
+// The simulation's checker reports an error if r0 starts on a second node while r0 is still running on the remote node.
 func TestLostRemoteNodeCanBeRemovedOnlyAfterFencing(t *testing.T) {
 	c := withEditedRemotes(t)
 	far := c.remote("far")
@@ -76,7 +76,7 @@ func TestLostRemoteNodeCanBeRemovedOnlyAfterFencing(t *testing.T) {
 
 const farEntry = "/cib/configuration/nodes/node[@id='far']"
 
-// The simulation's checker fails this test if r0 starts elsewhere while it still runs on the remote node.
+// The simulation's checker reports an error if r0 starts on a second node while r0 is still running on the remote node.
 func TestLostRemoteNodeIsFencedDespiteDeletedConnection(t *testing.T) {
 	withControl(t, "its entry is deleted", func(t *testing.T, deleted bool) {
 		c := withEditedRemotes(t)

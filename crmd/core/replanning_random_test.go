@@ -55,7 +55,8 @@ func (w *orderWatch) disturb(rng *rand.Rand, first bool) (string, func()) {
 		c.runFor(time.Duration(rng.IntN(8)) * time.Second)
 	case "disable":
 		set := func(v string) {
-			c.modifyElement(fmt.Sprintf(`<primitive id="%s"><meta_attributes id="%[1]s-meta"><nvpair id="%[1]s-t" name="target-role" value="%s"/></meta_attributes></primitive>`, p, v))
+			c.modifyElement(fmt.Sprintf(
+				`<primitive id="%s"><meta_attributes id="%[1]s-meta"><nvpair id="%[1]s-t" name="target-role" value="%s"/></meta_attributes></primitive>`, p, v))
 		}
 		set("Stopped")
 		return kind, func() { set("Started") }
@@ -104,7 +105,8 @@ func (w *orderWatch) disturb(rng *rand.Rand, first bool) (string, func()) {
 		return kind, func() { ban("0") }
 	case "param":
 		set := func(v int) {
-			c.modifyElement(fmt.Sprintf(`<primitive id="%s"><instance_attributes id="%[1]s-i"><nvpair id="%[1]s-s" name="state" value="%d"/></instance_attributes></primitive>`, p, v))
+			c.modifyElement(fmt.Sprintf(
+				`<primitive id="%s"><instance_attributes id="%[1]s-i"><nvpair id="%[1]s-s" name="state" value="%d"/></instance_attributes></primitive>`, p, v))
 		}
 		set(rng.Int())
 	case "fail":
@@ -134,7 +136,8 @@ func (w *orderWatch) disturb(rng *rand.Rand, first bool) (string, func()) {
 			n.lrm.restart()
 		}
 	case "reload":
-		c.modifyElement(fmt.Sprintf(`<primitive id="%s"><instance_attributes id="%[1]s-i"><nvpair id="%[1]s-f" name="fake" value="%d"/></instance_attributes></primitive>`, p, rng.Int()))
+		c.modifyElement(fmt.Sprintf(
+			`<primitive id="%s"><instance_attributes id="%[1]s-i"><nvpair id="%[1]s-f" name="fake" value="%d"/></instance_attributes></primitive>`, p, rng.Int()))
 	case "refresh":
 		c.startRefresh(p)
 	case "refreshall":

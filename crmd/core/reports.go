@@ -37,11 +37,9 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 	case e.Action == "on":
 		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
 	case !succeeded:
-		// A failed result normally leaves an earlier success in place. The exception is the
-		// failure that the DC announces when it rejects a fence device's report of success
-		// (see announceVerdict). The condition below recognizes that failure: it names a
-		// device, and it comes neither from a manual confirmation nor from a withdrawn
-		// request.
+		// A failed fencing normally does not cancel an earlier success against the same node. The exception is the
+		// failure that the DC announces when it rejects a device's report of success (see announceVerdict). Such a
+		// failure names a device, and is neither a manual confirmation nor a withdrawn request.
 		if e.Device != "" && !e.Manual() && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}
@@ -67,9 +65,8 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 // fencing. A DC that was paused can announce such a result before it learns that the target
 // has returned.
 //
-// If this controller did not see the command to run the fence device, it does not know when
-// the fencing was ordered, and assumes that the target has booted since. That is the safe
-// choice, because the target then does not count as down.
+// If this controller did not see the command to run the fence device, the time of that command is unknown. The method
+// then returns true. That is the safe answer, because the target is then not considered down.
 func (c *Core) hasBootedSinceOrder(n *peer.Node, e fencing.Event, ordered nodes.Mark) bool {
 	if e.BootID != "" || !n.Online() || e.Manual() || e.IsClientPowerOff() || c.view.HasCutOff(e) {
 		return false

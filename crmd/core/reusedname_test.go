@@ -33,7 +33,7 @@ func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
 			c.fatalf("the new resource was not probed")
 		}
 		delete(c.failures, "r0 monitor node1") // The old service must not affect later probes.
-		c.check.stop("r0", n.name)             // The old service is not a copy of the new resource.
+		c.check.stop("r0", n.name)             // Keep the checker from counting the old service as the new r0.
 		c.runFor(time.Minute)
 		if c.countLogged("node1 stopped r0") > 0 {
 			c.fatalf("the released service was stopped")

@@ -13,11 +13,10 @@ import (
 // This test checks that an SBD fencing succeeds if the target reboots within msgwait and
 // enters the ring without a controller.
 //
-// The clusters in this test have two nodes, so the target might have had quorum while the
-// nodes were separated. The DC normally distrusts a fencing result in that situation, and
-// repeats the fencing. Here the DC must accept the first result, because a second fencing
-// could never succeed. A second poison pill would only keep the target's controller from
-// starting. The target would stay in the ring, so the second fencing would count as failed.
+// The clusters in this test have two nodes, so the target might have had quorum while the nodes were separated. The DC
+// normally distrusts a fencing result in that situation, and repeats the fencing. Here the DC must accept the first
+// result, because a second fencing could never succeed. A second poison pill would keep the target's controller from
+// starting, but would not reset the target. A fencing fails if its target stays in the ring.
 func TestSBDFencingInTwoNodeClusterSucceedsIfTargetRebootsQuickly(t *testing.T) {
 	config := withOption(sbdPairConfig(), "stonith-timeout", "150s")
 	t.Run("quorum is ignored", func(t *testing.T) {

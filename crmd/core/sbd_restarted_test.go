@@ -74,7 +74,8 @@ func TestWatchdogDoesNotResetLastNodeAfterDaemonRestart(t *testing.T) {
 	for _, how := range []string{"nothing", "controller", "stack"} {
 		t.Run(how, func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())
-			c.modify("resources", `<primitive id="r0"><meta_attributes id="m"><nvpair id="m1" name="allow-migrate" value="true"/></meta_attributes></primitive>`)
+			c.modify("resources",
+				`<primitive id="r0"><meta_attributes id="m"><nvpair id="m1" name="allow-migrate" value="true"/></meta_attributes></primitive>`)
 			c.runFor(5 * time.Second)
 			c.stopAndPowerOff(0)
 			c.restartBy(how, 2)

@@ -16,9 +16,9 @@ import (
 
 type simMailbox struct {
 	watcher  string
-	slot     string        // the slot that the watcher reads, or "" if it is always the right one
+	slot     string        // the SBD slot that the watcher reads; "" means the slot that gets the pills
 	released bool          // the controller has left and allowed the watcher to stop
-	vacated  bool          // the controller has left resources active, so the watcher frees its slot when it stops
+	vacated  bool          // the node left with active resources, so the watcher frees its slot on exit
 	sound    time.Duration // when the controller last told the executor that no device is fencing the node
 }
 

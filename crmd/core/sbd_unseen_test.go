@@ -30,7 +30,8 @@ func TestPossibleMigrationTargetKeepsSBDWatcherRunning(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := sbdClusterWithIdleNode2(t, tt.size, tt.allowMigrate)
 			n := c.nodes[1]
-			if tt.size == 2 { // Maintenance mode keeps the shutdown from waiting for the peer to be fenced.
+			if tt.size == 2 {
+				// Turn on maintenance mode. Otherwise the shutdown would wait until the other node had been fenced.
 				n.changeOption("maintenance-mode", "true")
 				c.runFor(time.Second)
 			}

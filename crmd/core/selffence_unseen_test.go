@@ -108,9 +108,9 @@ func TestIsolatedNodeKeepsSBDWatcherAfterControllerRestart(t *testing.T) {
 // watcher, even with no-quorum-policy=ignore. The reason is that node3 cannot tell the other
 // nodes that a poison pill would not reset it.
 //
-// Node3 is not allowed to fence the other nodes here. So that only the missing watcher blocks
-// the start, an administrator switches those nodes off and confirms that they are down. In the
-// control case, node3 has a watcher and starts the resource.
+// In this test, node3 is not allowed to fence the other nodes, and that alone would block the start. An administrator
+// therefore switches those nodes off and confirms that they are down, which leaves the missing watcher as the only
+// obstacle. In the control case, node3 has a watcher and starts the resource.
 func TestIsolatedNodeStartsNothingWithoutSBDWatcher(t *testing.T) {
 	for _, tc := range []struct{ watcher, host string }{{"", ""}, {"lrmd", "node3"}} {
 		c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")

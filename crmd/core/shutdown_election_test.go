@@ -9,12 +9,11 @@ import (
 	"time"
 )
 
-// This test checks that a node respects order constraints during its shutdown, even if the
-// cluster briefly has no DC. Node1 shuts down, and must not stop r0 until r1 has stopped on
-// node2. Five seconds after its shutdown request, a node that has no DC would stop its
-// resources by itself. The test kills the DC's controller so that the election is in progress
-// at exactly that moment. In the subtest "control", the controller is killed slightly earlier,
-// so the election is over by then.
+// This test checks that a node respects order constraints during its shutdown, even if the cluster briefly has no DC.
+// Node1 shuts down, and must not stop r0 until r1 has stopped on node2. A node normally stops its resources by itself
+// if it has no DC five seconds after its shutdown request. The test kills the DC's controller so that the election is
+// in progress at exactly that moment. In the subtest "control", the controller is killed slightly earlier, so the
+// election is over by then.
 func TestShutdownDuringElectionHonorsOrderAcrossNodes(t *testing.T) {
 	for name, after := range map[string]time.Duration{"control": 4900 * time.Millisecond, "election at 5s": 4996 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) {

@@ -133,7 +133,10 @@ func (n *simNode) executeOtherAction(e step.Action) {
 		n.feed(e)
 	case step.Alert:
 		env := e.Call.Env
-		c.sentAlerts = append(c.sentAlerts, strings.Join([]string{n.name, env["CRM_alert_kind"], env["CRM_alert_node"], env["CRM_alert_rsc"], env["CRM_alert_task"], env["CRM_alert_attribute_name"]}, " "))
+		c.sentAlerts = append(c.sentAlerts, strings.Join([]string{
+			n.name, env["CRM_alert_kind"], env["CRM_alert_node"], env["CRM_alert_rsc"],
+			env["CRM_alert_task"], env["CRM_alert_attribute_name"],
+		}, " "))
 	case step.Reply:
 		n.replies[e.Token] = e.Err
 	case step.Log:

@@ -264,7 +264,7 @@ func newChecker() checker { return checker{active: map[string]map[string]bool{}}
 
 func (k *checker) start(rsc, node string) {
 	if isDevice(rsc) {
-		return // A fence device may start before the node that last had it is fenced.
+		return // A fence device may start on a new node before its previous node has been fenced.
 	}
 	k.starts++
 	m := k.active[rsc]

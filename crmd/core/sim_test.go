@@ -67,7 +67,7 @@ type cluster struct {
 	// fenceAnswerDelay is the delay between a fence device's action and its answer.
 	fenceAnswerDelay time.Duration
 	reboots          bool // fenced machines reboot soon
-	bootIDs          bool // nodes report boot IDs, as they do unless they are of an older release or share a kernel
+	bootIDs          bool // nodes report boot IDs; older releases and nodes that share a kernel do not
 	resets           int  // the number of machines that have reset themselves
 	// If devicesLie is set, the fence devices report success without acting. The device named by
 	// deadDevice always times out.
@@ -142,7 +142,7 @@ type simNode struct {
 	crm        bool          // the node's controller is running
 	gen        int           // counts the machine's boots
 	crmGen     int           // counts the controller's restarts
-	bootAge    time.Duration // the machine's uptime that a starting controller is given, or 0
+	bootAge    time.Duration // the machine's uptime as passed to a starting controller, or 0
 	core       *Core
 	member     messaging.MemberID
 	knows      []messaging.MemberID // the group members that the controller has been told of
@@ -174,7 +174,8 @@ var epoch = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 func newCluster(t *testing.T, seed uint64, n int, config string) *cluster {
 	c := &cluster{
 		t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 1)), part: map[int]int{}, config: config,
-		fenceOK: func(string) bool { return true }, fenced: map[string]int{}, failures: map[string]int{}, slow: map[string]time.Duration{}, writeTakes: map[string]time.Duration{},
+		fenceOK: func(string) bool { return true }, fenced: map[string]int{}, failures: map[string]int{},
+		slow: map[string]time.Duration{}, writeTakes: map[string]time.Duration{},
 		check: newChecker(), failingMonitors: map[string]bool{}, hangs: map[string]bool{}, fenceCauseAt: map[string]time.Duration{},
 		causeLoggedAt: map[string]time.Duration{}, since: map[string]time.Duration{}, verbose: *simSeed != 0,
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// The simulation's checker fails this test if r0 starts elsewhere while it still runs on the remote node.
+// The simulation's checker reports an error if r0 starts on a second node while r0 is still running on the remote node.
 func TestUnreachableRemoteNodeInMaintenanceSurvivesColdStart(t *testing.T) {
 	const params = `<instance_attributes id="far-p">`
 	ofNode := func(c *cluster, value string) {

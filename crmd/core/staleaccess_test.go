@@ -110,7 +110,10 @@ func TestFencedNodeIsUsableAfterSwitchToPowerFencing(t *testing.T) {
 	c.crash(n.i)
 	c.runFor(20 * time.Second)
 	c.dc().write(0, func(o *simNode) (cib.Version, error) {
-		return o.apply(cib.Request{Op: cib.OpReplace, XPath: "//primitive[@id='fence']", Data: []byte(`<primitive id="fence" class="stonith" type="fence_sim"/>`)})
+		return o.apply(cib.Request{
+			Op: cib.OpReplace, XPath: "//primitive[@id='fence']",
+			Data: []byte(`<primitive id="fence" class="stonith" type="fence_sim"/>`),
+		})
 	})
 	c.runFor(5 * time.Second)
 	c.boot(n.i)

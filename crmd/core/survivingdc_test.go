@@ -74,7 +74,8 @@ func rebootFromIsolation(t *testing.T, size int) (c *cluster, host *simNode, ans
 	c.runFor(5 * time.Second)
 	c.restartStack(isolated.i)
 	c.runFor(30 * time.Second)
-	c.killCRM(1, 100*time.Millisecond) // Of node1 and node2, the isolated node now has the longer uptime.
+	// Restart the controller of node2, so that the isolated node1 has the longer uptime.
+	c.killCRM(1, 100*time.Millisecond)
 	c.runFor(5 * time.Second)
 
 	c.fenceAnswerDelay = 50 * time.Second

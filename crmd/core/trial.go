@@ -88,7 +88,9 @@ func (c *Core) onRollbackTimer() {
 }
 
 func (c *Core) rollbackPatch() (*etree.Element, error) {
-	if c.trial.restored { // Confirm the commit, because a rollback would alter the restored backup.
+	if c.trial.restored {
+		// The unconfirmed commit came from a restored backup. Confirm the commit, because a rollback would alter the
+		// configuration that the administrator has restored.
 		return trial.Confirm(c.view.Root)
 	}
 	if trial.IsOvertaken(c.view.Root) {

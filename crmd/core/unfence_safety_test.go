@@ -91,7 +91,8 @@ func TestNoSelfUnfencingAfterTwoNodeSplit(t *testing.T) {
 			// simulation imitates that behavior by delaying node2's attempt to fence node1.
 			c.configure("resources", deviceParameter("pcmk_delay_base", "node1:50s"))
 			c.configure("resources", deviceParameter("pcmk_action_limit", "-1"))
-			c.config = string(document.Compact(document.Child(loser.root, "configuration"))) // for the next boot
+			// Make the nodes use this configuration at their next boot.
+			c.config = string(document.Compact(document.Child(loser.root, "configuration")))
 			c.prefer(loser)
 			c.split(map[int]int{1: 1})
 			c.runFor(5 * time.Second)

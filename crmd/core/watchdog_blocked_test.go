@@ -62,10 +62,10 @@ func TestLastNodeDoesNotDisarmWatchdogThatPeersStillRelyOn(t *testing.T) {
 	}
 }
 
-// This test checks that an is-managed attribute without a value does not make a resource count
-// as unmanaged. The scheduler ignores such an attribute, and the controller must do the same.
-// An idle node that becomes isolated must then survive. If r0 counted as unmanaged, the
-// watchdog would reset that node, because r0 might have been started there by hand.
+// This test checks that an is-managed attribute without a value does not make a resource count as unmanaged. The
+// scheduler ignores such an attribute, and the controller must do the same. The test isolates an idle node, which must
+// not be reset. If the controller considered r0 unmanaged, it would suspect that someone had started r0 on the idle
+// node by hand, and would let the watchdog reset that node.
 func TestIdleNodeSurvivesIsolationIfIsManagedHasNoValue(t *testing.T) {
 	for name, value := range map[string]string{"control": ` value="true"`, "no value": ""} {
 		t.Run(name, func(t *testing.T) {

@@ -41,7 +41,7 @@ func TestManualMoveToLastNodeIsSafeWithWatchdog(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config     string
 		movesFirst bool
-		cibLag     time.Duration // how late a node sees its own request to shut down in the CIB
+		cibLag     time.Duration // the delay until a node sees its own shutdown request in the CIB
 	}{
 		"the CIB lags behind the DC":    {config: watchdogConfig(), cibLag: time.Second},
 		"control with a power switch":   {config: fencedConfig()},

@@ -42,7 +42,9 @@ func TestRemoteNodeHistoryIsDistrustedAfterQuorumReturns(t *testing.T) {
 	} {
 		for _, state := range []string{"connected to node1", "connected to node2", "disconnected"} {
 			if state == "disconnected" && name == "peer reboots and rejoins" {
-				continue // The real CIB merge handles this case, and the simulation does not run that code.
+				// Skip this case. It depends on the code that merges two CIBs, and the simulation does not run that
+				// code.
+				continue
 			}
 			t.Run(name+"/"+state, func(t *testing.T) {
 				c := pairWithRemote(t, state == "connected to node2")

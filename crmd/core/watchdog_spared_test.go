@@ -153,7 +153,9 @@ func TestWatchdogProtectsManuallyStartedServiceAfterPeerIsFenced(t *testing.T) {
 			second.handleEvent(cleanupOf("r0"))
 			c.runFor(10 * time.Second)
 			second.changeOption("maintenance-mode", "false")
-			if c.runFor(time.Minute); !first.up { // Node2 does not trust the watchdog of a node that it has not seen.
+			if c.runFor(time.Minute); !first.up {
+				// Node2 has not seen node1 since booting, so it does not rely on node1's watchdog. Confirm by hand that
+				// node1 is down.
 				second.handleEvent(step.ConfirmFenced{Token: 1 << 43, Node: first.name})
 			}
 			if c.runFor(time.Minute); c.runningOn("r0") != second.name {

@@ -19,10 +19,9 @@ import (
 // arrivalsOn returns the resources that might be migrating, or might have migrated, to a node
 // that has just been fenced from storage. Call it before the node's history is erased.
 //
-// The result also includes the resources that are still listed in the node's
-// [activelist.ArrivalsAttr] from an earlier fencing. A listed resource is left out once it has
-// been probed on the node, because the node's executor then knows whether the resource is
-// active.
+// The node's [activelist.ArrivalsAttr] might still list resources from an earlier fencing. The result includes those
+// resources too, unless they have since been probed on the node. After a probe, the node's executor knows whether the
+// resource is active.
 func (s *nodeStates) arrivalsOn(uuid, name string) []string {
 	state := s.NodeState(uuid)
 	ids := slices.DeleteFunc(strings.Fields(document.Get(state, activelist.ArrivalsAttr)), func(id string) bool {

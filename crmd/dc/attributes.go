@@ -44,15 +44,16 @@ func (s *nodeStates) startExpiry(n *peer.Node) {
 func (s *nodeStates) resumeExpiry() {
 	for _, n := range s.Peers.All() {
 		if s.Quorum.Quorate && s.Record(n).Away() && !n.Online() && s.Seen.Attr(n.UUID(), nodes.BootIDAttr) != "" {
-			s.Record(n).Attributes.Expiry = nodes.Mark{} // The old period could end in the middle of the merge.
+			// Discard the old grace period, which could end while the partitions are still merging.
+			s.Record(n).Attributes.Expiry = nodes.Mark{}
 			s.startExpiry(n)
 		}
 	}
 }
 
-// cancelExpiry ends the grace period when a node joins again. The node keeps its transient attributes in two
-// cases: it still runs the same controller process, or its controller has crashed but the machine has not
-// rebooted. Otherwise the attributes are deleted.
+// cancelExpiry ends the grace period for a node's transient attributes when the node joins again. The node keeps its
+// transient attributes in two cases: it still runs the same controller process, or its controller has crashed but the
+// machine has not rebooted. Otherwise the attributes are deleted.
 func (s *nodeStates) cancelExpiry(n *peer.Node, req *wire.JoinRequest) {
 	r := s.Record(n)
 	if !r.Attributes.Expiry.Set {
@@ -79,10 +80,9 @@ func (s *nodeStates) expireAttributes() {
 		if n.Online() || len(paths) == 0 && !s.hasUnmarkedTerminate(n) {
 			continue
 		}
-		// The CIB might refuse the deletion, for example during a merge. Start another grace
-		// period, and retry at its end if the node is still absent. An unconditional retry
-		// could delete the attributes of a node that has returned with running services and
-		// still needs them.
+		// The CIB might refuse the deletion, for example during a merge. Start another grace period, and retry at its
+		// end if the node is still absent. Do not retry once the node has returned, because its running services might
+		// still need the attributes.
 		a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
 		if s.Stale {
 			continue
@@ -108,11 +108,10 @@ func (s *nodeStates) hasUnmarkedTerminate(n *peer.Node) bool {
 	return status.IsFencingRequest(v) && v != status.TerminatePending
 }
 
-// markTerminatePending changes a lost node's attribute "terminate" to
-// [status.TerminatePending], which still requests fencing. The change protects against a DC of
-// an older release, which would assume that a lost node with terminate=true has already been
-// fenced. The write only updates an existing attribute, because a fencing may just have
-// deleted the attribute.
+// markTerminatePending changes a lost node's attribute "terminate" to [status.TerminatePending], which still requests
+// fencing. The change is needed in case a node with an older release becomes the DC. Such a DC assumes that a lost node
+// with terminate=true has already been fenced. The write never creates the attribute, because a fencing may just have
+// deleted it.
 func (s *nodeStates) markTerminatePending(n *peer.Node) {
 	for nv := range document.All(document.Child(s.NodeState(n.UUID()), "transient_attributes"), "nvpair") {
 		if document.Get(nv, "name") == status.TerminateAttr {

@@ -124,10 +124,10 @@ func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kin
 	return certificate.Unpromoted, ""
 }
 
-// allowsPromotion reports whether a resource may be promoted elsewhere although the operation
-// record "last" suggests that it is still promoted on the given node. The result is false if
-// that node is online and the record leaves the role uncertain. Otherwise the result depends
-// on the role that the scheduler computes for the resource on that node.
+// allowsPromotion reports whether a resource may be promoted on another node. It is called when the operation record
+// "last" suggests that the resource is still promoted on the given node. The result is false if the given node is
+// online and the record leaves the role uncertain. Otherwise the result depends on the role that the scheduler computes
+// for the resource on that node.
 func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool {
 	c := ce.clusterState()
 	if c == nil {

@@ -37,8 +37,8 @@ func (t *transitions) onStatusChanged(diffs []view.Difference) {
 			case !expected:
 				t.invalidate("resource operation removal: " + id.Record)
 			case !t.writer.isErasing(diff.UUID):
-				// The DC is deleting part of this node's status, but this record may have been removed for another
-				// reason. Run the scheduler to be safe.
+				// The DC is deleting part of this node's status. However, this operation record might have been removed
+				// by someone else, so run the scheduler to be safe.
 				t.schedule("resource operation removal: " + id.Record)
 			}
 		}
@@ -112,7 +112,7 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 		return
 	}
 	if document.Get(o, "interval") == "0" && document.ID(o) == rsc+"_last_failure_0" {
-		return // the record RSC_last_0 holds the same result
+		return // Skip this copy of the result, which also appears in the record RSC_last_0.
 	}
 	rc, _ := strconv.Atoi(document.Get(o, "rc-code"))
 	opKey := document.Get(o, "operation_key")
@@ -127,15 +127,16 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 	t.onEvent(ev)
 }
 
-// onPendingMonitor handles the pending record of a recurring monitor, and requests a scheduler
-// run if the record arrived too late for the latest plan. That can happen because transitions
-// do not wait for monitors that have a start delay. A plan that was made without the record
-// could not cancel the monitor, for example when maintenance began. The record counts as late
-// if the transition that ordered the monitor is outdated.
+// onPendingMonitor handles the pending record of a recurring monitor. It requests a scheduler run if the record has
+// arrived too late for the latest plan.
 //
-// The requested run does not mark any transition as outdated, in order to avoid an endless
-// loop. The run may order the same monitor again, for example if the node's clock is far
-// behind, and the new pending record must not trigger yet another run.
+// Transitions do not wait for a monitor that has a start delay, so the monitor's record can arrive after the next plan
+// has been made. That plan does not know of the monitor and cannot cancel it, for example at the beginning of
+// maintenance. The record counts as late if the transition that ordered the monitor is outdated.
+//
+// The scheduler run that onPendingMonitor requests does not mark any transition as outdated. That run may order the
+// same monitor again, for example if the node's clock is far behind. If the new pending record counted as late too, the
+// DC would run the scheduler in an endless loop.
 func (t *transitions) onPendingMonitor(key graph.Key, record string) {
 	r, id := t.findAction(key)
 	isAwaited := r != nil && r.ledger.State(id) < replan.Done
@@ -205,13 +206,16 @@ func (t *transitions) onEvent(e event) {
 		t.noteFailure(e, false)
 		t.onUnexpectedResult("foreign event: ", e)
 		if e.interval == "0" && t.computing != 0 {
-			t.invalidate("foreign event: " + e.opKey) // the current scheduler run saw the operation as pending
+			// Cancel the scheduler run in progress, because its input still shows this operation as pending.
+			t.invalidate("foreign event: " + e.opKey)
 		}
 	default:
 		t.noteFailure(e, false)
 		t.onUnexpectedResult("old event: ", e)
 		if e.interval == "0" && e.failed() && t.computing != 0 {
-			t.invalidate("old event: " + e.opKey) // the current scheduler run may repeat the operation and go on
+			// Cancel the scheduler run in progress, which does not know of this failure. Its plan might repeat the
+			// operation and then continue as if nothing had failed.
+			t.invalidate("old event: " + e.opKey)
 		}
 	}
 }

@@ -88,7 +88,8 @@ func (d *Controller) Release(cause string) {
 	d.Input(fsa.InReleaseSuccess, cause)
 }
 
-// Proceed does the work that the last event has made possible. Call it after every event.
+// Proceed does any pending work that no longer has to wait, such as starting a scheduler run. Call it after every
+// event.
 func (d *Controller) Proceed() {
 	d.writer.expireVersionWait()
 	d.transitions.markGuestsDown()
@@ -115,7 +116,7 @@ const (
 	timerRewrite    = "rewrite"
 	timerCompute    = "compute"
 	timerMissing    = "missing"
-	timerReprobe    = "reprobe" // a migration's target may be asked again to erase its history
+	timerReprobe    = "reprobe" // retry erasing a resource's history on a migration target
 )
 
 // Timer handles the expiry of one of the DC's timers.

@@ -31,7 +31,8 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.states.syncNodeStates()
 	d.states.restoreRemoteStates()
 	d.joins.rejoinAll()
-	d.joins.recoverErasedHistories(diffs) // This covers the members that have not been admitted yet.
+	// rejoinAll handles the admitted members. This call handles the members that are still joining.
+	d.joins.recoverErasedHistories(diffs)
 }
 
 // CIBChanged handles one change of the CIB.
@@ -90,8 +91,8 @@ func (d *Controller) CrashLoopChanged(n *peer.Node) {
 func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messaging.Reason) {
 	d.joins.forgetMember(m)
 	if d.Record(n).Is(nodes.CrashLooping) {
-		// The current transition does not depend on a node whose controller keeps crashing. Do not abort it for yet
-		// another crash, because that would interrupt the recovery on other nodes.
+		// The current transition does not depend on a node whose controller keeps crashing. Do not abort the transition
+		// each time that controller crashes, because aborting would interrupt the recovery on other nodes.
 		d.transitions.failActionsOn(n)
 		d.fencer.onRunnerLost(n)
 	} else {

@@ -90,7 +90,8 @@ func (f *fencer) notePlan(g *graph.Graph) {
 			f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: r.ID, Why: r.Why}})
 		}
 	}
-	if isFirst { // Resume or withdraw the adopted fencings that have waited for a plan.
+	if isFirst {
+		// Fencings that were taken over from a former DC have waited for this first plan. Resume or withdraw them now.
 		f.sendOutput(f.coordinator.Tick(f.Now.Mono, f.Now.Wall, f.eligibleRunners()))
 	}
 }
@@ -140,7 +141,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	}
 	if n := f.Peers.ByName(target); action != "on" && n != nil && f.Record(n).Is(nodes.Unconfirmed) {
 		f.Log(step.Info, "the node has just been fenced; waiting for it to leave the ring", "target", target)
-		return // this action is confirmed when the earlier fencing is confirmed
+		return // The action completes when the node has left the ring.
 	}
 	if action == "on" && f.postponeUnfencing(a) {
 		return
@@ -185,9 +186,9 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		ID: id, Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
 		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a), Epoch: f.Fences.Epoch(),
 		IfAbsent: action != "on" && n != nil && (!n.Online() || f.Record(n).Is(nodes.CrashLooping)),
-		// With IfAbsent, the request is dropped if the node returns. With IfNoQuorum, it is
-		// dropped if quorum returns. Dropping it is safe: if the node still has to be fenced
-		// for another reason, the next plan requests the fencing again.
+		// With IfAbsent, the fencing request is dropped if the node returns. With IfNoQuorum, the request is dropped if
+		// quorum returns. Both are safe: if the node still has to be fenced for another reason, the next plan requests
+		// the fencing again.
 		IfNoQuorum: action != "on" && !f.Quorum.Quorate,
 	})
 }
@@ -271,7 +272,9 @@ func (f *fencer) startFencing(req fencing.Request) {
 	refuted := ""
 	if n := f.Peers.ByName(req.Target); n != nil {
 		req.BootID, refuted = f.Record(n).Boot(), f.Record(n).RefutedDevice()
-		req.Target = n.Name // Node names ignore case, but the names of outlets and virtual machines may not.
+		// Use the node's own spelling. Node names are case-insensitive, but a fence device might compare the names of
+		// outlets or virtual machines exactly.
+		req.Target = n.Name
 	} else if name := f.Remote(req.Target); name != "" {
 		req.Target = name
 	}
@@ -283,10 +286,10 @@ func (f *fencer) startFencing(req fencing.Request) {
 	f.sendOutput(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, levels, f.eligibleRunners()))
 }
 
-// levelsAfter rotates a list of fencing levels so that the given device is tried last. The new list begins after
-// the last level that contains the device. Use the function for a device that has reported success without fencing
-// its target. If that device stayed first, its false success would end every attempt, and the later levels would
-// never be tried.
+// levelsAfter rotates a list of fencing levels so that the given device is tried last. The new list begins after the
+// last level that contains the device. Use the function for a device that has reported success without fencing its
+// target. If that device stayed first, it would end every attempt with another false success, and the later levels
+// would never be tried.
 func levelsAfter(levels [][]fencing.Device, device string) [][]fencing.Device {
 	for i, level := range slices.Backward(levels) {
 		if slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == device }) {
@@ -343,10 +346,9 @@ func (f *fencer) onFenced(e fencing.Event) {
 	f.checkUnfencingNeeded(e)
 	f.overtaken.noteResult(e, f.Now.Mono)
 	if e.Abandoned || e.Withdrawn() {
-		// This DC's own request can end up here: while two partitions merge, the DC of the
-		// other partition might mark the request as abandoned. The fencing log accepts only
-		// one result for each request, so no success can follow, and the graph must stop
-		// waiting.
+		// Even a request from this DC can be marked as abandoned, by the DC of another partition while the two
+		// partitions merge. The fencing log accepts only one result for each request, so this request can no longer
+		// succeed. The graph must therefore stop waiting for it.
 		f.onInconclusiveFencing(e)
 		return
 	}

@@ -101,10 +101,9 @@ func (t *transitions) noteUnfenced(e fencing.Event) {
 // second node.
 func (t *transitions) mustAwaitFencing(r *run, a *graph.Action) bool {
 	if a.Operation == "migrate_to" {
-		// Do not begin a migration from a node that is being fenced. A storage fencing waits
-		// for running migrations to end, but only for those that began before the fence device
-		// started. For a migration from a guest, also check RouterNode, which is the guest's
-		// host.
+		// Do not begin a migration from a node that is being fenced. A storage fencing waits only for the migrations
+		// that began before the fence device started, so it would not wait for this one. For a migration from a guest,
+		// also check RouterNode, which is the guest's host.
 		return t.fencer.mayTakeDown(a.Attr("CRM_meta_migrate_target")) || t.fencer.takesDown(a.OnNode) || t.fencer.takesDown(a.RouterNode)
 	}
 	if a.Operation != "start" && a.Operation != "promote" && a.Operation != "migrate_from" {
@@ -121,7 +120,9 @@ func (t *transitions) mustAwaitFencing(r *run, a *graph.Action) bool {
 		return true
 	}
 	if _, failed := t.Fences.Pause(t.Now.Mono, "off", name); failed > 0 {
-		return false // fencing has failed, but the machine may become reachable again by itself
+		// Fencing of the remote node has failed. Allow the attempt to connect, because the node might have become
+		// reachable again.
+		return false
 	}
 	for id, f := range r.actions {
 		if f.Kind == graph.CrmEvent && f.Operation == "stonith" && f.OnNode == name && len(f.Downed) > 0 &&

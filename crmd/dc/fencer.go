@@ -35,7 +35,9 @@ type fencer struct {
 	retries       []time.Duration   // the times at which the backoffs of failed fencings end
 	overtaken     overtakenFencings
 	held          []heldRequest
-	migrationLog  map[string]time.Duration // for each target, the end of the migration that was last logged as delaying its fencing
+	// migrationLog avoids repeated log messages about a migration that delays a fencing. For each fencing target, it
+	// holds the end time of the last migration that was logged.
+	migrationLog map[string]time.Duration
 }
 
 // fenceJoins lists the methods of [joins] that a [fencer] calls.

@@ -105,7 +105,9 @@ func checkCertificate(a *graph.Action, key string) error {
 		return nil
 	}
 	op := history.Operation(a, key)
-	op.Params[certificate.RivalsParam] = "" // Skip the check that all nodes are covered; only the target can do it.
+	// Skip the check that the certificate has evidence for every node. Only the node that runs the action can do that
+	// check.
+	op.Params[certificate.RivalsParam] = ""
 	return certificate.Check(op)
 }
 

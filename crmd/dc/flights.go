@@ -91,9 +91,9 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 // confirmByKey confirms the action with the given transition key. The action's ID may have
 // changed since it was fired.
 //
-// A transition can end while some of its actions are still running. If the scheduler is already computing the next
-// plan when such an action finishes, the method records the result in the ended transition. Otherwise the next
-// transition would treat the action as still running.
+// A transition can end while some of its actions are still running. Such an action might finish while the scheduler is
+// computing the next plan. The method then records the result in the transition that has ended, so that the next
+// transition does not treat the action as still running.
 func (t *transitions) confirmByKey(key graph.Key, err error) {
 	if r, id := t.findAction(key); r != nil {
 		t.confirm(id, err != nil, false, err != nil)

@@ -35,7 +35,9 @@ func (s *nodeStates) stamp() string { return fmt.Sprintf("%.8s-%d-%d", s.Boot, s
 // rootWithDC returns an XPath expression that selects the CIB's root only if dc-uuid has the given value.
 func rootWithDC(uuid string) string {
 	if uuid != xpathSafe(uuid) {
-		return "/cib" // No DC has written this value.
+		// The value cannot be quoted in an XPath expression, so no DC can have written it. Select the root
+		// unconditionally.
+		return "/cib"
 	}
 	return "/cib[string(@dc-uuid)='" + uuid + "']"
 }
@@ -100,7 +102,9 @@ func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 	}
 	token := w.NextToken()
 	w.inFlight[token] = func(v cib.Version, err error) {
-		w.forgetRefusedAttr(up) // Answers arrive in the order of the updates.
+		// Answers arrive in the order of the updates, so any refused update of this attribute is older than this one.
+		// Do not retry the older update.
+		w.forgetRefusedAttr(up)
 		switch {
 		case view.NoSuch(err):
 			err = nil // The node or the attribute to delete does not exist.
@@ -186,9 +190,9 @@ func (w *writer) eraseHistory(uuid string, then func(error)) {
 	})
 }
 
-// unplannedErasure returns the time of the first call of [writer.eraseHistory] since the
-// latest scheduler run began. The scheduler has not seen that erasure yet. The result is unset
-// if there has been no such call.
+// unplannedErasure returns the time of the oldest history erasure that the scheduler has not seen yet. That is the
+// first call of [writer.eraseHistory] since the latest scheduler run began. The result is unset if there has been no
+// such call.
 func (w *writer) unplannedErasure() nodes.Mark { return w.unplanned }
 
 // noteErasuresPlanned records that the scheduler's input includes all history erasures so far. Call it when a

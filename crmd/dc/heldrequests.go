@@ -34,7 +34,7 @@ const (
 type heldRequest struct {
 	fencing.Request
 	needs cib.Version // the configuration that the client's node has seen
-	boot  string      // the target's boot ID when the request was made, or else when it arrived
+	boot  string      // the target's boot ID according to the client's node or, if unknown, the DC
 	until time.Duration
 }
 
@@ -44,10 +44,9 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 		return
 	}
 	if msg.Client == fencing.Controller && f.Options.Bool("maintenance-mode") {
-		// This request comes from a node that asks for its own fencing. Ignore it in
-		// maintenance mode. The node would not have sent the request if it knew about
-		// maintenance mode, but its CIB might be outdated, for example because its CIB daemon
-		// is down. The node's controller will exit even without the fencing.
+		// A node is asking for its own fencing. Ignore the request in maintenance mode. A node sends such a request
+		// only if it does not know of maintenance mode, for example because its CIB daemon is down. The node's
+		// controller will exit even without the fencing.
 		f.Log(step.Warn, "ignoring a node's request to be fenced because the cluster is in maintenance mode", "target", msg.Target)
 		return
 	}
@@ -68,7 +67,9 @@ func (f *fencer) admitRequest(req fencing.Request, needs cib.Version, boot strin
 	hasSameTarget := func(h heldRequest) bool { return strings.EqualFold(h.Target, req.Target) }
 	switch {
 	case slices.ContainsFunc(f.held, func(h heldRequest) bool { return h.ID == req.ID }):
-	case f.hasBegun(req.ID), req.Client == fencing.Controller: // A node that asks to be fenced is about to exit.
+	case f.hasBegun(req.ID), req.Client == fencing.Controller:
+		// Do not delay a request that has already begun. Do not delay a node's request for its own fencing either,
+		// because that node's controller is about to exit.
 		f.startFencing(req)
 	case req.Action == "on" && slices.ContainsFunc(f.held, hasSameTarget):
 		f.refuse(req, "the node is being fenced")

@@ -142,10 +142,9 @@ func (t *transitions) stillPending(f *runningAction) bool {
 // mayBeQueued reports whether an unanswered action may still be queued in the executor, or may still be running
 // within its timeout. The timeout begins only when the action's agent starts.
 //
-// Each operation ends within its timeout, so a busy executor must report results regularly. The longest possible
-// gap between results is the longest timeout among the executor's operations. An action is overdue only if the
-// executor has reported nothing for longer than that gap. No action waits forever, because the executor runs
-// queued operations in order.
+// Each operation ends within its timeout, so a busy executor reports results regularly. An action is overdue only if
+// the executor has been silent for longer than the longest timeout among its operations. No action waits forever,
+// because the executor runs queued operations in order.
 func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 	if n := nodeOf(t.Cluster, f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
 		return false

@@ -46,11 +46,12 @@ func (j *joins) offerNewcomers() {
 	}
 	j.Input(fsa.InNodeJoin, "new members have to join")
 	if j.transitions.isComputing() {
-		j.transitions.invalidate("new members have to join") // the current scheduler run does not know these members
+		// Cancel the scheduler run in progress, because its input lacks the new members.
+		j.transitions.invalidate("new members have to join")
 	}
 	for _, m := range to {
-		// A fenced node that returns without a reboot may still run its resources. Do not start them elsewhere until
-		// the node has reported what it runs.
+		// A fenced node that returns without a reboot may still run its resources. Do not start those resources on
+		// other nodes until the node has reported which resources it runs.
 		if n := j.Peers.ByMember(m); n != nil && j.Record(n).RefutesFencing() {
 			j.transitions.invalidate(n.Name + " has returned without a reboot, although it was fenced")
 		}

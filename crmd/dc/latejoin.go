@@ -75,10 +75,10 @@ func (j *joins) reviewLateMember(m messaging.MemberID, n *peer.Node) lateMember 
 	return late
 }
 
-// isAccountedFor reports whether the DC can safely plan without a member that has not joined. Planning is safe if
-// the CIB shows every resource that the member runs, and the member has no unfinished commands from a former DC.
-// The DC can be sure of that if the member has reported its history. The DC can also be sure if the member's node
-// was shut down or fenced and has not joined afterward.
+// isAccountedFor reports whether the DC can safely plan without a member that has not joined. Planning is safe if the
+// CIB shows every resource that the member runs, and the member has no unfinished commands from a former DC. The DC can
+// be sure of this in two cases. In the first, the member has reported its history. In the second, the member's node was
+// shut down or fenced, and has not joined since.
 func (j *joins) isAccountedFor(m messaging.MemberID, n *peer.Node) bool {
 	if report := j.unwrittenReport(m); report != nil {
 		return !showsActivity(report)

@@ -52,7 +52,7 @@ type migration struct {
 	answered bool               // the target has forgotten its history
 
 	retryAt    time.Duration // when to ask again after the target has answered with an error, or 0
-	retryDelay time.Duration // the backoff that retryAt includes
+	retryDelay time.Duration // the delay that was used to compute retryAt
 }
 
 // noteInterruptedMigration records that a node was lost while it ran a migrate_to. The CIB may
@@ -64,10 +64,10 @@ func (s *nodeStates) noteInterruptedMigration(resource, source, target string) {
 	}
 }
 
-// onMigrationSourceFenced arranges a new probe on the target of each live migration from the given fenced node.
-// Call it before erasing the fenced node's operation history, so that the CIB always holds a trace of the
-// migration in case the DC changes. A new DC then finds the migrate_to record, an entry in [unprobedAttr], or a
-// target that already needs a probe.
+// onMigrationSourceFenced arranges a new probe on the target of each live migration from the given fenced node. Call it
+// before erasing the fenced node's operation history. The CIB then holds evidence of the migration at every moment, in
+// case the DC changes. A new DC finds either the migrate_to record, an entry in [unprobedAttr], or a target that
+// already needs a probe.
 func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.takeMigrationOrders(func(source string) bool { return source == uuid })
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
@@ -125,8 +125,8 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 			// the migrate_to record is missing, the reason is that a former DC has fenced the
 			// source and erased its history.
 		case s.isWrittenOff(o.Source) && !s.HasHistory(o.Source) && s.hasStoppedCleanly(attrs.NodeID(s.Root, o.Target)):
-			// A former DC has fenced the source. Nothing is left to do here: if the target still needed a probe,
-			// the former DC would have listed the migration in [unprobedAttr].
+			// A former DC has fenced the source of the migration, so nothing is left to do. If the target still needs a
+			// probe, that DC has listed the migration in [unprobedAttr].
 		case document.Get(migrateToRecord(s.HistoryOf(o.Source, o.Resource)), "transition-key") != o.Key:
 			s.noteInterruptedMigration(o.Resource, o.Source, o.Target)
 		}
@@ -196,10 +196,9 @@ func (s *nodeStates) findErasedMigrations() {
 				s.noteMigration(document.ID(state), document.ID(rsc), migrateToRecord(rsc))
 			}
 		}
-		// The CIB alone is not enough, because a migrate_to record might have been written and
-		// erased while there was no DC to see it. Also check the list of migrate_to actions
-		// that DCs have sent. Skip an action whose target has shut down, because the DC that
-		// allowed the shutdown had already handled the migration.
+		// Also check the list of migrate_to actions that DCs have sent to the nodes. The CIB alone is not enough,
+		// because a migrate_to record might have been written and erased while there was no DC. Skip an action if its
+		// target has shut down, because a DC allows a shutdown only after it has handled the node's migrations.
 		for _, o := range s.MigrationOrders {
 			remote := s.Remote(o.Target)
 			isTargetDown := s.hasShutDown(attrs.NodeID(s.Root, o.Target)) ||
@@ -216,13 +215,10 @@ func (s *nodeStates) findErasedMigrations() {
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
 		switch record := migrateToRecord(records); {
 		case s.isOver(m, records) && (!joining || s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target))):
-			// The migration is over, so stop tracking it.
-			//
-			// A migration whose source is joining normally goes to the next case instead and
-			// stays tracked. The join might erase the migrate_to record, and the target would
-			// then need a probe. If the target has shut down, however, tracking ends here even
-			// during a join. Such a target cannot be probed, so requiring a probe would get it
-			// fenced.
+			// The migration is over, so stop tracking it. If the source node is still joining, the next case normally
+			// keeps tracking the migration instead. The reason is that the join might erase the migrate_to record, and
+			// the target would then need a probe. This does not apply if the target has shut down. Such a target cannot
+			// be probed, so requiring a probe would get it fenced.
 		case joining:
 			unfinished = append(unfinished, m)
 		case record == nil, s.isWrittenOff(m.source), !s.isOpenOnSource(records) && s.targetHistoryMayMislead(m, record):
@@ -289,10 +285,9 @@ func haveSameDC(a, b *etree.Element) bool {
 	return errA == nil && errB == nil && keyA.UUID == keyB.UUID
 }
 
-// expectsArrival reports whether a node is waiting for a resource to migrate to it. The method
-// looks for the resource in the node's list of possibly active resources. In that list, the
-// entry for an incoming migration has no agent name. An entry with an agent name proves
-// nothing, because it remains in the list after the resource has stopped.
+// expectsArrival reports whether a node is waiting for a resource to migrate to it. The method searches the node's list
+// of possibly active resources for an entry without an agent name, which marks an incoming migration. It ignores
+// entries with an agent name, because those remain in the list even after the resource has stopped.
 func (s *nodeStates) expectsArrival(uuid, resource string) bool {
 	list := activelist.Parse(document.Get(document.Child(s.NodeState(uuid), "lrm"), activelist.Attr))
 	return slices.ContainsFunc(list, func(e activelist.Entry) bool { return e.ID == resource && e.Type == "" })
@@ -390,15 +385,21 @@ func (s *nodeStates) reprobe(m *migration) (done bool) {
 	case m.retryAt > s.Now.Mono:
 		return false
 	case last == nil && (m.retryAt == 0 || !hasJoined):
-		return true // A joined target that has answered with an error may still have the history, so it is asked again.
+		// The CIB has no history left to delete. This case excludes a joined target that has answered with an error.
+		// Such a target may still have its own copy of the history, so the DC asks it again.
+		return true
 	case history.IsPending(last):
-		return false // the operation may have checked the resource before the migration finished
+		// Wait for the pending operation. Its result might describe the resource as it was before the migration
+		// finished.
+		return false
 	case history.Runs(last):
 		return true
 	case !hasJoined:
 		return false
 	case remote != "" && history.IsPending(history.Last(s.HistoryOf(node.UUID(), remote))):
-		return false // the node is not connected yet, and would write the history back
+		// Wait until the remote node is connected. If its history were deleted now, the history would be written to the
+		// CIB again when the node connects.
+		return false
 	}
 	s.Log(step.Warn, "probing the target of a live migration because the resource history of the source node was lost",
 		"resource", m.resource, "target", m.target)

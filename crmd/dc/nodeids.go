@@ -25,9 +25,9 @@ import (
 
 var errNodeIDs = errors.New("the node IDs in the CIB are being corrected")
 
-// correctNodeIDs starts a CIB write if any node entry has the wrong ID or name, and reports whether it has started
-// a write. Each call makes only one kind of correction. If the configuration changes before new IDs reach the CIB,
-// the write has no effect. The configuration change then causes the DC to call correctNodeIDs again.
+// correctNodeIDs starts a CIB write if any node entry has the wrong ID or name, and reports whether it has started a
+// write. Each call makes only one kind of correction. A write of new IDs has no effect if another configuration change
+// reaches the CIB first. The configuration change then causes the DC to call correctNodeIDs again.
 func (s *nodeStates) correctNodeIDs() bool {
 	if s.dropFormerRemotes() || s.dropFormerMembers() || s.moveDisplacedNodes() {
 		return true
@@ -42,9 +42,8 @@ func (s *nodeStates) correctNodeIDs() bool {
 	return true
 }
 
-// identifiedNodes returns the nodes whose ID and name certainly belong together. It omits any node that might be a
-// new machine that replaces an old one. Such a replacement must not take over the old machine's entry before the
-// replacement has joined.
+// identifiedNodes returns the nodes whose ID and name certainly belong together. It omits a node that might be the
+// replacement for an old machine, because a replacement must join before it takes over the old machine's entry.
 //
 // A node might be a replacement in two cases. In the first, the status section has a different machine with the
 // same ID or name. In the second, the node is absent and the CIB does not know its name.

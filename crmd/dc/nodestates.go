@@ -20,7 +20,7 @@ type nodeStates struct {
 	transitions stateTransitions
 	writer      stateWriter
 
-	tenure     step.Token                  // distinguishes the elections that this controller has won
+	tenure     step.Token                  // changes each time this controller wins an election
 	written    map[messaging.NodeID]string // node_state attributes as last written
 	lastQuorum string                      // have-quorum as last written
 	dirty      bool                        // the CIB has changed since it was last verified

@@ -45,7 +45,9 @@ func (o overtakenFencings) noteResult(e fencing.Event, now time.Duration) {
 	case isOvertaken:
 		f.isRepeating, f.pauseUntil = false, now+(now-f.repeatedAt)
 	case e.State == fencing.StateFailed:
-		f.isRepeating = false // The duration of a failed attempt says nothing about how long the node takes to return.
+		// Do not pause. The pause is based on the duration of the last attempt, and a failed attempt does not show how
+		// long the node takes to return.
+		f.isRepeating = false
 	}
 }
 

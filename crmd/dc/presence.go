@@ -55,7 +55,9 @@ func (s *nodeStates) presence(n *peer.Node) presence {
 	case !n.Online() && limit > 0 && s.Now.Mono >= since+limit:
 		return presenceLost
 	case expected == "down" && (!n.Online() || !s.Runs(n.UUID())):
-		return presenceDown // The history is kept, so the scheduler fences the node if a managed resource is still active there.
+		// The node keeps its operation history in the CIB. If that history shows an active, managed resource, the
+		// scheduler still fences the node.
+		return presenceDown
 	case expected == "" && !n.Online() && s.Options.Bool("startup-fencing"):
 		return presenceLost // startup fencing applies, as it does to a node outside the ring
 	case expected == "" && !n.Online():

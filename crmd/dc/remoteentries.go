@@ -36,7 +36,9 @@ func (s *nodeStates) syncRemoteEntries() {
 			continue
 		}
 		if kind == "remote" || isInUse && kind != "container" {
-			s.syncRemoteCutOff(name) // This comes first, because the mark keeps a temporary entry from being deleted.
+			// Update the cut-off attribute first, because a temporary node entry is not deleted while it has that
+			// attribute.
+			s.syncRemoteCutOff(name)
 		}
 		switch {
 		case isInUse:
@@ -49,9 +51,9 @@ func (s *nodeStates) syncRemoteEntries() {
 	}
 }
 
-// recordUnusedRemotes marks a new remote node as absent if its connection is disabled or has failed to start. This
-// protects the node from startup fencing. Without the mark, the scheduler would fence the node as soon as it had an
-// entry in the nodes section. Setting any attribute, such as standby, creates such an entry.
+// recordUnusedRemotes marks a new remote node as absent if its connection is disabled or has failed to start. The mark
+// protects the node from startup fencing, which would apply as soon as the node had an entry in the nodes section. An
+// administrator creates such an entry by setting any attribute, such as standby.
 func (s *nodeStates) recordUnusedRemotes() {
 	var names []string
 	for _, name := range s.DefinedRemotes() {

@@ -55,7 +55,8 @@ func TestFailedRoleChangeLeavesRoleUncertain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		last := document.Clone(document.ByID(root, "lrm_rsc_op", "db_last_0")) // a record in the DC's CIB has no reliable parent
+		// Detach the record from its document. In a real DC, code cannot rely on a record's parent element.
+		last := document.Clone(document.ByID(root, "lrm_rsc_op", "db_last_0"))
 		if got := leavesRoleOpen(c, c.FindNode("node2"), "db", last); got != tc.open {
 			t.Errorf("%+v: the role is open: %v", tc, got)
 		}

@@ -63,10 +63,9 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		t.schedule("a result arrived during the scheduler run")
 	}
 	if previous.leaves && !t.shutsDownSelf(plan.Graph) {
-		// The DC exits at the end of a transition that contains its own shutdown action. The
-		// previous transition had completed that action, but was replaced before it ended. The
-		// new graph omits completed actions, so the DC would never exit. Request another
-		// scheduler run, which plans the shutdown again.
+		// The DC exits at the end of a transition that contains its own shutdown action. The previous transition
+		// completed that action, but a new transition has replaced it before its end. The new graph omits completed
+		// actions, so the DC would never exit. Request another scheduler run, which plans the shutdown again.
 		t.schedule("the new transition lacks the shutdown of the DC")
 	}
 	if len(plan.Held) > 0 {
@@ -131,9 +130,9 @@ const (
 	// defaultNodeLimit is the number of actions that the DC runs at once on each node if node-action-limit is not
 	// set. Each executor also limits its own load according to its number of processors.
 	defaultNodeLimit = 8
-	// unqueuedNodeLimit is the number of actions that every executor can run at once, so that no action is queued.
-	// The DC uses this limit instead of defaultNodeLimit while a node with an older release could become the DC. A
-	// DC with an older release would count an action's time in the queue toward the action's timeout.
+	// unqueuedNodeLimit is the number of actions that every executor can run at once, so that no action is queued. A DC
+	// with an older release counts an action's time in the queue toward the action's timeout. While such a node could
+	// become the DC, the current DC therefore uses this limit instead of defaultNodeLimit.
 	unqueuedNodeLimit = 4
 	// queueAwareSince is the first protocol version in which the DC allows for the time that an action spends in
 	// the executor's queue.
@@ -221,9 +220,8 @@ func (t *transitions) releaseSelf() {
 // cannotAct reports whether the member n is unable to complete actions because its executor or
 // CIB daemon is unusable. The result is always false for the DC's own node.
 //
-// A DC that is shutting down does not wait for the actions of such a member, and leaves them
-// to the next DC. The wait could be endless, because in maintenance mode the outage can last
-// indefinitely.
+// A DC that is shutting down does not wait for the actions of such a member, and leaves them to the next DC. Waiting
+// could block the shutdown forever, because in maintenance mode the member's outage can last indefinitely.
 func (t *transitions) cannotAct(n *peer.Node) bool {
 	return n != nil && n.ID != t.Cfg.Self && n.Online() && t.Record(n).VitalOutage
 }

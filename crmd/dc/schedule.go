@@ -24,7 +24,9 @@ const (
 func (t *transitions) schedule(why string) {
 	t.outdated = t.last
 	if t.computing != 0 {
-		t.outdated = math.MaxInt // The number of the plan that is being computed is not known yet.
+		// The plan that is being computed is outdated too. It has no transition number yet, so mark all numbers as
+		// outdated.
+		t.outdated = math.MaxInt
 	}
 	t.requestRun(why)
 }

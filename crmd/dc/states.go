@@ -61,10 +61,9 @@ func (s *nodeStates) membershipOf(n *peer.Node) [][2]string {
 	return attrs
 }
 
-// isExpectedDown reports whether the DC may mark a node as intentionally down in the CIB. A
-// node that shut down and left its resources running may be marked only while the CIB holds
-// its operation history. If the node had the mark but no history, the scheduler would assume
-// that the resources have stopped.
+// isExpectedDown reports whether the DC may mark a node as intentionally down in the CIB. If the node has shut down and
+// left its resources running, the DC may mark it only while the CIB holds the node's operation history. Without that
+// history, the mark would make the scheduler assume that the resources have stopped.
 func (s *nodeStates) isExpectedDown(n *peer.Node) bool {
 	r := s.Record(n)
 	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))
@@ -161,11 +160,14 @@ func (s *nodeStates) verifyCIB() {
 	}
 	if document.Get(s.Root, "dc-uuid") != s.UUID() {
 		s.writeIdentity()
-		s.rescanMigrations() // History deletions had no effect while the CIB named another DC.
+		// Search for migrations again, because this DC's history deletions had no effect while the CIB named another
+		// DC.
+		s.rescanMigrations()
 	}
 	s.writer.repeatAttrs()
 	s.lastQuorum = ""
-	if !s.correctNodeIDs() { // If IDs are being corrected, the rest runs after that write.
+	// If node IDs have to be corrected, postpone the remaining checks until the correction has been written.
+	if !s.correctNodeIDs() {
 		s.joins.restoreMembers()
 		s.restoreUnfencedNodes()
 	}

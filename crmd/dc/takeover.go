@@ -55,12 +55,16 @@ func (t *transitions) forgetDoubtedRemotes() (found bool) {
 					t.writer.deleteStatus(name, view.HistoryPath(name, document.ID(r)), nil)
 				}
 			}
-		case t.AbsentNodesCanGetQuorum(): // Without a quorum device, the CIB merge removes outdated entries.
+		case t.AbsentNodesCanGetQuorum():
+			// This step is needed only with a quorum device. In other clusters, the outdated entries are removed when
+			// the CIBs of the partitions merge.
 			found = true
 			t.Log(step.Warn, "deleting the state of an idle remote node, "+
 				"because an absent node might have had the quorum device's vote and started resources on the remote node",
 				"node", name)
-			t.Nodes.Distrust() // Let the CIB override the in-memory record, or the DC would restore the entry.
+			// Make the DC trust the CIB over its in-memory node records. Otherwise the DC would restore the deleted
+			// entry.
+			t.Nodes.Distrust()
 			t.writer.deleteStatus(name, "/cib/status/node_state[@id='"+name+"']", nil)
 		}
 	}
@@ -79,7 +83,9 @@ func (t *transitions) markDoubtedNodesLost() (found bool) {
 		found = true
 		t.Log(step.Warn, "treating a node as lost although the CIB shows it as down, "+
 			"because the node might have been running with the quorum device's vote", "node", n.Name)
-		t.Nodes.Distrust() // Let the CIB override the in-memory record, or the DC would mark the node as down again.
+		// Make the DC trust the CIB over its in-memory node records. Otherwise the DC would mark the node as down
+		// again.
+		t.Nodes.Distrust()
 		t.writer.writeStatus("loss of "+n.Name, document.New("node_state", "id", id, "expected", "member"))
 		if t.HasHistory(id) && !t.Runs(id) {
 			// Delete the node's history, which shows no active resources, so that watchdog

@@ -44,7 +44,7 @@ type transitions struct {
 	notBefore time.Duration // the earliest time for the next scheduler run
 	recheckBy time.Time     // when the scheduler expects its result to change, or zero
 
-	terminated int // the number of consecutive transitions that left actions undone without an abort
+	terminated int // the number of consecutive transitions that were not aborted but could not run all actions
 	followUps  int // the number of consecutive scheduler runs that scheduleFollowUp has requested
 
 	computing  step.Token // the scheduler run in progress, or 0

@@ -67,9 +67,9 @@ func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 // unseenNode returns the name of a node that is subject to startup fencing, or "" if there is
 // none.
 //
-// No node may be unfenced while such an unseen node exists. The node to be unfenced might have
-// been fenced from storage before a cold start, which erases the record of that fencing. It
-// might then still run resources that the unseen node has taken over.
+// While such an unseen node exists, the cluster must not unfence any other node. The node to be unfenced might have
+// been fenced from storage before a cold start, which erases the record of that fencing. The unseen node might have
+// taken over that node's resources, while the old copies are still running.
 func (f *fencer) unseenNode() string {
 	listed := document.Section(f.Root, "nodes")
 	for _, n := range f.Peers.All() {

@@ -43,8 +43,8 @@ func batchWrites(first step.Action, waiting *queue[step.Action]) (step.Action, [
 
 const (
 	maxBatchDelay = 200 * time.Millisecond
-	// busyWindow is how long after a write batchDelay still uses that write's duration as a
-	// measure of the CIB's load. After a longer pause, the CIB is assumed to be idle.
+	// busyWindow limits how long batchDelay relies on the duration of the previous write as a measure of the CIB's
+	// load. If that write ended longer ago than this, the CIB is assumed to be idle.
 	busyWindow = time.Second
 )
 

@@ -40,7 +40,9 @@ func (e *Engine) attach(x step.Attach) {
 			err = e.maintainSession(ctx, x.On, r, m)
 		}
 		e.post(step.RemoteLost{On: x.On, Err: err, Taken: errors.Is(err, link.ErrTaken)})
-		<-ctx.Done() // Keep outstanding calls waiting. The core fails them itself when it detaches.
+		// Leave the calls to the remote node unanswered. The state machine fails those calls itself when it drops the
+		// connection.
+		<-ctx.Done()
 	})
 }
 

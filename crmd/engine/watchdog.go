@@ -44,7 +44,7 @@ func (e *Engine) feed(x step.Feed) {
 	}
 	name, err := e.cfg.Feed(ctx, x.Timeout)
 	e.post(step.Fed{Timeout: x.Timeout, Name: name, Err: err})
-	if err == nil { // The stored lease describes the last feed that succeeded.
+	if err == nil { // Save the lease only if the watchdog was really fed.
 		e.keepLease(x.Lease)
 	}
 }
@@ -82,7 +82,7 @@ func (e *Engine) vouch(x step.Vouch) {
 	}
 	left := x.DecidedAt + feedLimit - e.cfg.Clock.Now()
 	if left <= 0 {
-		return // The report is outdated, and the core will send another one.
+		return // The decision is too old to pass on. The state machine will send a new one.
 	}
 	ctx, cancel := context.WithTimeout(e.ctx, left)
 	defer cancel()

@@ -198,7 +198,9 @@ func (f *Fencer) checkTarget(ctx context.Context, j *job) error {
 			return f.checkStatus(ctx, j)
 		}
 		if err != nil {
-			return err // Without the list, the device might switch off another machine and report success.
+			// Do not fence without the host list, because the device might switch off another machine and report
+			// success.
+			return err
 		}
 		known = o.InDynamic(target, hosts)
 	case fence.StatusCheck:
@@ -225,7 +227,7 @@ func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 		call.Action, call.Timeout = "status", left
 		r := f.Class.Call(ctx, call)
 		if fence.Answers(r) {
-			r.Exit = agents.OK // A device that reports "off" knows the target too.
+			r.Exit = agents.OK // Even an answer of "off" shows that the device knows the target.
 		}
 		return r
 	})

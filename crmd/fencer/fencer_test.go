@@ -86,9 +86,14 @@ func TestFencingWhenListActionFails(t *testing.T) {
 		"falls back to status": {
 			info: all, answers: queue{"list": {broken}, "status": {{Exit: agents.InvalidParam}}}, want: "list list status reboot",
 		},
-		"fences anyway without a status action": {info: fence.Info{Target: "plug", Actions: []string{"list", "reboot"}}, answers: queue{"list": {broken}}, want: "list list reboot"},
-		"fails if status fails too":             {info: all, answers: queue{"list": {broken}, "status": {broken}}, want: "list list status status", fails: true},
-		"hung list leaves time to fence":        {info: all, takes: map[string]time.Duration{"list": time.Hour}, want: "list status reboot"},
+		"fences anyway without a status action": {
+			info:    fence.Info{Target: "plug", Actions: []string{"list", "reboot"}},
+			answers: queue{"list": {broken}}, want: "list list reboot",
+		},
+		"fails if status fails too": {
+			info: all, answers: queue{"list": {broken}, "status": {broken}}, want: "list list status status", fails: true,
+		},
+		"hung list leaves time to fence": {info: all, takes: map[string]time.Duration{"list": time.Hour}, want: "list status reboot"},
 		"times out if list and status hang": {
 			info: all, takes: map[string]time.Duration{"list": time.Hour, "status": time.Hour}, want: "list status", fails: true, cause: fencing.TimedOut,
 		},
@@ -150,7 +155,10 @@ func TestFencingWithoutAgentMetadata(t *testing.T) {
 
 func TestCachedHostListIsUsedWhenListActionFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := &fakeAgents{info: fence.Info{Target: "plug", Actions: []string{"list", "status", "reboot"}}, answers: map[string][]agents.Result{"list": {listed, broken}}}
+		a := &fakeAgents{
+			info:    fence.Info{Target: "plug", Actions: []string{"list", "status", "reboot"}},
+			answers: map[string][]agents.Result{"list": {listed, broken}},
+		}
 		f := &Fencer{Class: a, Clock: clock.Runtime()}
 		fenceAll := func(params map[string]string, want string) {
 			t.Helper()

@@ -34,10 +34,9 @@ func (f *Fencer) Monitor(ctx context.Context, d fencing.Device, timeout time.Dur
 // Knows returns nil if the device recognizes the target and can be used to fence the target. Otherwise it returns
 // the same error that [Fencer.Fence] would return before starting the action.
 func (f *Fencer) Knows(ctx context.Context, d fencing.Device, target string, timeout time.Duration) error {
-	// Bypass the cache of host lists, so that this query does not shorten a fencing delay. The
-	// query runs during the delay, whose purpose is to give the peer node a head start in
-	// fencing this node. If the query filled the cache, this node could skip a slow list
-	// action after the delay, and would catch up with the peer.
+	// Bypass the cache of host lists, so that this query does not speed up the later fencing. The query runs during the
+	// fencing delay, which gives the peer node a head start in a fencing race. With a cached list, this node could skip
+	// a slow list action after the delay, and the peer would lose its head start.
 	uncached := &Fencer{Class: f.Class, Clock: f.Clock, Node: f.Node}
 	_, err := uncached.prepare(ctx, d, "off", target, timeout)
 	return err

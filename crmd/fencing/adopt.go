@@ -13,10 +13,9 @@ import (
 // a new DC waits for the requester to repeat the request before the new DC fails the operation.
 const inheritedOpTimeout = 5 * time.Second
 
-// unknownLag is a very long duration that stands in for the lag of a device run whose real
-// start time is unknown. Subtracting it from the recorded start time moves the start to before
-// any boot of the target. The coordinator must then assume that the target has rebooted since
-// the run started, unless a matching boot ID proves otherwise.
+// unknownLag is a very long duration that is used if the real start time of a device run is unknown. Subtracting it
+// from the recorded start time makes the run appear older than any boot of the target. The coordinator must then assume
+// that the target has rebooted since the run began, unless a matching boot ID proves otherwise.
 const unknownLag = 100 * 365 * 24 * time.Hour
 
 // An inheritedOp is a fencing operation that a former DC did not finish. No fence device is running for the
@@ -47,10 +46,9 @@ func (c *Coordinator) Adopt(
 			req.joinedAt = now
 		}
 		if o := c.findEquivalent(m, req); o != nil {
-			// This request will share the existing operation o. Only the former DC knew under
-			// which conditions to withdraw the request, so copy those conditions from o. If
-			// the request is withdrawn too early as a result, the next scheduler run asks for
-			// the fencing again.
+			// This request will share the existing operation o. The conditions for withdrawing the request were known
+			// only to the former DC, so use the conditions of o instead. If the request is withdrawn too early as a
+			// result, the next scheduler run asks for the fencing again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			req.IfNoQuorum = req.isFromCluster() && !req.isForOutage() && o.endsWithQuorum()
 			o.join(m, req)
@@ -64,7 +62,8 @@ func (c *Coordinator) Adopt(
 		req.IfAbsent, req.IfNoQuorum = tries[0].IfAbsent, tries[0].IfNoQuorum
 		c.begin(m, req, levels(e.Action, e.Target)).resume(tries)
 	}
-	c.resumeWaiting(m) // This may finish an operation, so it must come after all requests have been adopted.
+	// Resume the operations only after all requests have been adopted, because an operation might finish at once.
+	c.resumeWaiting(m)
 	for _, e := range c.log.abandonedOps() {
 		c.awaitAbandoned(m, e, levels, timeout)
 	}
@@ -151,7 +150,9 @@ func (o *op) resume(tries []attempt) {
 		}
 	}
 	for _, t := range tries {
-		if t.isUndone { // Even if the former DC has repeated the run, because that repetition may have failed.
+		if t.isUndone {
+			// This "off" step might have been undone. Restart the level even if the former DC has repeated the step,
+			// because the repetition may have failed.
 			o.notePowerOn(t.Device)
 		}
 	}

@@ -39,9 +39,9 @@ type Request struct {
 	// Epoch is the value of [Log.Epoch] at the time when the caller checked that the request
 	// was safe. If Epoch is zero, the value at the start of the operation is used.
 	//
-	// A later change of the log's epoch means that another partition might have fenced the
-	// target. To avoid undoing that fencing, an unfencing then starts no more devices. A
-	// client's "on" request may still run power switches, but not unfencing devices.
+	// If the log's epoch changes later, another partition might have fenced the target. An unfencing then starts no
+	// more devices, so that it does not undo that fencing. A client's "on" request may still use power switches, but
+	// not unfencing devices.
 	Epoch int
 
 	// The field dropped is "" while the requester is waiting for the result. Otherwise it holds the reason why the
@@ -164,14 +164,16 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	}
 	if r := c.findRequest(req.ID); r != nil {
 		r.dropped = ""                                  // The requester is waiting again.
-		r.Timeout, r.NoDelay = req.Timeout, req.NoDelay // An adopted request lacks these settings.
+		r.Timeout, r.NoDelay = req.Timeout, req.NoDelay // A request from a former DC lacks these settings.
 		return out
 	}
 	if c.log.isInTransit(req.ID) {
 		return out
 	}
 	pending, shared := eventOf(req, StatePending), c.findEquivalent(m, req)
-	pending.Joined = shared != nil && !req.isFromCluster() // A later DC cannot tell whether the request came in time.
+	// Record that the client's request shares an existing operation. A later DC cannot work out whether the request
+	// arrived early enough for that.
+	pending.Joined = shared != nil && !req.isFromCluster()
 	c.log.announcing = append(c.log.announcing, pending)
 	m.event(pending)
 	if shared != nil {
@@ -272,7 +274,9 @@ func (c *Coordinator) advance(m callContext, o *op) {
 			l.at, l.tried, l.worked, l.undone = 0, map[string]bool{}, false, false
 			continue
 		case st == nil && o.superseded:
-			c.withdraw(m, o, supersededWhy(o.req.Target)) // The target must not be recorded as unfenced.
+			// A fencing has superseded this unfencing. Do not report success, which would record the target as
+			// unfenced.
+			c.withdraw(m, o, supersededWhy(o.req.Target))
 			return
 		case st == nil && l.worked && !l.incomplete:
 			c.finish(m, o, "")
@@ -389,8 +393,8 @@ func (c *Coordinator) answer(m callContext, o *op, a Answer) {
 	if a.Cause == TimedOut {
 		for _, other := range c.sortedOps() {
 			// Any other operation that is waiting for the same device would probably time out too, so make that
-			// operation try its next level first. A step that restores the power keeps waiting, because no other
-			// device can perform that step.
+			// operation try its next level first. Leave an operation alone if it is waiting to restore the power,
+			// because no other device can do that.
 			if !other.waits {
 				continue
 			}

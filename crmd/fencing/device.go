@@ -92,10 +92,9 @@ func (d *Device) Targets(target string) (can, sure bool) {
 // IsHeuristic reports whether the device only checks a condition and switches nothing.
 func (d *Device) IsHeuristic() bool { return strings.HasPrefix(d.Agent, "fence_heuristics_") }
 
-// MayName reports whether the device with the given ID could appear as the device in a
-// successful result of the given fencing level. A result normally names the level's first
-// device that is not a heuristic (a device that only checks a condition). A result from an
-// older release names the very first device, even if it is a heuristic.
+// MayName reports whether a successful result of the given fencing level could name the device with the given ID. A
+// result normally names the level's first device, but skips heuristics (devices that only check a condition). A result
+// from an older release names the very first device, even if it is a heuristic.
 func MayName(level []Device, id string) bool {
 	at := slices.IndexFunc(level, func(d Device) bool { return d.ID == id || !d.IsHeuristic() })
 	return at >= 0 && level[at].ID == id

@@ -58,8 +58,8 @@ type Attempt struct {
 	Timeout, Delay               time.Duration
 	IfAbsent, IfUnusable         bool // see [Run]
 	IfNoQuorum                   bool // see [Run]
-	// Lag is an upper bound on the time that the DC's command for this run waited in a queue
-	// before this node read it.
+	// Lag is an upper bound on how late this node read the DC's command to run the device. The command might have
+	// waited in a queue for that long.
 	Lag time.Duration
 	// Outsider is set if this node did not belong to a quorate partition when the node read the DC's command for
 	// this run. [Log.NoteTargetAlive] can clear the flag.
@@ -83,14 +83,13 @@ type attempt struct {
 	answer  *Answer
 	// isLost is set if the run was recorded as failed because its node left without answering.
 	isLost bool
-	// doubtUntil is the deadline by which the node that ran the device must report the run
-	// again after its controller has left the process group; see [Log.Interrupted]. It is 0 if no report is awaited.
+	// doubtUntil is set when the controller that started this run leaves the process group. The controller's node must
+	// report the run again by this deadline; see [Log.Interrupted]. The field is 0 if no report is awaited.
 	doubtUntil time.Duration
 	// isOutdated is set if the target might have been alive at some time after the device answered.
 	isOutdated bool
-	// predatesGap is set if this node might have missed a quorum since the DC ordered the run.
-	// This means that other nodes might have formed a quorate partition without this node; see
-	// [Log.NoteMissedQuorum].
+	// predatesGap is set if other nodes might have formed a quorate partition without this node at some time after the
+	// DC ordered the run; see [Log.NoteMissedQuorum].
 	predatesGap bool
 	// isUndone is set if this is an "off", and a later run of the same device may have switched the target on again.
 	isUndone bool
@@ -197,7 +196,9 @@ func (l *Log) Outdate(target string) {
 func (l *Log) outdateObserved(target string) {
 	l.dropConfirmations(target)
 	if target == "" {
-		l.epoch++ // Keep this node's own runs, because the DC checks their boot IDs.
+		// Unlike the branch below, keep the record of this node's own device runs. The DC uses their boot IDs to detect
+		// outdated results.
+		l.epoch++
 	} else {
 		l.own = withoutSuccesses(l.own, target)
 	}
@@ -425,10 +426,10 @@ func (l *Log) History(target string) []Event {
 	return list
 }
 
-// Announced returns the history of all nodes, like [Log.History]. It adds the operations that this DC has
-// announced, but whose announcements the process group has not delivered yet. The DC must use this list when it
-// sends its history to the members. The members receive the announcements first, and [Log.Merge] would close each
-// announced operation that is missing from the DC's history.
+// Announced returns the history of all nodes, like [Log.History]. It adds the operations that this DC has announced,
+// but whose announcements the process group has not delivered yet. The DC must use this list when it sends its history
+// to the members. The members receive the announcements before the history. If the history lacked an announced
+// operation, [Log.Merge] would close that operation as abandoned.
 func (l *Log) Announced() []Event { return slices.Concat(l.announcing, l.History("")) }
 
 // Clear deletes the finished operations against a target from the history.

@@ -49,9 +49,9 @@ func (l *Log) NoteTargetAlive(target string) {
 	}
 }
 
-// firstRunOf returns the earliest device run that a successful fencing depends on, or the zero
-// value if that run is unknown. It skips a run if the same device later repeated the action
-// successfully, as happens when a new DC restarts the operation.
+// firstRunOf returns the earliest device run that contributed to a successful fencing, or the zero value if that run is
+// unknown. A run is ignored if the same device later repeated the action successfully, as happens when a new DC
+// restarts the operation.
 func (l *Log) firstRunOf(e Event) attempt {
 	if e.State != StateSuccess || e.Action == "on" {
 		return attempt{}

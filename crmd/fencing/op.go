@@ -88,9 +88,9 @@ type op struct {
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
 	o := &op{number: number, req: req, cause: NoDevice}
-	// A target that is already running needs unfencing, and not its power switched on. Assume
-	// that the target is running if it is one of the runners, or if the cluster itself made
-	// the request. The second condition covers remote nodes, which are never runners.
+	// If the target is already running, "on" means unfencing instead of switching on the power. Assume that the target
+	// is running if it is one of the runners, or if the cluster itself made the request. The second condition covers
+	// remote nodes, which are never runners.
 	up := req.isFromCluster() || slices.ContainsFunc(runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Target) })
 	if req.Action == "on" && up {
 		levels = unfencingLevel(levels)
@@ -274,7 +274,9 @@ func (o *op) recordAnswer(a Answer) {
 		st.onTarget = true
 	case Withdrawn:
 		if o.runRecalled || o.longestCondition() < o.runCondition || o.runIfNoQuorum && !o.endsWithQuorum() {
-			delete(l.tried, o.node) // Retry if a later request or plan still needs the fencing.
+			// The node has not run the device because the command was withdrawn. A later request or plan may still need
+			// the fencing, so allow this node to try again.
+			delete(l.tried, o.node)
 		}
 	}
 	o.recordFailure(a)
@@ -313,10 +315,9 @@ func (o *op) skipStep() {
 	o.levels = o.levels[1:]
 }
 
-// seekStep advances the operation to the step with the given device and action, which a former
-// DC has tried. The step matches only if no required step of its level is still open before
-// it. The former DC's use of the device does not prove that those earlier steps are done,
-// because it might have run the device as part of a different level.
+// seekStep advances the operation to the step with the given device and action, which a former DC has tried. A step
+// matches only if all required steps before it in the level are done. Those steps cannot be assumed done merely because
+// the former DC ran this device, since the device might also belong to a different level.
 func (o *op) seekStep(device, action string) {
 	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
 	restores := action == "on" && o.req.Action != "on"
@@ -332,11 +333,10 @@ func (o *op) seekStep(device, action string) {
 			return
 		}
 	}
-	// The step was not found in any level. Either the configuration has changed, or this node
-	// has missed earlier device runs. Create a level that holds only this step. Mark the level
-	// as incomplete, because the real level might require more steps. That cannot be the case
-	// for a "reboot" step, which is always alone in its level, or for the final "on" of a
-	// reboot, which follows all required steps.
+	// The step was not found in any level. Either the configuration has changed, or this node has missed earlier device
+	// runs. Create a level that holds only this step. Mark the level as incomplete, because the real level might
+	// require more steps. There are two exceptions. A "reboot" step is always alone in its level, and the final "on" of
+	// a reboot comes after all required steps.
 	l := newLevel([]step{{device: Device{ID: device}, action: action}})
 	l.incomplete = action != "reboot" && !restores
 	o.levels = slices.Insert(o.levels, 0, l)

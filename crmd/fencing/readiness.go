@@ -41,7 +41,7 @@ type Readiness struct {
 	// yet.
 	Fault string
 
-	foreign bool // no check result covers this node; any other fault takes precedence
+	foreign bool // no check result covers this node; this fault is shown only if there is no other
 }
 
 // Text describes the readiness in one line.

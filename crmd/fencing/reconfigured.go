@@ -97,7 +97,7 @@ func (d *Device) Digest() string {
 func (c *Coordinator) updateDevices(o *op) bool {
 	l, planned := o.levels[0], map[string]Device{}
 	for _, d := range l.requiredDevices() {
-		planned[d.ID] = d // If the level has begun again, the later step counts.
+		planned[d.ID] = d // A restarted level can list a device twice. Use the later entry.
 	}
 	if c.LevelsOf == nil || len(planned) == 0 || l.isRestoringPower() {
 		return false
@@ -149,7 +149,7 @@ func (l *level) restartWith(steps []step) {
 		l.at = 0
 	}
 	for i := range l.steps {
-		l.steps[i].digest = "" // The new steps repeat these.
+		l.steps[i].digest = "" // Forget the old parameters, because the new steps repeat the old steps.
 	}
 	l.steps, l.tried, l.worked = slices.Concat(l.steps[:l.at], steps), map[string]bool{}, false
 }

@@ -22,10 +22,9 @@ type RunReport struct {
 	// node, and the requested action. The fields are empty if the DC started the device before announcing the
 	// operation.
 	Client, Origin, Requested string
-	// BootID is the target's latest boot ID as known to the reporting node when the DC ordered
-	// the run. The node leaves BootID empty if the target might since have rebooted and started
-	// resources. A report with an empty BootID can show that the device is still running, but
-	// can never prove that the target is fenced.
+	// BootID is the boot ID that the reporting node knew for the target when the DC ordered the run. The node leaves
+	// BootID empty if the target might since have rebooted and started resources. A report with an empty BootID can
+	// show that the device is still running, but can never prove that the target is fenced.
 	BootID    string
 	Left      time.Duration // the time until the run's timeout
 	Succeeded bool

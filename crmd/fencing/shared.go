@@ -26,7 +26,9 @@ func (c *Coordinator) findEquivalent(m callContext, req Request) (found *op) {
 		switch {
 		case !strings.EqualFold(o.req.Target, req.Target):
 		case req.isClientPowerOff() && o.req.Action == "reboot":
-			found = nil // Do not join an earlier power-off, because this reboot would undo it.
+			// Do not share a power-off that began before this reboot, because the reboot would switch the machine on
+			// again.
+			found = nil
 		case found == nil && !c.hasEscaped(m, o) && o.req.satisfies(req) && !c.isTooLateToShare(m, o, req):
 			found = o
 		}

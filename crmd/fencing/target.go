@@ -165,7 +165,9 @@ func (c *Coordinator) hasRebooted(m callContext, o *op) bool {
 	}
 	t := c.target(m, o.req.Target)
 	if t.wasUpAt(o.bootIDSetAt) {
-		return false // Do not compare boot IDs, because the request's ID may have been outdated from the start.
+		// The target has stayed up since the boot ID was recorded. Do not compare boot IDs, because the request's ID
+		// may already have been outdated at that time.
+		return false
 	}
 	if o.req.BootID != "" && t.BootID != "" {
 		return t.BootID != o.req.BootID
@@ -188,7 +190,7 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	case c.hasRebooted(m, o) && !o.isClientPowerOff():
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
 	case l.hasActed():
-		return "" // Nothing else cancels a level halfway.
+		return "" // Once a device has acted, no other reason cancels the level.
 	case o.wasRefused && o.req.Epoch != c.log.epoch && !slices.ContainsFunc(o.requests(), isFromClient):
 		return "the membership has changed, and another partition may have fenced " + o.req.Target
 	case c.standingFor(m, o) == Minority:

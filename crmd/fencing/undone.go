@@ -22,8 +22,8 @@ func IsSharedOutlet(root *etree.Element, devices []Device, id, target string) bo
 	})
 }
 
-// notePowerOn records that the device run r is about to switch the target on or reboot it. The run might undo an
-// earlier "off" step of the same device, so the method marks each level that has such a step as undone.
+// notePowerOn records that the device run r is about to switch the target on or reboot it. If a fencing level has used
+// the same device for an "off" step, r might reverse that step. The method marks each such level as undone.
 func (c *Coordinator) notePowerOn(r Run) {
 	for _, o := range c.ops { // The order does not matter.
 		if strings.EqualFold(o.req.Target, r.Target) {
@@ -32,8 +32,9 @@ func (c *Coordinator) notePowerOn(r Run) {
 	}
 }
 
-// notePowerOn marks the "off" runs in the log that a new "on" or "reboot" run might undo. A later DC reads the
-// mark when it takes over the operation.
+// notePowerOn records that a device is about to switch a target on or reboot it. This might reverse an earlier "off"
+// action of the same device, so the method sets isUndone on each such action in the log. A later DC reads that flag
+// when it takes over the operation.
 func (l *Log) notePowerOn(on Attempt) {
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.Action == "off" && a.Device == on.Device && strings.EqualFold(a.Target, on.Target) {
@@ -51,7 +52,8 @@ func (o *op) notePowerOn(device string) {
 			continue
 		}
 		ordered := l.steps[:l.at]
-		if len(l.tried) > 0 { // The current step may have acted without an answer.
+		// Include the current step. Its device may have acted even though no answer has arrived.
+		if len(l.tried) > 0 {
 			ordered = l.steps[:l.at+1]
 		}
 		l.undone = l.undone || slices.ContainsFunc(ordered, func(s step) bool { return s.device.ID == device && s.action == "off" })

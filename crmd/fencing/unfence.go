@@ -25,7 +25,7 @@ const recheckInterval = time.Second
 type openRun struct {
 	id, device, target string
 	on                 bool          // the action is "on"
-	lasts              time.Duration // the run's time limit, counted from when its node reads the command
+	lasts              time.Duration // the agent's time limit, which starts when its node reads the command
 	overdue            time.Duration // the agent has been killed by this time
 }
 

@@ -29,7 +29,7 @@ func (r *Resource) CompleteDigests(meta *Metadata) []*etree.Element {
 		if status.StartedWith(e) != nil {
 			prefix = status.StartedPrefix
 		} else if IsPending(e) {
-			continue // the result will bring its own digests
+			continue // Skip a pending record, which gets its digests with the result.
 		}
 		sameParams := document.Get(e, prefix+"op-digest") == document.Get(complete, "op-digest")
 		differs := func(a etree.Attr) bool { return document.Get(e, prefix+a.Key) != a.Value }
