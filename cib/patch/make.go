@@ -34,7 +34,9 @@ func (s *Series) makeFrom(from *pool, a, b *etree.Element) *etree.Element {
 	if len(m.changes) == 0 {
 		return nil
 	}
-	if document.ID(a) == document.ID(b) { // a new root id changes every later path, so the order must stay
+	// Reorder the changes only if the root keeps its id. A new root id alters the path of every later change, so the
+	// order of the changes then matters.
+	if document.ID(a) == document.ID(b) {
 		m.moveDeletesFirst()
 	}
 	diff := m.pool.add(nil, "diff", "format", "2")
@@ -199,9 +201,9 @@ func (m *diffBuilder) indexAfterPredecessor(now []etree.Token, first int, partne
 	return from + slices.Index(now[from:], partner[i-1]) + 1
 }
 
-// moveDeletesFirst reorders the patchset so that the deletions come before all other changes,
-// as in Pacemaker's patchsets. Reordering is normally safe, because each element's deleted
-// children are already recorded before the other changes to its children.
+// moveDeletesFirst reorders the patchset so that the deletions come before all other changes, as in Pacemaker's
+// patchsets. Reordering is normally safe, because it keeps the order of the changes among siblings: within each parent,
+// the deletions are already recorded first.
 //
 // Reordering is unsafe if any path contains an index, or if any deletion has a position. In
 // those cases the method does nothing.
@@ -408,9 +410,9 @@ func (m *diffBuilder) create(at int, t etree.Token) {
 	}
 }
 
-// The move method moves a child within the list of its siblings, and records the move in the patchset. The
-// argument at is the index at which to insert the child, counted while the child is still in its old place. The
-// position in the patchset is counted after the child has been removed from its old place.
+// The move method moves a child within the list of its siblings, and records the move in the patchset. The argument
+// "at" is the insertion index in the list that still contains the child. The patchset instead records the insertion
+// index in the list without the child.
 func (m *diffBuilder) move(now []etree.Token, at int, match etree.Token) []etree.Token {
 	from := slices.Index(now, match)
 	if from < at {

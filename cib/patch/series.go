@@ -46,9 +46,9 @@ func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
 	return text
 }
 
-// hasUniqueIDs reports whether the ids of an element's children are unique in both versions of the element, which
-// are the arguments a and b. If inPlace is true, the caller knows that the children have the same ids in both
-// versions, so only the first version is checked.
+// hasUniqueIDs reports whether the children of an element have unique ids. It checks two versions of the element, a and
+// b. If inPlace is true, the caller knows that the children have the same ids in both versions, so only the first
+// version is checked.
 func (s *Series) hasUniqueIDs(path string, a, b *etree.Element, inPlace bool) bool {
 	known := s.lists[path]
 	if !slices.Contains(known[:], a) && hasRepeatedID(a.Child, a.Child) {

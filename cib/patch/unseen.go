@@ -53,10 +53,10 @@ func checkNeighbors(parent *etree.Element, at int, e *etree.Element, unseen map[
 // checkMove is like [checkNeighbors], but for an element that is being moved. The caller has
 // already removed the element from the index "from".
 //
-// checkMove also returns an error if the move would take a member past a member that the
-// patchset's author could not see. The author's intent is unclear in that case. For example,
-// suppose that the author swaps a and b, which have a hidden member between them. The patchset
-// could move either a or b, and the two moves result in different start orders.
+// checkMove also returns an error if the move would take a member past a member that the patchset's author could not
+// see. The author's intent is unclear in that case. For example, suppose that the author swaps a and b, which have a
+// hidden member between them. The patchset could express the swap by moving a or by moving b. The hidden member would
+// start first in one case and last in the other.
 func checkMove(parent *etree.Element, from, to int, e *etree.Element, unseen map[etree.Token]bool) error {
 	to = insertionIndex(parent, to)
 	isUnseenMember := func(t etree.Token) bool { return unseen[t] && document.IsMember(parent, t) }

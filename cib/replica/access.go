@@ -57,9 +57,9 @@ func (c *Core) checkWriteAccess(req cib.Request, meta operation.Meta) error {
 	if err != nil || c.negotiated.version >= versionACLChecks {
 		return nil
 	}
-	// The group includes an older release, which might compute a different result for this write. The current
-	// release first masks the values that the user is not allowed to read, and applies the write to the masked
-	// copy. Older releases apply the write to the real document. Deny the write if the two results differ.
+	// The group includes an older release, so check that both releases get the same result, and deny the write if they
+	// do not. The results can differ because of ACLs. The current release applies the write to a copy of the document
+	// in which the values hidden from the user are masked. Older releases apply the write to the real document.
 	meta.Decided = true
 	if raw, err := operation.Apply(c.root, req, meta); err != nil || !document.Equal(raw.Root, out.Root) {
 		return &cib.Error{Code: cib.CodeNoPriv, Op: req.Op, Msg: "Permission denied"}

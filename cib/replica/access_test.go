@@ -90,7 +90,10 @@ func TestEveryReplicaChecksACLs(t *testing.T) {
 // The receivers must not check the ACLs in such a group, because the first release applies every write that it
 // receives.
 func TestOldProtocolChecksACLsOnlyOnSender(t *testing.T) {
-	r, all := newGroupWithVersions(t, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: 1, Newest: 1})
+	r, all := newGroupWithVersions(t,
+		protocol.Range{Oldest: Oldest, Newest: Newest},
+		protocol.Range{Oldest: Oldest, Newest: Newest},
+		protocol.Range{Oldest: 1, Newest: 1})
 	r.step(1, &Write{ID: 1, Req: enableACLs("write")})
 	r.deliverAll(all...)
 	r.asU(2, 2, "a")

@@ -34,10 +34,10 @@ const (
 	TickEvery        = 500 * time.Millisecond
 	skipAfter        = 4
 	restartSyncAfter = 8
-	maxSyncBackoff   = 3 // how often restarts may double restartSyncAfter
-	// ticketWaitTicks limits how long a restarted replica waits for the other members of its former group, in
-	// ticks. It applies only if the replica's snapshot contains a granted ticket. The limit must be shorter than
-	// the time for which the controller waits for the CIB.
+	maxSyncBackoff   = 3 // maximum number of times that restartSyncAfter is doubled
+	// ticketWaitTicks limits how long a restarted replica waits for the other members of its former group, in ticks. It
+	// applies only if the replica's snapshot contains a granted ticket. The limit must expire before the controller
+	// gives up waiting for the CIB.
 	ticketWaitTicks = 20
 	// compareAfter is the number of ticks without a configuration write after which the
 	// members compare the digests of their documents.

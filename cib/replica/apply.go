@@ -17,7 +17,9 @@ func (c *Core) deliver(ev *Deliver) {
 	from, body := ev.From, ev.Body
 	if ev.Transitional {
 		c.leaveTerm()
-		c.noteAttrNames(c.had.separations + 1) // the departed members keep a copy of this node's current attributes
+		// Record the names of this node's attributes, because any members that are leaving the group keep a copy of
+		// those attributes.
+		c.noteAttrNames(c.had.separations + 1)
 	}
 	if c.mode == ModeAlone || c.mode == ModeRefused || slices.Contains(c.negotiated.refused, from) {
 		return // ignore messages while outside a group or excluded, and messages from excluded members
@@ -105,7 +107,9 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	if eff == repeatsConfig && c.stampUnchanged(from) {
 		c.persist()
 	}
-	if c.checkpointDue || len(c.members) == 1 { // a lone replica cannot get the write back from another one
+	// The only member of a group saves a snapshot after every write, because no other replica could supply the write
+	// after a restart.
+	if c.checkpointDue || len(c.members) == 1 {
 		c.checkpoint()
 	}
 	c.noteOutcome(from, &m, err)
@@ -195,10 +199,10 @@ func (c *Core) flush(name string) {
 	}
 }
 
-// restoreTimers starts a dampening timer for each attribute that has a value waiting to be written. It is called
-// when a new group forms, because the attribute's original timer might be gone. The daemon that ran the original
-// timer might have exited, or the timer might have fired while that daemon was in no group. If the original timer
-// is still running, it fires first, and the new timer does no harm.
+// restoreTimers starts a dampening timer for each attribute that has a value waiting to be written. It is called when a
+// new group forms, because the attribute's original timer might be gone. For example, the daemon that ran the original
+// timer might have exited. The timer might also have fired while that daemon was outside any group. If the original
+// timer is still running, it fires first, and the new timer does no harm.
 func (c *Core) restoreTimers() {
 	for _, t := range c.table.Timers(c.root) {
 		c.act(&StartTimer{Name: t.Name, After: t.After})

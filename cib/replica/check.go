@@ -98,8 +98,9 @@ func (c *Core) noteOutcome(from messaging.MemberID, m *message, err error) {
 	}
 	switch {
 	case !c.hasTerms() && (err != nil || m.Req.XPath != ""):
-		// Older releases might handle a failed write or an XPath write differently, and they send no checksums
-		// that would reveal the difference. Therefore compare the members' documents now.
+		// Compare the members' documents now, because an older release might have handled this write differently. That
+		// risk exists for failed writes and for writes that use XPath. Older releases send no checksums, so the
+		// difference would otherwise go unnoticed.
 		c.resync()
 	case m.Req.Section != "status" && (from == c.self || !c.hasTerms()):
 		c.compareIn = compareAfter

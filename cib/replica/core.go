@@ -64,7 +64,7 @@ type membership struct {
 	members []messaging.MemberID // does not include excluded members
 	tag     string               // identifies the current group and synchronization
 	lineage string               // tag of the latest group in which this replica reached ModeReady
-	group   string               // short, unique name of the group that lineage identifies
+	group   string               // short, unique name of the latest group in which this replica was ready
 	// The continuing field lists the members that have stayed in the process group ever since this
 	// replica was last in [ModeReady].
 	continuing []messaging.MemberID
@@ -99,10 +99,12 @@ type ringState struct {
 // A position tracks how far the writes of the current group have been applied and
 // acknowledged. It is reset for each new group.
 type position struct {
-	applied    uint64 // number of writes applied
-	acked      map[messaging.MemberID]echo
-	own        echoState
-	echoAll    bool // ask all members for echoes, because one of the usual members hangs or cannot store
+	applied uint64 // number of writes applied
+	acked   map[messaging.MemberID]echo
+	own     echoState
+	// echoAll is set if this member must ask all members to acknowledge its writes. That is necessary if a member that
+	// normally acknowledges them hangs or has a failed disk.
+	echoAll    bool
 	confirming bool // this member has sent a kindConfirm message that is still in flight
 	checks     []digestSample
 	outcomes   resultChecksums
@@ -121,10 +123,12 @@ type storage struct {
 	overdue    uint64 // index of the latest Persist that timed out
 	promiseAt  uint64 // index of the Persist that stores the proposed term; 0 once success is reported
 
-	resume        *savedStatus // snapshot of the previous process; nil after the first synchronization
-	savedSection  []byte       // the snapshot's status section; kept even if a ring change prevents resuming
-	savedFrom     string       // the unique ID of savedSection
-	savedNames    []string     // see savedStatus.Had
+	resume *savedStatus // snapshot of the previous process; nil after the first synchronization
+	// savedSection is the status section from the snapshot. It is kept even if the replica cannot resume from the
+	// snapshot because the ring has changed.
+	savedSection  []byte
+	savedFrom     string   // the unique ID of savedSection
+	savedNames    []string // see savedStatus.Had
 	former        formerGrants
 	changes       uint64
 	checkpointDue bool // the write being applied has changed a ticket
@@ -456,9 +460,9 @@ func (c *Core) newGroup(tag string) {
 	c.checkpoint()
 }
 
-// tagOf returns a tag that identifies a group by its ring and its members. Two synchronizations normally have
-// different tags, because the later one has a new ring or at least one new member. However, an earlier tag is
-// repeated if a member joins and leaves again during one synchronization.
+// tagOf returns a tag that identifies a group by its ring and its members. Two synchronizations normally have different
+// tags, because the later one has a new ring or at least one new member. However, if a member joins and leaves again
+// during one synchronization, the group has its former ring and members, and thus gets its former tag again.
 func tagOf(ch *messaging.ConfigChange) string {
 	return fmt.Sprintf("%s %v", ch.Ring, ch.Members)
 }

@@ -26,9 +26,9 @@ const (
 	// replica's initial value. A replica also gets this value when it drops out of its group, or when its node has
 	// neither quorum nor the quorum device's vote.
 	interrupted continuity = iota
-	// The value inherited means that this replica relies on another member's quorum to rule out a missed ticket
-	// revocation. This node has no quorum yet, but it received its status section from a member that has kept
-	// quorum. A node that has just booted has this value until it has connected to the quorum device.
+	// The value inherited means that this node has no quorum yet, but has received its status section from a member
+	// that has kept quorum. That member cannot have missed a ticket revocation, so the status section can be trusted. A
+	// node that has just booted has this value until it has connected to the quorum device.
 	inherited
 	// The value continuous means that the status section has not missed any ticket revocation.
 	continuous
@@ -52,11 +52,12 @@ func needsDevice(view messaging.QuorumView) bool {
 // replicasNeedDevice reports whether the group contains a majority of the replicas and yet
 // would lack quorum without the quorum device's votes.
 //
-// It ignores the votes of nodes that are in the ring but run no replica, so it can
-// return true even if the ring has quorum without the device. The reason is the device's lms
-// (last man standing) algorithm, which lets a single node have quorum and revoke a ticket. If
-// that node rejoins the ring without its replica, the other replicas still know nothing of the
-// revocation.
+// It ignores the votes of nodes that are in the ring but run no replica. The result can therefore be true even if the
+// ring has quorum without the device.
+//
+// Those votes are ignored because of the device's lms (last man standing) algorithm. That algorithm lets a single node
+// have quorum and revoke a ticket. If the node then rejoins the ring without its replica, the node adds a vote, but the
+// other replicas do not learn of the revocation.
 func (c *Core) replicasNeedDevice() bool {
 	view, present := c.ring.view, nodesOf(c.members)
 	view.Nodes = slices.DeleteFunc(slices.Clone(view.Nodes), func(n messaging.Node) bool { return !slices.Contains(present, n.ID) })
@@ -88,12 +89,9 @@ func (c *Core) trackContinuity(view messaging.QuorumView) {
 	}
 }
 
-// dropInherited changes c.continuity from [inherited] to [interrupted], and leaves any other
-// value unchanged.
-//
-// The value inherited means that another member has kept quorum, which proves that this
-// replica has missed no ticket revocation. The method is called when that proof no longer
-// holds, because the other member might have left or lost quorum.
+// dropInherited changes c.continuity from [inherited] to [interrupted], and leaves any other value unchanged. With the
+// value inherited, this replica trusts its ticket grants only because another member has kept quorum. The method is
+// called when that member might have left or lost quorum, so that the grants can no longer be trusted.
 func (c *Core) dropInherited() {
 	if c.continuity == inherited {
 		c.setContinuity(interrupted)
@@ -104,9 +102,9 @@ func (c *Core) dropInherited() {
 // have missed a ticket revocation, and updates c.continuity accordingly. The argument source
 // is the member that supplies the section.
 //
-// No revocation was missed if at least one member that was using this section has kept quorum.
-// Older releases do not report whether they have kept quorum, so in a group with such a
-// release the method assumes that no revocation was missed.
+// No revocation was missed if at least one member that was using this section has kept quorum. Older releases do not
+// report whether they have kept quorum. If the group includes such a release, the method assumes that no revocation was
+// missed.
 func (c *Core) adoptContinuity(source messaging.MemberID) {
 	states := c.sync.states
 	hadSection := func(m messaging.MemberID) bool {
@@ -121,13 +119,14 @@ func (c *Core) adoptContinuity(source messaging.MemberID) {
 	}
 }
 
-// checkContinuity drops all ticket grants if a member reports that it has regained quorum through the quorum
-// device, because another partition might have revoked the tickets in the meantime. Every member drops the grants
-// when the report is delivered. This happens before any member tells its controller that the CIB is up to date.
+// checkContinuity drops all ticket grants if a member reports that it has regained quorum through the quorum device.
+// While that member had no quorum, the device might have voted for another partition, and that partition might have
+// revoked the tickets. Every member drops the grants when the report is delivered. This happens before any member tells
+// its controller that the CIB is up to date.
 //
-// No grants are dropped if the replicas have quorum even without the quorum device's vote. Such a group has at
-// least one node in common with every earlier partition that had quorum. The group has therefore learned of all
-// ticket revocations when its members synchronized.
+// No grants are dropped if the replicas have quorum even without the quorum device's vote. Every earlier partition that
+// had quorum then has at least one node in the group. Those nodes passed on their ticket revocations when the members
+// synchronized.
 func (c *Core) checkContinuity(report *ringReport) {
 	switch own := c.ring; {
 	case report.Interrupted && report.NeedsDevice:

@@ -31,9 +31,9 @@ func (c *Core) losesChanges(chosen statement, root *etree.Element) bool {
 	case strings.HasPrefix(own.ID, createdPrefix) && chosen.Record.ID != "":
 		return true
 	case own.Term != (term{}) && chosen.Record.Term == (term{}) && chosen.Version.AdminEpoch > version.AdminEpoch:
-		return true // a document that has never had quorum overrides this one
+		return true // The chosen document has never had quorum. It wins only because of its higher admin_epoch.
 	case own.Last.Count > 0:
-		return true // this document has changes that the chosen one is not known to include
+		return true // the chosen document might lack this document's latest changes
 	}
 	// One of the two documents was written by an older release, which records no history of writes. Decide by the
 	// version numbers instead.
@@ -91,9 +91,8 @@ func describeChanges(from, to *etree.Element) string {
 // after this replica has adopted another member's configuration or ticket grants, because the
 // adopted state might lack those writes.
 //
-// The replica cannot tell which of the writes the other member has applied. Their positions in
-// the message order do not help, because just before a split, two partitions can apply
-// different writes at the same position.
+// The replica cannot tell which of the writes the other member has applied. Comparing positions in the message order
+// would not answer that question: just before a split, two partitions can apply different writes at the same position.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
 		if o.durable() && o.err == nil {

@@ -97,9 +97,9 @@ func (c *Core) progress() echo {
 	return echo{applied: c.applied, durable: max(c.unstored[0].pos, 1) - 1, failed: c.diskFailed}
 }
 
-// mustEcho reports whether this member must acknowledge the writes that the member origin sends. Normally only the
-// members that directly follow the sender in the member list acknowledge a write. Just enough of them do so to
-// form a majority together with the sender.
+// mustEcho reports whether this member must acknowledge the writes of a given sender (the argument origin). Normally
+// only the members that directly follow the sender in the member list acknowledge a write. Their number is chosen so
+// that they and the sender together form a majority.
 func (c *Core) mustEcho(origin messaging.MemberID, durable bool) bool {
 	at, own := slices.Index(c.members, origin), slices.Index(c.members, c.self)
 	if at < 0 || own < 0 {
@@ -156,7 +156,9 @@ func (c *Core) onEcho(from messaging.MemberID, m message) {
 		return
 	}
 	if m.Pos > c.applied {
-		return // no such write exists here, so the echo is from an earlier group that had the same tag
+		// The echo acknowledges a write that this group has not applied. The echo must therefore come from an earlier
+		// group that had the same tag.
+		return
 	}
 	if !c.echoMatches(m) {
 		c.onDivergence(from, m.Pos)
@@ -326,8 +328,9 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 }
 
 // onMembersLeft decides what happens to the unacknowledged writes after members have left the group. All remaining
-// members have applied those writes (virtual synchrony), but might not have stored them yet. A member that left
-// and rejoined within one membership change might have missed the writes, so it counts as having left.
+// members have applied those writes (virtual synchrony), but might not have stored them yet. A member can leave and
+// rejoin within one membership change. Such a member might have missed the writes, so the method treats it as having
+// left.
 func (c *Core) onMembersLeft(before []messaging.MemberID, left []messaging.MemberChange) {
 	continuing := 0
 	for _, m := range before {

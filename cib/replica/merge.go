@@ -42,7 +42,9 @@ func (c *Core) installMerged(ch choice) {
 	c.reportDroppedGrants(own, otherStatus)
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
 	if c.grants.exceed(own) {
-		c.failWaiting() // the merge added a grant, and a waiting write may have been meant to revoke it
+		// The merge has added a ticket grant. Fail the waiting writes, because one of them might be a revocation of
+		// that ticket, and the merge would have undone it.
+		c.failWaiting()
 	}
 
 	old := c.root
@@ -63,10 +65,9 @@ func (c *Core) installMerged(ch choice) {
 // onUnusableDocument is called if the document that a synchronization has chosen cannot be
 // parsed. This happens on all members, because they all received the same data.
 //
-// Normally the method lets the synchronization stall until [Core.checkSyncProgress] restarts
-// it. It would be unsafe for each member to keep its own document. A member with an outdated
-// document would take part in the next [term], and its document would then count as up to
-// date.
+// Normally the method lets the synchronization stall until [Core.checkSyncProgress] restarts it. Finishing the
+// synchronization without the chosen document would be unsafe. A member with an outdated document would keep that
+// document and take part in the next [term]. The outdated document would then count as up to date.
 //
 // Older releases, however, do keep their own documents in this situation. If the group
 // includes such a release, every member must do the same.
@@ -112,7 +113,9 @@ func (c *Core) adoptRecord(ch choice) {
 		}
 	}
 	if len(c.record.Denied) > 0 && merged.supersedesDenials(&c.record) {
-		c.failWaiting() // the merge discards this replica's revocation counts, so a waiting revocation is lost
+		// The merge discards the ticket revocations that this replica has recorded. Fail the waiting writes, because
+		// one of them might be such a revocation.
+		c.failWaiting()
 	}
 	merged.Voter = c.record.Voter && c.record.ID == merged.ID
 	// Take the lostQuorum flag from the member that supplies the status section. The flag describes that
@@ -143,10 +146,9 @@ func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	return revoked || dropped || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
 }
 
-// setMergedVersion sets the version of a merged document, so that two different documents never have the same
-// version. In two cases, it raises the epoch above the epochs of all members. The first case is that the merge
-// discarded a document with a higher version. The second is that the merge discarded a different configuration
-// with the same epoch.
+// setMergedVersion sets the version of a merged document, so that two different documents never have the same version.
+// It raises the epoch above the epochs of all members if the merge has discarded a document with a higher version. It
+// does the same if the merge has discarded a different configuration that had the same epoch.
 func (c *Core) setMergedVersion(root *etree.Element, changed bool) {
 	version := operation.VersionOf(root)
 	if changed {

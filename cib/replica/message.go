@@ -117,8 +117,8 @@ type statement struct {
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor is set if the member's group is currently in a minor [term] (it has quorum but
-	// no majority), and has made its latest write in that term.
+	// Survivor is set if the member's group is in a minor [term] and made its latest write in that term. (In a minor
+	// term, a group has quorum without a majority of the replicas.)
 	//
 	// The flag breaks a tie after a two-node cluster has split. Both nodes might have written
 	// under the same term number before one node fenced the other. Only the surviving node is
@@ -164,8 +164,8 @@ type statusPart struct {
 	// Revisions holds the revisions of the transient attributes of all nodes. In a snapshot, it holds only those
 	// of the local node.
 	Revisions revisions `codec:"v,omitempty"`
-	// Config is the [settingsDigest] of the sender's document. It identifies the configuration
-	// for which the cached request results in the Done field are valid.
+	// Config is the [settingsDigest] of the sender's document. The cached request results in the Done field are valid
+	// only for the configuration that has this digest.
 	Config string `codec:"c,omitempty"`
 }
 

@@ -14,10 +14,9 @@ import (
 // placeholder for each absent node, so that the length of the list is the size of the cluster.
 const unnamedNode messaging.NodeID = 0
 
-// maxUnnamed limits the number of placeholders for unidentified nodes ([unnamedNode]) in a
-// node list. If more nodes than this are absent, the list understates the size of the cluster.
-// That is harmless. A ring always has fewer than maxUnnamed nodes, so the nodes that are
-// present remain a minority even in the shortened list.
+// maxUnnamed limits the number of placeholders for unidentified nodes ([unnamedNode]) in a node list. If more nodes
+// than this are absent, the list understates the size of the cluster. The shorter list cannot produce a false majority:
+// a ring always has fewer than maxUnnamed nodes, so the placeholders still outnumber the nodes that are present.
 const maxUnnamed = 1024
 
 // configuredNodes returns the nodes of the cluster. If the quorum view does not name the absent nodes, their
@@ -37,8 +36,8 @@ func configuredNodes(view messaging.QuorumView) []messaging.NodeID {
 	return nodes
 }
 
-// countAmong returns how many of the configured nodes are present. A present node that is missing
-// from the configured list still counts if the list has an [unnamedNode] placeholder for it.
+// countAmong returns how many of the configured nodes are present. If the configured list has [unnamedNode]
+// placeholders, each placeholder can stand for one present node that the list does not name.
 func countAmong(present, configured []messaging.NodeID) int {
 	unnamed := countIn(configured, []messaging.NodeID{unnamedNode})
 	return min(len(present), countIn(present, configured)+unnamed)

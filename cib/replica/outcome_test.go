@@ -19,9 +19,12 @@ func TestReplicaErrorsReportWriteOutcome(t *testing.T) {
 	}{
 		"the group is lost":                            {func(r *testGroup) { r.step(1, &Lost{}) }, cib.OutcomeOpen, false},
 		"the group is lost after the write is applied": {func(r *testGroup) { r.step(1, &Lost{}) }, cib.OutcomeOpen, true},
-		"only a minority remains":                      {func(r *testGroup) { r.changeMembership([]messaging.NodeID{1}, nil, []messaging.NodeID{2, 3}) }, cib.OutcomeMade, true},
-		"timeout while in flight":                      {func(r *testGroup) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, false},
-		"timeout after only the origin applied it":     {func(r *testGroup) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, true},
+		"only a minority remains": {
+			func(r *testGroup) { r.changeMembership([]messaging.NodeID{1}, nil, []messaging.NodeID{2, 3}) },
+			cib.OutcomeMade, true,
+		},
+		"timeout while in flight":                  {func(r *testGroup) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, false},
+		"timeout after only the origin applied it": {func(r *testGroup) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, true},
 	} {
 		r := newGroupOfThree(t)
 		r.write(1, 1, "a")

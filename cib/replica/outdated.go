@@ -47,8 +47,10 @@ type freshness struct {
 	// [Core.checkCompanions] last ran.
 	companions []messaging.NodeID
 	checkedIn  uint64 // sequence number of the ring in which [Core.checkCompanions] last ran
-	afterGap   bool   // ring numbers were skipped just before checkedIn, so this node may have missed a ring
-	waited     int    // ticks for which a write has waited for the other replicas
+	// afterGap is set if the ring sequence numbers had a gap just before the ring checkedIn. This node might then have
+	// missed a ring.
+	afterGap bool
+	waited   int // ticks for which a write has waited for the other replicas
 }
 
 // enterRing records the ID of the latest ring. For a new ring, it also clears the upToDate flag if the process group
@@ -107,7 +109,9 @@ func (c *Core) noteNodesDown(left []messaging.MemberChange) {
 		if l.Reason == messaging.ReasonNodeDown {
 			c.fresh.upToDate = false
 			c.fresh.companions = slices.DeleteFunc(c.fresh.companions, func(n messaging.NodeID) bool { return n == l.Member.Node })
-			c.doubtCompanions() // the new quorum view may have been handled while the member was still listed
+			// Check again for a gap in the ring numbers. An earlier check might have run while the departed member was
+			// still in the member list.
+			c.doubtCompanions()
 		}
 	}
 	c.checkCompanions()
@@ -141,10 +145,10 @@ func (c *Core) checkOutdatedTimeout() {
 	c.answerCompletedWrites()
 }
 
-// checkSync refuses a cib_sync request that has the HeldOnly flag if the document might lack
-// acknowledged writes. (A request without the flag would wait for the missing replicas to
-// join.) The controller sets the flag because a waiting request would block its other writes.
-// Only the replica that sent the request calls checkSync.
+// checkSync refuses a cib_sync request that has the HeldOnly flag if the document might lack acknowledged writes. (A
+// request without the flag would wait for the missing replicas to join.) The controller sets the flag because it cannot
+// afford to wait: the waiting request would block the controller's other writes. Only the replica that sent the request
+// calls checkSync.
 func (c *Core) checkSync(m *message) error {
 	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing || !c.hasTerms() {
 		return nil
@@ -183,6 +187,6 @@ func askedRing(data []byte) uint64 {
 	if err != nil {
 		return 0
 	}
-	seq, _ := strconv.ParseUint(document.Get(ring, "seq"), 10, 64) // a missing number names no ring
+	seq, _ := strconv.ParseUint(document.Get(ring, "seq"), 10, 64) // a missing number yields 0
 	return seq
 }

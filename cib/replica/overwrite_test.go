@@ -57,7 +57,9 @@ func runRegisterScenario(t *testing.T, seed uint64, size, faults int, ticket boo
 		case r < 7 && n.core == nil:
 			w.start(n)
 			story = append(story, fmt.Sprint("start ", n.id))
-		case r < 3 && len(w.peers(w.part[n.id])) > size/2+1: // A majority remains, so no write has the standing Weak.
+		// Kill a replica only if the remaining replicas are a majority, so that no write is a weak write (see
+		// stamp.Weak).
+		case r < 3 && len(w.peers(w.part[n.id])) > size/2+1:
 			w.kill(n)
 			story = append(story, fmt.Sprint("kill ", n.id))
 		case r < 6 && n.inRing:
@@ -85,7 +87,9 @@ func runRegisterScenario(t *testing.T, seed uint64, size, faults int, ticket boo
 	if !ticket {
 		got = document.Get(document.ByID(w.nodes[0].core.Root(), "", "p"), "description") == "true"
 	} else if !got {
-		return "" // G5 does not cover grants.
+		// An acknowledged ticket grant may be lost, because guarantee G5 in docs/operations/guarantees.md does not
+		// cover grants.
+		return ""
 	}
 	for i := len(writes) - 1; writes[i].value != got; i-- {
 		if !w.safe[writes[i].name] {

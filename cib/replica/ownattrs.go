@@ -28,9 +28,9 @@ const (
 type ownAttrs struct {
 	// State is the node's node_state element, reduced to its transient attributes.
 	State []byte `codec:"x,omitempty"`
-	// The Had field lists the names of the attributes that the node had when it was separated from the members
-	// that are now rejoining it. If a name is in this list but not in the State field, the node deleted that
-	// attribute during the separation.
+	// The Had field lets a merge detect deleted attributes. It lists the names of the attributes that the node had when
+	// it was separated from the members that are now rejoining. If a name is in this list but not in the State field,
+	// the node deleted that attribute during the separation.
 	Had     []string      `codec:"h,omitempty"`
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
 	// Revisions describes the latest updates that State includes, by attribute name.
@@ -110,13 +110,13 @@ func (c *Core) noteAttrNames(separation uint64) {
 	}
 }
 
-// hadAttrs returns the sorted names of the attributes that this node has had at any time
-// during a split, that is, since it was separated from the members that are now joining.
+// hadAttrs returns the sorted names of the attributes that this node has had at any time since it was separated from
+// the joining members.
 //
-// A merge needs the list when the joining members have an attribute for this node that the
-// node itself lacks. If the attribute's name is in the list, this node has deleted the
-// attribute, so the merge removes it. Otherwise the joining members must have set the
-// attribute during the split, so the merge keeps it.
+// The joining members might have an attribute for this node that the node itself lacks. A merge uses the list to decide
+// whether to keep such an attribute. If the attribute's name is in the list, this node has deleted the attribute, so
+// the merge removes it. Otherwise the joining members must have set the attribute during the split, so the merge keeps
+// it.
 func (c *Core) hadAttrs() []string {
 	since := c.had.separations + 1
 	for _, m := range c.members {
@@ -217,12 +217,12 @@ func isOnRecord(state *etree.Element) bool { return document.Child(state, "") !=
 
 // branchOf derives a new ID for a status section from its current ID.
 //
-// After a split, the status sections of the two partitions diverge but still have the same ID.
-// Suppose that a merge chooses the section of partition A, which has missed a [term], while a
-// replica from partition B is down. When that replica restarts, it compares the section ID in
-// its snapshot with the current one. If the IDs were equal, it would assume that its node's
-// attributes were already in the section, and would not restore them. The merge therefore
-// gives the chosen section a new ID.
+// After a split, the status sections of the two partitions diverge but still have the same ID. A merge calls branchOf
+// if it chooses the section of a partition that has missed a [term].
+//
+// The new ID matters to a replica of the other partition that was down during the merge. When that replica restarts, it
+// compares the section ID in its snapshot with the current ID. Equal IDs would suggest that the current section already
+// has the attributes of the replica's node, and the replica would not restore those attributes.
 func branchOf(section, seed string) string {
 	return trunkOf(section) + "+" + shortHash(section, seed)
 }
@@ -306,9 +306,9 @@ func bootIDOf(state *etree.Element) *etree.Element {
 // state is the node's node_state element in the merged document, and own is the node_state
 // element that the node has reported.
 //
-// The function also replaces the boot ID in state with the reported one. If the old boot ID
-// remained, the DC would take the attributes that the caller restores next for leftovers from
-// that boot, and would erase them.
+// The function also replaces the boot ID in state with the reported one. The caller then restores the node's current
+// attributes. With the old boot ID still in place, the DC would mistake those attributes for leftovers from the old
+// boot and erase them.
 func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 	recorded, boot := bootIDOf(state), document.Get(bootIDOf(own), "value")
 	if recorded == nil || boot == "" || document.Get(recorded, "value") == boot {
@@ -401,8 +401,8 @@ func (c *Core) forgetDeparted(left []messaging.MemberChange) {
 		case c.hasTerms() && l.Member.Node != c.node:
 			c.table.ForgetPrivate(fmt.Sprint(l.Member.Node))
 		}
-		// Write the departed member's remaining dampened values now. If they were written when their delay
-		// expires, they could recreate attributes that the cluster has erased in the meantime.
+		// Write the departed member's dampened values now instead of waiting for their delay to expire. The cluster
+		// might soon erase the node's attributes, and a later write would recreate them.
 		for _, e := range c.table.Unwritten(c.root) {
 			if e.NodeID == fmt.Sprint(l.Member.Node) && l.Member.Node != c.node {
 				c.send(message{Kind: kindFlush, Name: e.Name})

@@ -63,10 +63,9 @@ func (s statements) rank(members []messaging.MemberID) choice {
 // identityOf returns the document identity (record.ID) by which member m is grouped for
 // ranking.
 //
-// A document from an older release has no identity until the first term is proposed for it.
-// Even then, the new identity counts only once some member has had quorum under it. Until that
-// happens, identityOf returns "", so the document is ranked with the documents that have no
-// identity.
+// A document from an older release has no identity until the first term is proposed for it. The ranking ignores that
+// new identity until some member has had quorum with it. Until then, identityOf returns "", so the document is ranked
+// with the documents that have no identity.
 func (s statements) identityOf(m messaging.MemberID) string {
 	own := s[m].Record
 	for _, other := range s {
@@ -99,8 +98,10 @@ func (s statements) identityOf(m messaging.MemberID) string {
 // the receiver's document has been erased.
 func (s *statement) yieldsTo(other statement) bool {
 	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
-	protected := other.Record.inherited(other.Version)                           // the version up to which the other document may have acknowledged writes
-	wasErased := s.Version.AdminEpoch > s.Record.inherited(s.Version).AdminEpoch // or its schema was upgraded
+	// The other document might have acknowledged writes up to this version.
+	protected := other.Record.inherited(other.Version)
+	// Erasing a document increments its admin_epoch. A schema upgrade does so too, and is treated in the same way.
+	wasErased := s.Version.AdminEpoch > s.Record.inherited(s.Version).AdminEpoch
 	if other.Record.lastWriteTerm() != (term{}) || wasErased && protected != (cib.Version{}) {
 		protected = other.Version
 	}
@@ -119,10 +120,9 @@ func (s *statement) yieldsTo(other statement) bool {
 //   - Either most of its voters (see record.Voter) are present, or m's group has quorum and
 //     made its latest write without a majority.
 //
-// The third condition is needed because a quorum device can give m quorum while m is outdated.
-// For example, in a two-node cluster, m's peer receives all of m's writes, is then downgraded,
-// and makes further writes that m lacks. The peer looks like a node that missed the upgrade,
-// but its document is the newer one.
+// Quorum alone is not enough for m to win, because a quorum device can give m quorum while m's document is outdated.
+// Consider a two-node cluster in which m's peer has all of m's writes. The peer is downgraded and then makes further
+// writes without m. The peer looks like a node that missed the upgrade, but its document is the newer one.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -165,10 +165,10 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 		return 0
 	})
 	if lacksIdentity {
-		// None of these documents has had a term. Any write that was acknowledged with quorum was therefore made
-		// before the document was imported from an older release or another program. Compare the versions at the
-		// time of the import before the current versions, so that later writes without quorum cannot outrank the
-		// acknowledged ones.
+		// None of these documents has had a term. An acknowledged write with quorum can therefore date only from before
+		// the document was imported from an older release or another program. Rank the documents by their version at
+		// the time of the import, and use the current version only to break a tie. Otherwise, later writes without
+		// quorum could outrank the acknowledged writes.
 		return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 			x, y := s[a], s[b]
 			return cmp.Or(
@@ -187,11 +187,11 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s.wroteWithoutMajority(m, latest) && !s.wroteWithOtherNodeList(m, latest)
 	})
-	// An acknowledged no-op write must outrank the writes that a majority made in earlier
-	// terms, just as a real write does. The comparison of write numbers ([stamp]) below would
-	// miss it, because a no-op write normally gets no number. Only its term is recorded, in
-	// record.Repeated. Therefore find the latest term that had a no-op write, and drop each
-	// candidate whose last write was made by a majority before that term.
+	// Handle no-op writes, which are writes that changed nothing. An acknowledged no-op write must outrank the writes
+	// that a majority made in earlier terms, just as a real write does. A no-op write normally gets no write number
+	// ([stamp]), so the comparison of stamps below does not see it. Use record.Repeated instead, which holds the term
+	// of the latest no-op write. Drop each candidate whose last write was made by a majority before the latest such
+	// term.
 	repeated := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Repeated.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		own := s[m].Record
@@ -200,10 +200,9 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	// In a two-node cluster, prefer a document that has "weak" writes (see [stamp]). Node A
 	// makes weak writes while node B is in the ring but runs no replica.
 	//
-	// A's document may win even if B's has more writes from the same term, because B's extra
-	// writes cannot have been acknowledged. An acknowledged write was applied on both nodes,
-	// so A could lack it only by having lost it. But a node that has lost writes does not make
-	// weak writes.
+	// A's document may win even if B's has more writes from the same term, because B's extra writes cannot have been
+	// acknowledged. If one of those writes had been acknowledged, both nodes would have applied it, and A must have
+	// lost it since. That is impossible, because a node that has lost writes never makes weak writes.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -259,10 +258,10 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			compareBool(x.Resumed, y.Resumed),
 			x.ResumedAt.Compare(y.ResumedAt),
 			compareBool(s.hasQuorum(a), s.hasQuorum(b)),
-			// Compare only the major numbers of the terms at this point, so that a
-			// half-established term does not decide. For example, members A and B both promise
-			// a major term, but only A establishes it, while B continues in a minor term. B's
-			// minor term has the same major number as A's term, so the two members tie here.
+			// Compare only the major numbers of the terms at this point, so that a member does not win merely because
+			// it alone has established a term. For example, members A and B both promise a major term, but only A
+			// establishes it, while B continues in a minor term. B's minor term has the same major number as A's term,
+			// so the two members tie here.
 			cmp.Compare(termOf(x).Major, termOf(y).Major),
 			// Prefer a member that holds a ticket before comparing minor terms. With two_node, both partitions may
 			// have quorum and increment the minor number independently.
@@ -284,10 +283,9 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 
 // hasQuorum reports whether the status section of member m comes from a group with quorum.
 //
-// The member's own claim is not enough, because a paused node does not notice that it has lost
-// quorum. The result is therefore false if another member proves that the cluster has
-// continued without m. Such a member must be running, must have a later major [term], and must
-// have a status section that was in use during a term.
+// The member's own claim is not enough, because a paused node does not notice that it has lost quorum. The result is
+// therefore false if another member shows that the cluster has continued without m. That other member must be running
+// and must have a later major [term]. Its status section must also have been in use during a term.
 func (s statements) hasQuorum(m messaging.MemberID) bool {
 	own := s[m]
 	for _, other := range s {
@@ -404,9 +402,9 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 	return merged
 }
 
-// nextVoters returns the value of record.NextVoters for the merged record. It considers the members that have
-// promised a major term with a changed node list, and returns the node list of the latest such promise. It returns
-// nil if the merged record shows that the promised term, or a later major term, has already been established.
+// nextVoters returns the value of record.NextVoters for the merged record. Some members might have promised (accepted
+// the proposal of) a major term that changes the node list. The result is the node list of the latest such proposal. It
+// returns nil if the merged record shows that the promised term, or a later major term, has already been established.
 func (s statements) nextVoters(members []messaging.MemberID, merged *record) (list []messaging.NodeID) {
 	latest := merged.lastMajor()
 	for _, m := range members {

@@ -80,39 +80,38 @@ type record struct {
 	// The Before field is the number of the latest established major term. It is used only
 	// while the Term field holds a minor term.
 	//
-	// Term.Major cannot serve this purpose. A minor term takes its major number from the
-	// latest proposal (the Promised field), even if that proposal was never established, so
-	// Term.Major can be too high. See [record.lastMajor].
+	// During a minor term, Term.Major can be higher than the latest established major term. The reason is that a minor
+	// term takes its major number from the latest proposal (the Promised field), even if that proposal failed. See
+	// [record.lastMajor].
 	Before uint64 `codec:"b,omitempty" json:"before,omitempty"`
 	// The Repeated field records that a client made a no-op configuration write, that is, one
 	// that changed nothing. It holds the latest major [term] that had been established at the
 	// time of that write.
 	//
-	// A separate field is needed because a no-op write normally gets no write number
-	// ([stamp]). A new number would make the unchanged document look newer. That document
-	// could then win a merge against an absent replica that has acknowledged real changes
-	// outside any term (see stamp.Weak).
+	// A separate field is needed because a no-op write normally gets no write number ([stamp]). A new number would make
+	// the unchanged document look newer than it is. The document could then win a merge against an absent replica, and
+	// discard real changes that the absent replica has acknowledged outside any term (see stamp.Weak).
 	Repeated term `codec:"rp" json:"repeated,omitzero"`
-	// The Wide field holds the latest "wide" [term]. A wide term is a minor term whose group
-	// included a majority of the nodes in Voters. It would have been a major term, except that
-	// some members had new or wiped disks. Unlike the writes of other minor terms, the
-	// acknowledged writes of a wide term are certain to be in the document of a major term
-	// that follows it.
+	// The Wide field holds the latest "wide" [term]. A wide term is a minor term whose group included a majority of the
+	// nodes in Voters. Such a term falls short of a major term only because some members had new or wiped disks. The
+	// next major term is certain to have the acknowledged writes of a wide term. Other minor terms have no such
+	// guarantee.
 	Wide term `codec:"wd" json:"wide,omitzero"`
 	// WideGroup is the name of the group that established the term in Wide. The term number alone is not unique,
-	// because a node whose disk was wiped does not know which numbers it has already promised.
+	// because a node whose disk was wiped forgets the term numbers that it has accepted, and can accept the same number
+	// again.
 	WideGroup string `codec:"wg,omitempty" json:"wide_group,omitempty"`
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
-	// NextVoters is the node list of a proposed major term that this replica has promised to join. The field is
-	// set only if that list differs from Voters, and only until the replica learns that the term was established.
-	// Other nodes might have established the term without this replica's knowledge. While the field is set, a
-	// group therefore counts as a majority only if it is a majority of both Voters and NextVoters.
+	// NextVoters holds the node list of a proposed major term, if that list differs from Voters. The replica sets the
+	// field when it accepts the proposal, and clears it on learning that the term was established. Other nodes might
+	// have established the term without this replica's knowledge. While the field is set, a group therefore counts as a
+	// majority only if it is a majority of both Voters and NextVoters.
 	NextVoters []messaging.NodeID `codec:"nv,omitempty" json:"next_voters,omitempty"`
-	// Voter is set if this replica has stored the document during a major [term]. It is also set if the replica
-	// has stored the document when it promised a term with a new node list (see NextVoters). Voter and Granted are
-	// the only fields that can differ between the members of a group.
+	// Voter is set if this replica has stored the document during a major [term]. It is also set once the replica has
+	// accepted the proposal of a term with a new node list (see NextVoters), because the document is stored together
+	// with that proposal. Voter and Granted are the only fields that can differ between the members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
 	// AdminEpoch is the last admin_epoch that an administrator set explicitly, or 0. Erasing or upgrading
 	// the CIB also increments admin_epoch. Those increments are not recorded here, because they are not
@@ -223,9 +222,9 @@ func (r *record) supersedes(other *record) bool {
 	return other.Term.Major < r.lastMajor() && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
 }
 
-// outlived reports whether the document of r is known to contain all acknowledged writes of a
-// second document, whose record is the argument. The second document's last write must be from
-// a minor [term], and the caller must have checked that r has had a later major term.
+// outlived compares the records of two documents. It reports whether the receiver's document is known to contain all
+// acknowledged writes of the argument's document. The last write of the argument's document must be from a minor
+// [term], and the caller must have checked that r has had a later major term.
 //
 // In general, a later major term can lack the writes of a minor term. The result is true only
 // if that minor term included a majority of the voters, which both records must confirm in

@@ -36,10 +36,10 @@ type revision struct {
 	Deleted bool   `codec:"d"`
 }
 
-// supersedes reports whether a node has missed an update that another node made to one of its
-// attributes. The receiver is the group's revision of the attribute. The argument is the
-// revision that the attribute's own node has, or the zero value if it has none. If that node
-// has updated the attribute too, its own value wins and the result is false.
+// supersedes reports whether a node has missed an update of one of its own attributes. Only updates from clients on
+// other nodes are considered. The receiver is the group's revision of the attribute. The argument is the revision that
+// the attribute's own node has, or the zero value if it has none. If that node has updated the attribute too, its own
+// value wins and the result is false.
 func (r revision) supersedes(own revision) bool {
 	return r.ByPeer && r.Origin == own.Origin && r.Count > own.Count && r.Own >= own.Own
 }
@@ -79,9 +79,9 @@ func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
 	if isOwn {
 		rev.Own++
 	}
-	// ByPeer lets an update override the value that the attribute's own node brings to a
-	// merge. Do not set it for a conditional update (IfDC). The DC sends such an update on the
-	// assumption that an absent node is down. If the node returns, its own values should win.
+	// If ByPeer is set, a merge prefers this update to the value that the attribute's own node reports. Do not set
+	// ByPeer for a conditional update (IfDC). The DC sends such an update because it assumes that an absent node is
+	// down. If the node turns out to be running, the node's own values should win.
 	rev.ByPeer = !isOwn && up.IfDC == ""
 	rev.Deleted = up.Delete
 	c.revisions.set(up.NodeID, up.Name, rev)

@@ -62,9 +62,9 @@ func (w *simCluster) lostWrites() []string {
 // checkCount verifies that each request to increment the test counter was applied at most
 // once, and exactly once if it was acknowledged.
 //
-// It allows one documented exception. If a crashed node returns with a write that the other
-// nodes missed, its configuration replaces theirs. That makes the other nodes discard their
-// cached results of earlier requests, so they might apply a retried request a second time.
+// It allows one documented exception. If a crashed node returns with a write that the other nodes missed, its
+// configuration replaces theirs. The other nodes then discard their cached results of earlier requests. Without those
+// results they cannot recognize a retry, and might apply the request a second time.
 func (w *simCluster) checkCount(seed uint64) {
 	if w.releases != nil {
 		return // the first release does not deduplicate retries

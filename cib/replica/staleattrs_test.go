@@ -148,10 +148,9 @@ func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 	wantDropped(t, holder, false, otherStatus)
 }
 
-// This test checks that a no-op write to a ticket's state does not count as a configuration
-// write, whichever section the request names. If it did count, an outdated node with quorum
-// could make its configuration look like the newest just by making such a write. That node
-// could then win the merge, and the writes that its peer has acknowledged would be lost.
+// This test checks that a no-op write to a ticket's state does not count as a configuration write, whichever section
+// the request names. Otherwise, such a write on an outdated node with quorum would make that node's configuration look
+// like the newest. The node could then win the merge, and the writes that its peer has acknowledged would be lost.
 func TestNoOpWriteToTicketDoesNotAffectMerge(t *testing.T) {
 	for _, section := range []string{"status", "tickets", ""} {
 		t.Run(section, func(t *testing.T) {

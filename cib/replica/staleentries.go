@@ -12,17 +12,16 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// dropOutdatedStates acts if a merge has chosen an outdated status section. It removes the
-// node_state entries of the nodes that the section shows as down, and reports whether it
-// removed any.
+// dropOutdatedStates removes the node_state entries of down nodes if a merge has chosen an outdated status section. It
+// reports whether it removed any entry.
 //
-// Such a node might have returned and started resources in another partition. If it were still
-// shown as down, the scheduler would start those resources a second time without fencing the
-// node. Removing the entry makes the node's state unknown instead.
+// A node that the section shows as down might have returned and started resources in another partition. If it were
+// still shown as down, the scheduler would start those resources a second time without fencing the node. Removing the
+// entry makes the node's state unknown instead.
 //
-// A node that the section shows as up keeps its entry, because it must either report its
-// resources or be fenced anyway. A member of the group that supplied the section also keeps
-// its entry, because it cannot have joined another partition.
+// A node that the section shows as up keeps its entry, because it must either report its resources or be fenced anyway.
+// So does a node that was in the same group as the section's sender, because that node cannot have joined another
+// partition.
 func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 	if !c.isOutdated(source) {
 		return false

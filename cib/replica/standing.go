@@ -58,9 +58,9 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 	c.reportRing()
 }
 
-// reportRing sends this member's quorum view to the group. It sends nothing if the view describes an older ring
-// than the group's current ring. If the view describes a newer ring, the report is sent, but the members ignore
-// it, because the group changes before the report arrives.
+// reportRing sends this member's quorum view to the group. It sends nothing if the view describes an older ring than
+// the group's current ring. If the view describes a newer ring, the method sends the report, but the report has no
+// effect. The group changes before the report arrives, and the new group ignores reports from the old one.
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
 		report := *c.ring
@@ -96,13 +96,12 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 // speaksForCluster reports whether the group's quorum is strong enough for the group to treat
 // its document as up to date.
 //
-// One kind of quorum is not strong enough: the group has a majority of the configured nodes,
-// but only by counting nodes with new or wiped disks, and some configured node is absent. The
-// absent node might have the only copy of an acknowledged write.
+// The result is false if the group's majority depends on nodes with new or wiped disks, and some configured node is
+// absent. The absent node might have the only copy of an acknowledged write.
 //
-// This restriction does not apply to a group with at most half of the configured nodes. Such a
-// group has quorum only through an option such as two_node. By setting that option, the
-// administrator has accepted the risk of losing a write.
+// A group with at most half of the configured nodes may treat its document as up to date despite the absent nodes. Such
+// a group has quorum only through an option such as two_node. By setting that option, the administrator has accepted
+// the risk of losing a write.
 func (c *Core) speaksForCluster() bool {
 	present, configured := countIn(nodesOf(c.members), c.auth.nodes), len(c.auth.nodes)
 	lacksVoters := c.auth.standing == standingQuorum && 2*present > configured && present < configured

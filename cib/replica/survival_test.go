@@ -226,7 +226,7 @@ func TestDampeningContinuesAfterMembershipChange(t *testing.T) {
 	if got := pingdInDocument(n); got != "1000" {
 		t.Errorf("pingd is %q before its delay has passed", got)
 	}
-	w.fireTimers(w.nodes[1]) // This member has taken over the timer.
+	w.fireTimers(w.nodes[1]) // This member now runs the dampening timer for pingd.
 	w.drain()
 	if got := pingdInDocument(n); got != "0" {
 		t.Errorf("pingd is %q after its delay", got)

@@ -71,7 +71,9 @@ func (c *Core) beginSync(tag string, sameGroup bool) {
 	}
 	st, restarts := c.makeStatement(sameGroup), c.sync.restarts
 	if c.sync.chosen != nil && c.sync.ticks >= restartSyncAfter/2 {
-		restarts++ // The members' ticks are not aligned, so another member may have given up first.
+		// Count the transfer as stalled even though only half of this member's timeout has passed. The members' ticks
+		// are not aligned, so another member might have timed out first and requested this restart.
+		restarts++
 	}
 	c.mode, c.tag = ModeMeeting, tag
 	c.sync = syncState{
@@ -189,9 +191,9 @@ func (c *Core) tryChoose() {
 // the group to continue without them. All members receive that instruction at the same position in
 // the message order, so an unresponsive member reaches the same result when it resumes.
 //
-// A member is allowed to ask the group to skip the unresponsive members only if it was previously in a group with
-// all of them. Such a member is sure to have every write that the unresponsive members acknowledged (virtual
-// synchrony). Without this rule, the following could happen:
+// Not every member may ask the group to skip the unresponsive members. The asking member must previously have been in a
+// group with all of them, so that it has every write that they acknowledged (virtual synchrony). Without this rule, the
+// following could happen:
 //
 //  1. Nodes 1 and 2 change the configuration while node 3 is down.
 //  2. Both hang, and node 3 starts with its old document and joins them.
@@ -237,9 +239,8 @@ func (c *Core) checkSyncProgress() {
 // negotiation considers only the versions that responsive members offer, so it could pick one
 // that an unresponsive member does not support.
 //
-// To prevent that, the method lowers the highest version that this member offers to one that
-// the unresponsive members support too. If the offer changes, it sends this member's
-// [statement] again.
+// To prevent that, the method lowers the highest version that this member offers. The new value is a version that the
+// unresponsive members support too. If the offer changes, the method sends this member's [statement] again.
 func (c *Core) speakFor(unresponsive []protocol.Range) {
 	st := c.sync.states[c.self]
 	offered := st.Max
@@ -286,8 +287,8 @@ func (c *Core) allStatesEqual() bool {
 	return true
 }
 
-// offersSnapshot reports whether a member has restored state from a snapshot. The digest that the
-// member sends does not cover that state.
+// offersSnapshot reports whether a member has restored state from a snapshot. Such a member can have additional state
+// even if its digest equals that of the other members, because the digest does not cover the restored state.
 func (s *statement) offersSnapshot() bool {
 	return s.Resumed || !s.Running && s.Own != nil && (len(s.Own.Entries) > 0 || s.Own.Saved)
 }
@@ -363,7 +364,9 @@ func (c *Core) finishSync() {
 	c.reportDroppedGrants(c.former.grants, c.former.reason)
 	c.resume, c.former, c.record.Granted = nil, formerGrants{}, c.grants
 	if c.savedSection != nil {
-		c.noteAttrNames(c.had.separations) // Absent members still have the attributes from before the restart.
+		// Record the names of this node's attributes, because absent members still have a copy of the attributes from
+		// before this daemon restarted.
+		c.noteAttrNames(c.had.separations)
 	}
 	c.savedSection = nil
 	if c.record.mark() != c.mark {

@@ -31,11 +31,10 @@ type quorumState struct {
 	// The stamped flag is set if the document's latest change has been given a write number ([stamp]) under this
 	// quorum state.
 	stamped bool
-	// The heldChange flag is set if a controller has changed the configuration since the
-	// latest write number ([stamp]) was assigned. A controller's change gets no stamp, so a
-	// merge might discard it. If an administrator then requests the same change, the
-	// administrator's write needs a stamp to protect the change, even though that write leaves
-	// the document as it is.
+	// The heldChange flag is set if a controller has changed the configuration since the latest write number ([stamp])
+	// was assigned. A controller's change gets no stamp, so a merge might discard it. An administrator might then
+	// request the same change. That write leaves the document as it is, but it still needs a stamp, so that a merge
+	// keeps the change.
 	heldChange bool
 }
 
@@ -59,9 +58,9 @@ func (c *Core) resetQuorumState() {
 	c.reportRing()
 }
 
-// leaveTerm stops the replica from acknowledging configuration writes and from giving them
-// write numbers (see [stamp]). It is called when this replica might have missed writes. The
-// effect lasts until the next group forms, which always happens after such a miss.
+// leaveTerm stops the replica from acknowledging configuration writes and from giving them write numbers (see [stamp]).
+// It is called when this replica might have missed writes. The effect lasts until the next group forms. A new group
+// always forms after a member has missed writes.
 //
 // If the replica kept numbering writes, its document could look newer than the documents of
 // the members that have left. A merge could then drop a write that those members have
@@ -122,16 +121,14 @@ func (c *Core) proposeTerm(t term, seed string) {
 	c.promiseAt = c.persisted
 }
 
-// proposeVoters saves the configured node list in record.NextVoters if the list is new or has
-// changed. The list goes to disk together with this node's promise (its acceptance of a
-// proposed major [term]). This node might crash before it learns whether the term was
-// established. The saved list then reminds it that the cluster might have switched to the new
-// list, so a majority of the old list is no longer enough.
+// proposeVoters saves the configured node list in record.NextVoters if the list is new or has changed. The list goes to
+// disk together with this node's promise (its acceptance of a proposed major [term]). This node might crash before it
+// learns whether the term was established. After the restart, the saved list shows that the cluster might have switched
+// to the new list. The node then no longer accepts a majority of the old list as sufficient.
 //
-// The method also counts the current members of the group as voters immediately. Otherwise the
-// group could not repeat a failed proposal, because it would lack a majority of voters in the
-// new list. Counting the members is safe, because each member stores the group's document
-// together with its promise.
+// proposeVoters also makes the current members of the group voters immediately. If the proposal fails, the group needs
+// a majority of voters in the new node list in order to try again, and would otherwise lack that majority. Making the
+// members voters is safe, because each member stores the group's document together with its promise.
 func (c *Core) proposeVoters() {
 	c.record.NextVoters = nil
 	if !sameCluster(c.record.Voters, c.auth.nodes) {
@@ -179,9 +176,9 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 // [term] that changes the node list. The previous voters are the nodes that were configured in
 // the latest major term.
 //
-// The danger comes from previous voters that remain in the cluster but have not stored the new
-// list. If they were a majority of the old list, they could later establish a major term on
-// their own, without the writes of the proposed term. The result is false in that case.
+// The result is false if a majority of the previous voters remain in the cluster but have not stored the new list.
+// Those nodes could later establish a major term on their own, and that term would lack the writes of the proposed
+// term.
 func (c *Core) informsFormerVoters(stored []messaging.NodeID) bool {
 	voters, next := c.record.Voters, c.record.NextVoters
 	if c.auth.standing != standingMajority || len(next) == 0 || len(stored) == len(c.members) {
@@ -256,25 +253,25 @@ func (c *Core) noteHeldChange() {
 // stampWeak increments the document's count of weak writes. A weak write is one that was made
 // with quorum but outside any [term] (see stamp.Weak).
 //
-// A higher count can make the document win a merge against the documents of absent replicas.
-// It is therefore safe to call the method only if the write's sender has all acknowledged
-// writes. [Core.onConfirm] checks that condition.
+// A higher count can make the document win a merge against the documents of absent replicas. If the document were
+// outdated, that merge would lose acknowledged writes. The method must therefore be called only if the write's sender
+// has all acknowledged writes. [Core.onConfirm] checks that condition.
 func (c *Core) stampWeak(isChange bool) {
 	written, latest := &c.record.Written, term{}
 	switch {
 	case len(c.auth.nodes) <= 2:
-		// The cluster has at most two nodes. Advance the document's [stamp] to the last proposed major term. The
-		// peer might have writes from that term that this node never received, and those writes must not make the
-		// peer win a merge. Discarding them is safe: a majority needs both nodes, so no majority can have
-		// acknowledged them.
+		// The cluster has at most two nodes. Advance the document's [stamp] to the last proposed major term. The peer
+		// might have writes from that term that this node never received, and those writes must not make the peer win a
+		// merge. Discarding those writes is safe. A majority consists of both nodes, so a write that this node never
+		// received cannot have been acknowledged by a majority.
 		latest.Major = c.record.Promised.Major
 	case isChange:
 		// Advance the stamp to the latest major term, so that an unacknowledged write of an earlier term cannot win.
 		latest.Major = c.record.lastMajor()
 	default:
-		// This write changed nothing, so do not advance the term in the document's [stamp]. A
-		// later term would make this document win a merge against an absent node, although
-		// that node might have made real changes with its own weak writes (see stamp.Weak).
+		// This write changed nothing, so do not advance the term in the document's [stamp]. With a later term, this
+		// document would win a merge against an absent node. That node might have made real changes outside any term
+		// (see stamp.Weak), and the merge would discard them.
 		c.record.Repeated = term{Major: c.record.lastMajor()}
 	}
 	if written.Term.compare(latest) < 0 {
@@ -317,15 +314,18 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 		return false
 	}
 	if sameGroup {
-		return true // members with an older release claim quorum too, so let the version decide
+		// The members that run an older release claim quorum in this case. Claim quorum too, so that the flags are
+		// equal and the CIB version decides which document wins.
+		return true
 	}
 	if c.auth.established && isConfigured(c.root) {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
 	}
 	if c.fresh.hadAllWrites && c.record.Written.withoutMajority() && isConfigured(c.root) {
-		// Claim quorum even though no term is established, because this replica might have acknowledged a write
-		// that the joining members lack. This case arises when a joining node has just booted. Such a node enters
-		// the ring before its replica joins the group, and the group has no established term during that interval.
+		// Claim quorum even though no term is established, because this replica might have acknowledged a write that
+		// the joining members lack. A group can be without a term when a joining node has just booted. Such a node
+		// enters the ring before its replica joins the group, and the group has no established term during that
+		// interval.
 		return true
 	}
 	// Claim quorum if the group was a majority at its last synchronization. Members might have left after that,

@@ -59,10 +59,9 @@ func (d doubts) with(grant, ticket string) doubts {
 	return all
 }
 
-// A denials map counts the requests to revoke a ticket that was not granted as far as the
-// replicas knew. Such a request changes nothing locally, but a later merge must still honor
-// it: the replicas might have lost their status section, while another partition still holds
-// the ticket.
+// A denials map counts ticket revocations that had no local effect, because the status section did not show the ticket
+// as granted. A later merge must still honor such a revocation. The replicas might have lost their status section, and
+// another partition might still hold the ticket.
 //
 // Each key combines the ticket with the node that sent the request, so two partitions never
 // increment the same count. The map is never modified once it is in use.
@@ -108,9 +107,9 @@ func (d denials) exceed(known denials, ticket string) bool {
 // "other" are obsolete, so that a merge must ignore them. Both records must have the same
 // document identity.
 //
-// The revocations are obsolete if r shows that a majority began a new [term] after they were
-// made. That majority knew of all revocations that earlier majorities had acknowledged, so any
-// grant in the new term is more recent than those revocations.
+// The revocations are obsolete if r shows that a majority began a new [term] after they were made. That majority knew
+// of every revocation that an earlier majority had acknowledged. If a ticket is granted in the new term, it must
+// therefore have been granted again after the revocation.
 //
 // The revocations are never obsolete if "other" is in a minor term (quorum without a
 // majority). A group in a minor term can run at the same time as the majority, so it might
@@ -151,8 +150,8 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 // the ticket is not granted afterward. The client will rely on the revocation, so such a write
 // must be on disk before it is acknowledged.
 //
-// This holds even if the status section already showed the ticket as revoked. This replica's
-// status section might be outdated, or the earlier revocation might not be on disk yet.
+// The write must be stored even if the status section already showed the ticket as revoked. That section might be
+// outdated, or the earlier revocation might not be on disk yet.
 func (c *Core) mayRevoke(old *etree.Element, data []byte) bool {
 	for before := range document.Children(ticketsOf(old), "ticket_state") {
 		id := document.ID(before)
@@ -210,10 +209,9 @@ func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 // to run. The tickets in such a section cannot be trusted. The rest of the cluster might have
 // begun to revoke a ticket, and lost power before the revocation was complete.
 //
-// The section does not count as outdated merely because other members have a later minor
-// [term]. With two_node, both partitions might have kept quorum. Nor does it count as outdated
-// merely because it comes from a snapshot, or from a replica that had dropped out of its
-// group.
+// A later minor [term] on other members does not make a status section outdated, because with two_node, both partitions
+// might have kept quorum. A section can also be current even though it comes from a snapshot, or from a replica that
+// had dropped out of its group.
 func (c *Core) isOutdated(source statement) bool {
 	own := source.Record
 	if source.InTerm || own.ID != c.record.ID {

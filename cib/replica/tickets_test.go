@@ -55,7 +55,8 @@ func TestSurvivorKeepsTicketWhenFencedNodeReturns(t *testing.T) {
 			w.start(fenced)
 			w.drain(survivor)
 			if !isGranted(survivor.core) {
-				t.Errorf("nobody revoked the ticket, but the merge did: %v", slices.Contains(survivor.log, "revoked a ticket while merging the CIBs of partitions"))
+				t.Errorf("nobody revoked the ticket, but the merge did: %v",
+					slices.Contains(survivor.log, "revoked a ticket while merging the CIBs of partitions"))
 			}
 		})
 	}

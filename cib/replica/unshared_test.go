@@ -56,8 +56,8 @@ func TestNodeThatNeverHadQuorumLosesMerge(t *testing.T) {
 }
 
 func TestSpecialCasesLetInquorateNodeWinMerge(t *testing.T) {
-	// Each function prepares a cluster for a test in which node 1 makes a write without
-	// quorum. In these special cases, node 1 must still win the merge.
+	// Each function prepares a cluster in which node 1 then makes a write without quorum. Such a write normally loses a
+	// merge, but in each of these clusters node 1's document must win.
 	for name, prepare := range map[string]func(*testing.T) *simCluster{
 		"the majority is not configured": func(t *testing.T) *simCluster {
 			w := newSimCluster(t, 1, 3)

@@ -43,10 +43,10 @@ type negotiation struct {
 	refused []messaging.MemberID
 }
 
-// negotiateVersion finds the highest protocol version that all members support. If there is no
-// such version, it chooses the version with the most supporters. At first, only running
-// members that have quorum count as supporters. A tie is broken by counting all running
-// members, and a further tie by counting all members.
+// negotiateVersion finds the highest protocol version that all members support. If there is no such version, it chooses
+// the version with the most supporters. Supporters are counted in up to three rounds, and each later round only breaks
+// a tie. The first round counts the running members that have quorum, the second counts all running members, and the
+// third counts all members.
 func negotiateVersion(
 	members []messaging.MemberID,
 	supportedBy map[messaging.MemberID]protocol.Range,
@@ -68,7 +68,9 @@ func negotiateVersion(
 			}
 			o.n++
 			st, stated := states[other]
-			if st.Running || !stated { // an unresponsive member was in a running group, so it counts too
+			// Count an unresponsive member as running, because it was part of a working group before it stopped
+			// responding.
+			if st.Running || !stated {
 				o.running++
 			}
 			if st.Running && st.Quorate {
@@ -93,9 +95,9 @@ func negotiateVersion(
 // an administrator's write is sent. If every remaining member supports terms, the method starts a synchronization,
 // which negotiates the newer version.
 //
-// Under the older version, the write would get no write number ([stamp]). The write could then be lost in a merge
-// with a member that has left. The synchronization costs nothing extra, because the write would cause a
-// synchronization anyway (see [Core.noteOutcome]).
+// Under the older version, the write gets no write number ([stamp]), so it could be lost in a later merge with a member
+// that has left. The synchronization costs nothing extra, because the write would cause a synchronization anyway (see
+// [Core.noteOutcome]).
 func (c *Core) gainTermsBefore(m *message) {
 	if c.hasTerms() || c.mode != ModeReady || len(c.members) == 1 || m.Kind != kindWrite || m.Meta.Client == controllerClient {
 		return

@@ -127,7 +127,8 @@ func TestHungMemberThatRunsOlderReleaseIsNotExcluded(t *testing.T) {
 			w.handle(n, &Tick{})
 		}
 	}
-	if c := upgraded.core; c.Members() != 3 || c.negotiated.version != withoutTerms[0].Newest || !slices.Contains(upgraded.log, "continuing CIB synchronization without the members that do not respond") {
+	if c := upgraded.core; c.Members() != 3 || c.negotiated.version != withoutTerms[0].Newest ||
+		!slices.Contains(upgraded.log, "continuing CIB synchronization without the members that do not respond") {
 		t.Errorf("%d members use version %d: %v", c.Members(), c.negotiated.version, upgraded.log)
 	}
 }

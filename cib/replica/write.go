@@ -50,9 +50,9 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	out, err := c.write(req, *m.Meta)
 	switch {
 	case err != nil:
-		// Return needsStorage even though the write failed. The effect determines the Light
-		// flag of the request's cached result, which is replicated state. All other releases
-		// leave that flag unset for a failed write, so this one must too.
+		// Return needsStorage even though the write failed. The returned value determines the Light flag of the
+		// request's cached result, and that flag must be the same on all replicas. All other releases leave the flag
+		// unset for a failed write, and needsStorage does the same.
 		return cib.Result{}, needsStorage, err
 	case c.root == old:
 		return out.Result, c.effectWithoutChange(m.Req), nil
@@ -94,9 +94,9 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 // uses an older protocol version without terms. The argument is the CIB version from before
 // the write.
 //
-// If this replica is alone and has no quorum, the write must not improve the document's rank.
-// The field then keeps the last CIB version that might have been written with quorum. In all
-// other cases, the method clears the field.
+// If this replica is alone and has no quorum, the write must not make the document more likely to win a merge. The
+// field then keeps the last CIB version that might have been written with quorum. In all other cases, the method clears
+// the field.
 func (c *Core) noteWriteWithoutTerms(before cib.Version) {
 	if len(c.members) == 1 && c.ring != nil && !c.ring.Quorate {
 		c.record.Inherited = c.record.inherited(before)
@@ -169,14 +169,14 @@ func carriesConfig(req *sentRequest) bool {
 		(bytes.Contains(req.Data, []byte("<configuration")) || bytes.Contains(req.Data, []byte("/cib/configuration")))
 }
 
-// searchesAllSections reports whether a request might match elements in any section of the
-// CIB. Such a request is acknowledged only after the disks have stored it, even if it has
-// changed only the status section. The client might have meant it to change the configuration
-// too. It would fail to do so in two cases: an earlier attempt has already made the change,
-// but is not on disk yet, or this replica lacks the element that the client meant.
+// searchesAllSections reports whether a request might match elements in any section of the CIB. Such a request is
+// acknowledged only after the disks have stored it, even if it has changed only the status section. The client might
+// have intended to change the configuration too. The configuration can stay unchanged for two reasons. An earlier
+// attempt might have made the change already, without it being on disk yet. Or this replica might lack the element that
+// the client wanted to change.
 //
-// The request gets no write number ([stamp]). With a stamp, a mere status change could make
-// this document win a merge against the configuration of an absent node.
+// A request that has changed only the status section gets no write number ([stamp]). With a stamp, a mere status change
+// could make this document win a merge against the configuration of an absent node.
 func searchesAllSections(req *sentRequest) bool {
 	switch {
 	case req.HeldOnly:
@@ -187,10 +187,10 @@ func searchesAllSections(req *sentRequest) bool {
 	return (req.Op == cib.OpDelete || req.Op == cib.OpDeleteAll) && !addressesStatus(req)
 }
 
-// effectOfRepetition returns the [effect] of a write that changed nothing but must still wait
-// for the disks. Such a write is normally assumed to repeat an earlier configuration change
-// (repeatsConfig). A dry run, a cib_sync request or a write to the status section cannot do
-// that, so it only has to wait (needsStorage).
+// effectOfRepetition returns the [effect] of a write that changed nothing but must still wait for the disks. Such a
+// write is normally assumed to repeat an earlier configuration change (repeatsConfig). A dry run, a cib_sync request or
+// a write to the status section cannot be such a repetition. For those requests, the result is needsStorage, which only
+// requires waiting for the disks.
 func effectOfRepetition(req *sentRequest) effect {
 	if req.DryRun || req.Op == cib.OpSync || addressesStatus(req) {
 		return needsStorage

@@ -25,8 +25,8 @@ const (
 	Over                  // the period has ended
 )
 
-// Date evaluates a date_expression. For a date_spec, the first field that does not match
-// the current time determines whether the result is [Early] or [Over].
+// Date evaluates a date_expression. For a date_spec, Date compares the fields with the current time one by one. The
+// first mismatch decides whether the result is [Early] or [Over].
 func Date(e *etree.Element, in *Input) Phase {
 	start, hasStart, ok1 := parseDateAttr(e, "start", in.Now)
 	end, hasEnd, ok2 := parseDateAttr(e, "end", in.Now)

@@ -91,10 +91,10 @@ func (p Precedence) NewSet(tag, name string, attrs ...string) *etree.Element {
 	return set
 }
 
-// Overridden checks whether a name-value pair would take effect in the attribute set that setID identifies. It
-// returns a warning if a set with higher precedence has a different value for the name. If the overriding set has
-// a rule, the warning says that the override applies only while the rule is true. Overridden returns "" if the
-// value is not overridden, or if the set that setID identifies has a rule of its own.
+// Overridden checks whether another attribute set would override a name-value pair. The argument setID identifies the
+// set that holds the pair. It returns a warning if a set with higher precedence has a different value for the name. If
+// the overriding set has a rule, the warning says that the override applies only while the rule is true. Overridden
+// returns "" if the value is not overridden, or if the set that setID identifies has a rule of its own.
 func (p Precedence) Overridden(setID, name, value string) string {
 	source, pair := p.Source(name)
 	at := slices.IndexFunc(p.sets, func(set *etree.Element) bool { return document.ID(set) == setID })

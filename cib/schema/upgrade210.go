@@ -107,8 +107,8 @@ var (
 )
 
 // hasObsoleteMeta210 reports whether any resource has an obsolete meta-attribute that the upgrade must translate.
-// Schema 3.0 accepts some of these attributes, but the cluster ignores them. If the attributes were not
-// translated, the upgrade would change the conditions under which the cluster moves the resource.
+// Schema 3.0 accepts some of these attributes, but the cluster ignores them. Without the translation, those attributes
+// would stop taking effect, and the cluster would move the resource under different conditions than before the upgrade.
 func hasObsoleteMeta210(root *etree.Element) bool {
 	for e := range document.All(document.Section(root, "resources"), "meta_attributes") {
 		for p := range document.Children(e, "nvpair") {
@@ -301,9 +301,9 @@ func addMissing(defaults *etree.Element, list []*etree.Element) {
 		}
 	}
 	if first == nil {
-		// The nvpairs to add were cluster properties in the old schema. As cluster properties, they had a lower
-		// precedence than the existing sets in this defaults section, all of which have rules. Give the new set
-		// the lowest score, so that the existing sets still take precedence.
+		// The nvpairs to add were cluster properties in the old schema. Every existing set in this defaults section has
+		// a rule, and used to take precedence over the cluster properties. Give the new set the lowest score, so that
+		// the existing sets still take precedence.
 		hasOthers := document.Child(defaults, "meta_attributes") != nil
 		first = document.Add(defaults, "meta_attributes", "id", prefix210+"-"+strings.ReplaceAll(defaults.Tag, "_", "-"))
 		if hasOthers {

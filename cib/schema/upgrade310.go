@@ -21,10 +21,9 @@ const prefix310 = "pcmk__3_10_upgrade-"
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// The copies field marks the elements that the upgrade has added, including the copies
-	// that temporarily replace id-ref references. At the end of the upgrade, each marked
-	// element that has the same ID as another element is replaced by an id-ref to that
-	// element.
+	// The copies field marks the elements that the upgrade has added, including the copies that temporarily replace
+	// id-ref references. At the end, the upgrade checks each marked element. If another element has the same ID, the
+	// marked element is replaced by an id-ref to that other element.
 	copies  map[*etree.Element]bool
 	changed bool
 }
@@ -437,7 +436,7 @@ func (u *upgrader310) restoreReferences() {
 	}
 }
 
-// ACLNote is the warning about ACLs that an upgrade can add to its notes. Unlike all other notes, this one matters
-// only if the upgraded CIB is stored.
+// ACLNote is an upgrade note that warns that the upgrade might have invalidated ACLs. Unlike all other notes, this one
+// matters only if the upgraded CIB is stored.
 const ACLNote = `WARNING: CIB syntax changes may invalidate ACLs that use "xpath". It is strongly recommended to run ` +
 	`"cibadmin --upgrade" and then examine the updated CIB carefully to ensure ACLs still match the desired intent.`

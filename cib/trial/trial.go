@@ -41,8 +41,9 @@ const (
 	nameDeadline = "unconfirmed-until"
 	nameSpan     = "unconfirmed-for"
 	nameEpoch    = "unconfirmed-epoch"
-	// nameTemporary is the name of the nvpair that marks a change as temporary. This nvpair is left out of the
-	// rollback record's digest, so that older releases compute the same digest and accept the record.
+	// nameTemporary is the name of the nvpair that marks a change as temporary. The digest of the rollback record does
+	// not cover this nvpair. Older releases do not know the nvpair, and would reject the record if they computed a
+	// different digest.
 	nameTemporary = "unconfirmed-temporary"
 	// The rollback data may contain old passwords. The name of its nvpair therefore starts
 	// with "passw", which makes tools mask the value.
@@ -100,9 +101,9 @@ func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*et
 	return next, nil
 }
 
-// BeginTemporary is like [Begin], but is for a temporary change that the client intends to revert itself. For
-// example, a client stops a resource in order to restart it. The automatic rollback is then only a safety net. The
-// administrator did not ask for that rollback, so it must not overwrite a later change. See [IsOvertaken].
+// BeginTemporary is like [Begin], but is for a temporary change that the client intends to revert itself. For example,
+// a client stops a resource in order to restart it. The automatic rollback is then only a safety net. Because the
+// administrator never asked for a rollback, the rollback must not overwrite any later change. See [IsOvertaken].
 func BeginTemporary(before, after *etree.Element, now time.Time, span time.Duration) (*etree.Element, error) {
 	next, err := Begin(before, after, now, span)
 	if err == nil {

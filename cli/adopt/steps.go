@@ -39,8 +39,8 @@ func (s step) run(ctx context.Context) error {
 	return remote.Each(s.nodes, func(_ int, node string) error { return s.do(ctx, node) })
 }
 
-// remainingNodes returns the nodes that a later run of the command must migrate. These nodes have not been
-// migrated yet, and the user has not selected them for this run.
+// remainingNodes returns the nodes that will still need to be migrated after this invocation of the command. These are
+// the unmigrated nodes that the user has not selected.
 func (j *job) remainingNodes() []string { return without(without(j.nodes, j.done), j.chosen) }
 
 func (j *job) plan() []step {
@@ -116,8 +116,8 @@ func (j *job) enableMaintenance(ctx context.Context, node string) error {
 }
 
 // awaitMaintenanceOnDisk waits until a node has written maintenance-mode=true to the CIB on its disk. Without that
-// setting, the old cluster stack would stop the services when the stack shuts down. In addition, the first node
-// that starts the new stack would fence all nodes on which the new stack is not running yet.
+// setting, the old cluster stack would stop the services when the stack shuts down. In addition, the first node to
+// start the new stack would fence every node that has not started the new stack yet.
 func (j *job) awaitMaintenanceOnDisk(ctx context.Context, node string) error {
 	return retryUntilSuccess(ctx, func() error {
 		s, err := j.readStoredCIB(ctx, node, cibFile)

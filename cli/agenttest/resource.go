@@ -120,10 +120,10 @@ func (t *testRun) callResource(ctx context.Context, s step, limit time.Duration)
 	return t.class.Run(ctx, req)
 }
 
-// findDuplicate looks for a running cluster resource that the agent test could interfere with.
-// It returns the resource's ID, or "" if there is no such resource. A resource qualifies if it
-// uses the agent under test and has any of the following in common with the test resource: its
-// name, all of its parameters, or the value of a parameter that must be unique.
+// findDuplicate looks for a running cluster resource that the agent test could interfere with. It returns the
+// resource's ID, or "" if there is no such resource. The resource must use the agent under test. It must also match the
+// test resource in one of three ways: the same name, the same value for every parameter, or the same value for a
+// parameter that must be unique.
 func (t *testRun) findDuplicate(ctx context.Context) (string, error) {
 	root, err := cibsource.Load(ctx, t.io)
 	if err != nil {

@@ -68,7 +68,10 @@ func TestChangeCanBeListedShownAndUndone(t *testing.T) {
 		want []string
 		not  string
 	}{
-		{"log", 0, []string{"0.4  Thu Dec 24 10:00:00 2026 on node1 by root with cibadmin\n    added primitive db\n0.3  ", "    primitive web type=web2 (was web)\n", "added primitive web"}, ""},
+		{"log", 0, []string{
+			"0.4  Thu Dec 24 10:00:00 2026 on node1 by root with cibadmin\n    added primitive db\n0.3  ",
+			"    primitive web type=web2 (was web)\n", "added primitive web",
+		}, ""},
 		{"log -n 1", 0, []string{"added primitive db"}, "web"},
 		{"log 0.3 --patch", 0, []string{`<change operation="modify"`}, "db"},
 		{"show 2", 0, []string{`type="web"/>`}, "db"},

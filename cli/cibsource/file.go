@@ -72,8 +72,8 @@ func openFile(sys *cli.IO, path, user string) (*file, error) {
 	if err != nil {
 		return nil, exit.Errorf(exit.DataErr, "%s: %w", path, err)
 	}
-	// If the file is the cib.xml in the CIB daemon's directory, it might lack the latest changes, which the daemon
-	// logs separately. Read those changes too, because they would otherwise be lost when the file is rewritten.
+	// The CIB daemon logs its latest changes separately before it writes them to cib.xml. If the file is the daemon's
+	// cib.xml, read the logged changes too. They would otherwise be lost when this tool rewrites the file.
 	if target, err := filepath.EvalSymlinks(path); err == nil && out.mode.IsRegular() && filepath.Base(target) == "cib.xml" {
 		if latest, err := disk.ReadLatest(filepath.Dir(target)); err == nil {
 			out.root = latest

@@ -53,9 +53,9 @@ func ReadLatest(ctx context.Context, store cib.Store, client string) (*etree.Ele
 	return root, nil
 }
 
-// Confirm sends an empty configuration change and waits for the cluster to acknowledge it. A command
-// calls Confirm if the CIB already has the requested state. That state may have been written without
-// quorum, and could be lost in a partition merge unless an acknowledged write follows it.
+// Confirm sends an empty configuration change and waits for the cluster to acknowledge it. A command calls Confirm if
+// the CIB already has the requested state. That state might have been written without quorum, in which case a partition
+// merge could discard it. Once the cluster has acknowledged a later write, the state is safe.
 //
 // The empty write is not part of [Sync], because read-only commands call Sync too. Any write makes the local CIB
 // appear newer. If Sync sent a write, a mere query could make an outdated CIB win a partition merge, and the other

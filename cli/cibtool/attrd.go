@@ -99,8 +99,8 @@ func shellQuote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`").Replace(s) + `"`
 }
 
-// waitUsage is the help text of --wait. By default, a tool waits until a majority of the nodes have the change, so
-// that the change survives even if all nodes outside that majority crash.
+// waitUsage is the help text of --wait. By default, a tool waits until a majority of the nodes have the change. The
+// change then survives a crash of all other nodes.
 const waitUsage = "How long to wait: no or local (until this node and a majority of the nodes have the change), or " +
 	"cluster (until all nodes have it)"
 

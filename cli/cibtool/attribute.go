@@ -186,10 +186,9 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 	if done, err := f.updateIfCurrent(ctx, io, store); done {
 		return err
 	}
-	// Bring the local copy of the CIB up to date, because the change is computed from that
-	// copy. An update needs the current ID of the nvpair. A deletion with --pattern needs the
-	// current list of attribute names. Deleting a cluster option needs that list too, because
-	// the option may be stored under a synonym.
+	// Bring the local copy of the CIB up to date, because the change is computed from that copy. An update needs the
+	// current ID of the nvpair. A deletion with --pattern needs the current list of attribute names. The deletion of a
+	// cluster option also needs the current names, because the option may be stored under a synonym.
 	if f.scope != "status" && (f.isUpdate() || f.remove && (f.pattern != "" || f.scope == "crm_config")) {
 		if err := cibsource.Sync(ctx, store, "crm_attribute"); err != nil {
 			return operationError("crm_attribute", err)

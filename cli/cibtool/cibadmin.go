@@ -171,7 +171,9 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 		NodePath: f.nodePath, Score: f.score, Force: f.force, User: f.user, Client: "cibadmin",
 	}
 	if f.access != "" {
-		req.User = "" // query as the caller, because showing the user's permissions needs the whole CIB
+		// Send the query as the caller, not as the user whose permissions are to be shown. The output needs the whole
+		// CIB, including the parts that are hidden from that user.
+		req.User = ""
 	}
 	return f.send(ctx, io, req)
 }
@@ -272,9 +274,9 @@ func noConnection(err error) error {
 	return err
 }
 
-// checkNodeKnown returns an error unless the given name is a node in the CIB or the name of this host. The check
-// is used for a request that the user has addressed to a particular node. The request need not be forwarded to
-// that node. All nodes have the same CIB, so the local node can answer.
+// checkNodeKnown returns an error unless the given name is a node in the CIB or the name of this host. It is called if
+// the user has addressed a request to a particular node. cibadmin only checks the name and does not forward the
+// request: all nodes have the same CIB, so the local node can answer.
 func checkNodeKnown(ctx context.Context, store cib.Store, name string) error {
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 )
 
 // withoutClusterState prepares a complete CIB for merging into the live CIB. It removes the status section and the
-// runtime attributes of the root element, such as dc-uuid. The input is normally an edited dump, so the status in
-// it is outdated. Merging the outdated status could make a running resource appear stopped, or could grant a
-// revoked ticket again.
+// runtime attributes of the root element, such as dc-uuid. The input is normally an edited dump, so the status in it is
+// outdated. If the outdated status were merged, a running resource might appear stopped, or a revoked ticket might be
+// granted again.
 //
 // The input is returned unchanged if it is not a complete CIB, or if the user selected the status section with
 // --scope.

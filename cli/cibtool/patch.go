@@ -24,7 +24,9 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 		return data, nil //nolint:nilerr // let the CIB report what is wrong with the patchset
 	}
 	var root *etree.Element
-	if onlyChangesNodeStates(diff) { // node state changes must work on a full disk, where ReadLatest fails
+	// Do not use ReadLatest for a patchset that changes only node states. ReadLatest fails if the disk is full, but
+	// such a patchset must still work.
+	if onlyChangesNodeStates(diff) {
 		root, err = cibsource.Read(ctx, store)
 	} else {
 		root, err = cibsource.ReadLatest(ctx, store, "cibadmin")
@@ -68,11 +70,10 @@ func keepsEpochDespiteChange(diff *etree.Element) bool {
 	return false
 }
 
-// deletesMore reports whether a patchset that was converted to the native format deletes
-// something that the original patchset does not delete. That happens if the conversion
-// expresses a change by deleting an element and creating it again. The new element is built
-// from a copy of the CIB that the tool read earlier, so the converted patchset would overwrite
-// any concurrent change to that element.
+// deletesMore reports whether the conversion of a patchset to the native format has added a deletion. That happens if
+// the conversion expresses a change by deleting an element and creating it again. The conversion builds the new element
+// from an earlier copy of the CIB. The converted patchset would therefore overwrite any concurrent change to that
+// element.
 func deletesMore(converted, original *etree.Element) bool {
 	asked := map[string]bool{}
 	for change := range document.Children(original, "change") {

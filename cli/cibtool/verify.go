@@ -180,8 +180,8 @@ func (f *verifyFlags) semanticProblems(root *etree.Element, lines document.Lines
 // likelyMistakes lists settings that are valid but probably unintended. Pacemaker's crm_verify accepts
 // such settings, so they do not affect the exit code.
 //
-// If crm_verify runs with -p, -VVV or XML output, likelyMistakes omits the settings that could be deliberate.
-// Cluster shells call crm_verify with these options, and the shells treat every line of output as a problem.
+// If crm_verify runs with -p, -VVV or XML output, likelyMistakes omits the settings that could be deliberate. The
+// reason is that cluster shells such as crmsh use these options, and treat every line of output as a problem.
 func (f *verifyFlags) likelyMistakes(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []string {
 	hints := advice.Check(root, lines, time.Now())
 	if f.pipe || f.verbose > 2 || f.as == string(output.XML) {

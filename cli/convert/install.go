@@ -30,9 +30,9 @@ import (
 // cibTimeout limits the time to load the CIB into a running cluster.
 const cibTimeout = time.Minute
 
-// checksumFile returns a file that lists the checksums of the heartbeat or cman configuration files. The returned
-// file is readable only by root. It includes the checksum of heartbeat's authkeys file, from which an attacker
-// could find the secret by brute force.
+// checksumFile returns a file that lists the checksums of the heartbeat or cman configuration files. Only root may read
+// the returned file, because it includes the checksum of heartbeat's authkeys file. An attacker could use that checksum
+// to find the secret by brute force.
 func (c *conversion) checksumFile() file {
 	var sums []byte
 	for _, name := range []string{"ha.cf", "authkeys", "haresources", "cluster.conf"} {
@@ -130,14 +130,14 @@ func (c *conversion) installStopped(files []file, root *etree.Element) error {
 // setVersion chooses the version of a converted CIB that is about to be installed on a stopped
 // node.
 //
-// A new CIB normally keeps its low initial version. When the node joins a running cluster, the
-// cluster's CIB therefore replaces the new CIB.
+// A new CIB normally keeps its low initial version. If the node joins a running cluster, the cluster's CIB then has the
+// higher version and replaces the new CIB.
 //
-// If an administrator runs the conversion on a node that already has a CIB, the new CIB takes
-// over the admin_epoch of the old CIB. If the heartbeat or cman files differ from the ones
-// that this node last converted, admin_epoch is also incremented. The new CIB then replaces
-// the other nodes' copies, however recent they are. Repeating a conversion does not increment
-// admin_epoch, so nodes that convert the same sequence of files end up with the same value.
+// If an administrator runs the conversion on a node that already has a CIB, the new CIB takes over the admin_epoch of
+// the old CIB. If the heartbeat or cman files differ from the ones that this node last converted, admin_epoch is also
+// incremented. The new CIB then replaces the other nodes' copies, however recent they are. Converting the same files
+// again does not increment admin_epoch. Two nodes therefore get the same admin_epoch if they have converted the same
+// versions of the files, no matter how often.
 func (c *conversion) setVersion(root *etree.Element) {
 	old, err := disk.ReadLatest(c.io.Paths.CIBDir())
 	if c.atStart || err != nil {

@@ -55,9 +55,9 @@ func runBlackbox(ctx context.Context, io *cli.IO, args []string) int {
 	return printRecording(io, file, replay)
 }
 
-// requestDump asks messagingd to save its flight recording (its log of recent events) to a file. It returns the
-// file's path and an exit code. If the daemon is not running, requestDump returns its last argument instead, which
-// is the path of the most recently saved recording.
+// requestDump asks messagingd to save its flight recording (its log of recent events) to a file. It returns the file's
+// path and an exit code. The last argument is the path of the most recently saved recording. If the daemon is not
+// running, requestDump returns that path.
 func requestDump(ctx context.Context, io *cli.IO, newest string) (file string, code int) {
 	bus, _, err := dial(ctx, io)
 	if err != nil {

@@ -259,9 +259,8 @@ func (c *cfgtool) reload(ctx context.Context) int {
 	return exitOK
 }
 
-// separatesNodes reports whether a change to corosync.conf could split the cluster, because
-// the nodes that have applied the change could no longer reach the nodes that have not. The
-// argument has the form "KEY: OLD → NEW".
+// separatesNodes reports whether a change to corosync.conf could split the cluster. That is the case if a node with the
+// new setting cannot communicate with a node that has the old setting. The argument has the form "KEY: OLD → NEW".
 func separatesNodes(change string) bool {
 	key, _, _ := strings.Cut(change, ":")
 	return key == "totem.cluster_name" || key == "totem.ip_version" || strings.HasSuffix(key, ".mcastport")

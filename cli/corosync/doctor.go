@@ -73,9 +73,9 @@ func (k cmapKeys) timeText(key string) string {
 	return time.UnixMilli(k.millis(key).Milliseconds()).Format(time.DateTime)
 }
 
-// longestDelay finds the longest delay among the cmap keys PREFIX0.delay, PREFIX1.delay and so on. It returns the
-// start of that key's name and the delay. For example, if PREFIX1.delay has the highest value, the first result is
-// "PREFIX1.".
+// longestDelay finds the longest delay among the cmap keys PREFIX0.delay, PREFIX1.delay and so on. It returns that
+// key's name without the final "delay", and the delay itself. For example, if PREFIX1.delay has the highest value, the
+// first result is "PREFIX1.".
 func (k cmapKeys) longestDelay(prefix string) (found string, delay time.Duration) {
 	for i := 0; k[fmt.Sprintf("%s%d.delay", prefix, i)] != ""; i++ {
 		key := fmt.Sprintf("%s%d.", prefix, i)

@@ -29,8 +29,14 @@ func TestDoctorRecommendsTokenTimeout(t *testing.T) {
 		},
 		// To get a timeout of 2000 ms, the tool must recommend totem.token=1900, because the cluster's third node
 		// adds 100 ms to the configured value. In this test case, corosync.conf does not set totem.token.
-		{"a late token", cmapKeys{"stats.token_gap.worst.delay": "1000.000000"}, []string{"too short: at least 2000 ms", "Set totem.token to 1900 "}, "sufficient"},
-		{"a value in the file", cmapKeys{"stats.token_gap.worst.delay": "1000.000000", "totem.token": "700"}, []string{"Set totem.token to 1800 "}, "sufficient"},
+		{
+			"a late token", cmapKeys{"stats.token_gap.worst.delay": "1000.000000"},
+			[]string{"too short: at least 2000 ms", "Set totem.token to 1900 "}, "sufficient",
+		},
+		{
+			"a value in the file", cmapKeys{"stats.token_gap.worst.delay": "1000.000000", "totem.token": "700"},
+			[]string{"Set totem.token to 1800 "}, "sufficient",
+		},
 		{
 			"a pause of this node that its ring did not survive",
 			cmapKeys{"stats.token_gap.worst.delay": "200.000000", "stats.schedmiss.0.delay": "900.000000", "stats.schedmiss.1.delay": "3000.000000"},
@@ -53,7 +59,8 @@ func TestDoctorRecommendsTokenTimeout(t *testing.T) {
 }
 
 func TestDoctorListsNodesUnreachableByMulticast(t *testing.T) {
-	if got := multicastAdvice(cmapKeys{unreachedKey: "node3 (link 0, 239.192.0.1:5405)"}); !strings.Contains(got, "does not reach node3 (link 0, 239.192.0.1:5405)\n") {
+	if got := multicastAdvice(cmapKeys{unreachedKey: "node3 (link 0, 239.192.0.1:5405)"}); !strings.Contains(got,
+		"does not reach node3 (link 0, 239.192.0.1:5405)\n") {
 		t.Error(got)
 	}
 }
@@ -69,7 +76,8 @@ func TestDoctorReadsStatisticsFromRunningDaemon(t *testing.T) {
 	if !want.MatchString(out) || errs != "" || code != 0 {
 		t.Errorf("exit %d\n%s%s", code, out, errs)
 	}
-	if out, errs, code := run(t, t.TempDir(), "doctor"); code != 102 || out != "" || !strings.HasPrefix(errs, "quorate doctor: messagingd does not answer (start it: ") {
+	if out, errs, code := run(t, t.TempDir(), "doctor"); code != 102 || out != "" ||
+		!strings.HasPrefix(errs, "quorate doctor: messagingd does not answer (start it: ") {
 		t.Errorf("without a daemon: exit %d\n%s%s", code, out, errs)
 	}
 }

@@ -61,7 +61,8 @@ func TestReloadReportsErrorsAndSettingsThatNeedRestart(t *testing.T) {
 	wantOut := "Reloading corosync.conf...\n" +
 		"ERROR from reload: node 2: parser error: /etc/corosync/corosync.conf:14: Missing closing brace - see syslog for more information\n" +
 		"ERROR from reload: node 2: parser error: /etc/corosync/corosync.conf:20: x - see syslog for more information\n"
-	wantErrs := "Nothing was changed on any node: fix corosync.conf, then reload again (node 2: parser error: /etc/corosync/corosync.conf:14: Missing closing brace)\n"
+	wantErrs := "Nothing was changed on any node: fix corosync.conf, then reload again " +
+		"(node 2: parser error: /etc/corosync/corosync.conf:14: Missing closing brace)\n"
 	if out != wantOut || errs != wantErrs || code != 1 {
 		t.Errorf("exit %d\n%s%s", code, out, errs)
 	}

@@ -111,8 +111,12 @@ Membership information
 	out, _ = runCommandLine(t, root, "corosync-qdevice-tool -sv")
 	for _, line := range []string{
 		"HB interval:\t\t10000ms\n", "Heuristics:\t\tEnabled\nRing ID:\t\t1.", "Quorate:\t\tYes\nQuorum node list:\n    0\tNode ID = 1, State = member\n",
-		"Expected votes:\t\t3\nLast poll call:\t\t2026-11-20T15:00:00 (cast vote)\n", "Connect timeout:\t8000ms\nHB interval:\t\t2000ms\nVQ vote timer interval:\t5000ms\nTLS:\t\t\tSupported\n",
-		"KAP Tie-breaker:\tEnabled\nPoll timer running:\tYes (cast vote)\nState:", "Heuristics result:\tPass (regular: Undefined, membership: Pass)\nTLS active:\t\tYes (client certificate sent)\nConnected since:\t2026-11-20T14:00:00\nEcho reply received:\t2026-11-20T15:00:01\n",
+		"Expected votes:\t\t3\nLast poll call:\t\t2026-11-20T15:00:00 (cast vote)\n",
+		"Connect timeout:\t8000ms\nHB interval:\t\t2000ms\nVQ vote timer interval:\t5000ms\nTLS:\t\t\tSupported\n",
+		"KAP Tie-breaker:\tEnabled\nPoll timer running:\tYes (cast vote)\nState:",
+		"Heuristics result:\tPass (regular: Undefined, membership: Pass)\n" +
+			"TLS active:\t\tYes (client certificate sent)\n" +
+			"Connected since:\t2026-11-20T14:00:00\nEcho reply received:\t2026-11-20T15:00:01\n",
 	} {
 		if !strings.Contains(out, line) {
 			t.Errorf("%q is not in %s", line, out)
@@ -181,7 +185,8 @@ func TestCertificateSetupWorksAsInCorosync(t *testing.T) {
 	run(server, "corosync-qnetd-certutil -i", "Creating new CA\nQNetd CA certificate is exported as "+cert.ServerDir+"/qnetd-cacert.crt\n", 0)
 	run(one, "corosync-qdevice-net-certutil -i -c "+carry(server, cert.ServerDir+"/qnetd-cacert.crt", one), "Importing CA\n", 0)
 	run(one, "corosync-qdevice-net-certutil -r", "You have to specify cluster name\n", 2)
-	run(one, "corosync-qdevice-net-certutil -r -n debian", "Creating new certificate request\nCertificate request stored in "+cert.NodeDir+"/qdevice-net-node.crq\n", 0)
+	run(one, "corosync-qdevice-net-certutil -r -n debian",
+		"Creating new certificate request\nCertificate request stored in "+cert.NodeDir+"/qdevice-net-node.crq\n", 0)
 	run(server, "corosync-qnetd-certutil -s -n debian -c "+carry(one, cert.NodeDir+"/qdevice-net-node.crq", server),
 		"Signing cluster certificate\nCertificate stored in "+cert.ServerDir+"/cluster-debian.crt\n", 0)
 	run(one, "corosync-qdevice-net-certutil -M -c "+carry(server, cert.ServerDir+"/cluster-debian.crt", one),
@@ -197,10 +202,12 @@ func TestCertificateSetupWorksAsInCorosync(t *testing.T) {
 	if out, code := runCommandLine(t, server, "corosync-qnetd-certutil -i"); code != 1 || !strings.HasPrefix(out, "Certificate database already exists.") {
 		t.Errorf("twice: exit %d: %s", code, out)
 	}
-	if out, code := runCommandLine(t, one, "corosync-qdevice-tool -s"); code != exitNoDaemon || !strings.HasPrefix(out, "corosync-qdevice-tool: Can't connect to QDevice socket (is QDevice running?): ") {
+	if out, code := runCommandLine(t, one, "corosync-qdevice-tool -s"); code != exitNoDaemon ||
+		!strings.HasPrefix(out, "corosync-qdevice-tool: Can't connect to QDevice socket (is QDevice running?): ") {
 		t.Errorf("no daemon: exit %d: %s", code, out)
 	}
-	if out, code := runCommandLine(t, one, "corosync-qnetd-tool -l"); code != exitNoDaemon || out != "corosync-qnetd-tool: Can't connect to qnetd socket (is QNetd running?): No such file or directory\n" {
+	if out, code := runCommandLine(t, one, "corosync-qnetd-tool -l"); code != exitNoDaemon ||
+		out != "corosync-qnetd-tool: Can't connect to qnetd socket (is QNetd running?): No such file or directory\n" {
 		t.Errorf("no server: exit %d: %s", code, out)
 	}
 }
@@ -239,11 +246,14 @@ func TestCertutilQuickStartUsesPrivateDirectories(t *testing.T) {
 		"scp root@arbiter:" + serverDir + "/qnetd-cacert.crt HERE/qnetd-cacert.crt", "scp HERE/qnetd-cacert.crt root@two:/tmp/room.two/qnetd-cacert.crt",
 		"ssh root@two corosync-qdevice-net-certutil -i -c /tmp/room.two/qnetd-cacert.crt",
 		"ssh root@one corosync-qdevice-net-certutil -r -n '$(true)'",
-		"scp root@one:" + nodeDir + "/qdevice-net-node.crq HERE/qdevice-net-node.crq", "scp HERE/qdevice-net-node.crq root@arbiter:/tmp/room.arbiter/qdevice-net-node.crq",
-		"ssh root@arbiter corosync-qnetd-certutil -s -c /tmp/room.arbiter/qdevice-net-node.crq -n '$(true)' && cp '" + serverDir + "/cluster-$(true).crt' /tmp/room.arbiter/cluster.crt",
+		"scp root@one:" + nodeDir + "/qdevice-net-node.crq HERE/qdevice-net-node.crq",
+		"scp HERE/qdevice-net-node.crq root@arbiter:/tmp/room.arbiter/qdevice-net-node.crq",
+		"ssh root@arbiter corosync-qnetd-certutil -s -c /tmp/room.arbiter/qdevice-net-node.crq -n '$(true)' " +
+			"&& cp '" + serverDir + "/cluster-$(true).crt' /tmp/room.arbiter/cluster.crt",
 		"scp root@arbiter:/tmp/room.arbiter/cluster.crt HERE/cluster.crt", "scp HERE/cluster.crt root@one:/tmp/room.one/cluster.crt",
 		"ssh root@one corosync-qdevice-net-certutil -M -c /tmp/room.one/cluster.crt",
-		"scp root@one:" + nodeDir + "/qdevice-net-node.p12 HERE/qdevice-net-node.p12", "scp HERE/qdevice-net-node.p12 root@two:" + nodeDir + "/qdevice-net-node.p12",
+		"scp root@one:" + nodeDir + "/qdevice-net-node.p12 HERE/qdevice-net-node.p12",
+		"scp HERE/qdevice-net-node.p12 root@two:" + nodeDir + "/qdevice-net-node.p12",
 		"ssh root@two corosync-qdevice-net-certutil -m -c " + nodeDir + "/qdevice-net-node.p12",
 		"ssh root@arbiter rm -r /tmp/room.arbiter", "ssh root@one rm -r /tmp/room.one", "ssh root@two rm -r /tmp/room.two",
 	}

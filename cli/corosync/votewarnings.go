@@ -10,9 +10,9 @@ import (
 )
 
 // warnOfLowExpectedVotes prints a warning if a change of the expected votes (option -e) could allow two quorate
-// partitions. This risk exists in two cases. In the first, the user lowered the value while some nodes were
-// absent. In the second, this partition had no quorum, and the new value might have given it quorum. The argument
-// is the quorum state before the change.
+// partitions. This risk exists in two cases. In the first, the user lowered the value while some nodes were absent. In
+// the second, the new value might have given quorum to a partition that had none. The argument is the quorum state
+// before the change.
 func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 	isAbsent := func(n messaging.Node) bool { return !n.Member }
 	lowered := q.expected < before.ExpectedVotes

@@ -57,8 +57,8 @@ func checkDocument(root *etree.Element) findings {
 	for _, w := range wrong {
 		switch {
 		case strings.Contains(w, " is duplicate of "), strings.HasSuffix(w, " cannot be recurring"):
-			// A duplicate or wrongly recurring operation is only a warning, because the
-			// resource can still run without that operation.
+			// Report a duplicate operation only as a warning, and likewise an operation that has an interval but cannot
+			// be recurring. The resource can still run without such an operation.
 			f.warnings = append(f.warnings, w)
 		case !slices.Contains(f.errors, w):
 			f.errors = append(f.errors, w)

@@ -42,10 +42,10 @@ type commitMode struct {
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
-	// When a script ends, the shell normally commits the pending changes automatically. Disable the automatic
-	// commit if this command has any option other than "force" and "replace". This must happen before the options
-	// are validated. Otherwise, after a mistyped --dry-run, this command would fail but the end of the script
-	// would still commit the changes.
+	// When a script ends, the shell normally commits the pending changes automatically. Disable the automatic commit if
+	// this command has any option other than "force" and "replace". Do this before validating the options. Otherwise a
+	// mistyped --dry-run would only make this command fail, and the shell would still commit the changes at the end of
+	// the script.
 	careful, _ := takeWord(args, "force", "--force", "replace", "--replace")
 	sh.session.noAutoCommit = len(careful) > 0 && sh.hasPendingChanges()
 	args, err := sh.checkArguments(&command{name: "commit", usage: commitUsage}, args)
@@ -88,9 +88,8 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// confirmEdits handles a commit if the user has run editing commands, but the commands left
-// the configuration unchanged. In that case it sends the cluster a write that contains no
-// changes. [cibsource.Confirm] explains why this empty write is needed.
+// confirmEdits handles a commit after editing commands that left the configuration unchanged. It sends the cluster a
+// write that contains no changes. [cibsource.Confirm] explains why this empty write is needed.
 //
 // confirmEdits returns false if the caller must do a real commit instead. A real commit is
 // needed if the session has changes, or if the user entered values that differ from the
@@ -278,8 +277,8 @@ func (sh *shell) sendChanges(ctx context.Context, now, next *etree.Element) erro
 		return errConcurrentChange
 	}
 	// The configuration is unchanged, so the patch was rejected only because a status update increased the CIB's
-	// version. Status updates are frequent on a busy cluster. Send the patch again, but this time require only the
-	// version of the configuration to match, and ignore the version of the status.
+	// version. Status updates are frequent on a busy cluster. Send the patch again with a weaker condition: the epochs
+	// must still match, but num_updates may differ.
 	patch.IgnoreStatusVersion(diff, newer)
 	if err := sh.sendPatch(ctx, diff); exit.Of(err) != exit.Old {
 		return err

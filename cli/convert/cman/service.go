@@ -177,8 +177,8 @@ func (c *converter) convertDependency(s *plan.Service, e *etree.Element, named m
 }
 
 // convertExclusive converts rgmanager's exclusive services, which must not share a node with any other service. It
-// gives each exclusive service a utilization equal to a node's whole capacity. A negative colocation would be
-// wrong, because it could force a service that is already running to leave its node.
+// gives each exclusive service a utilization equal to a node's whole capacity. A negative colocation would also keep
+// the services apart, but it could force a running service off its node to make room for another.
 func (c *converter) convertExclusive(elements []*etree.Element) {
 	for i, e := range elements {
 		if c.flag(e, "exclusive", false) {

@@ -36,9 +36,9 @@ type member struct {
 	independence int
 }
 
-// members returns the resources of a service in start order. Resources that are marked with __independent_subtree
-// are moved to the end of the list, because they must be able to restart without affecting the unmarked resources.
-// In a group, restarting one member also restarts all later members.
+// members returns the resources of a service in start order. Resources that are marked with __independent_subtree must
+// be able to restart without affecting the other resources. They are moved to the end of the list, because the list
+// becomes a group, and restarting a group member also restarts all later members.
 func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	walk := c.children
 	if e.Tag == "vm" {

@@ -17,7 +17,7 @@ const (
 	stickiness    = 1000 // multiplied by the number of resources in the service's group
 	handOverScore = "50000"
 	pingScore     = "100000"
-	maxPings      = 9 // the scores of 10 ping nodes would add up to INFINITY
+	maxPings      = 9 // with 10 ping nodes, the sum of their pingScore values would reach INFINITY
 )
 
 // hb_standby and hb_takeover move services by setting transient node attributes. Services that prefer
@@ -51,9 +51,9 @@ func (c *converter) failback() bool {
 // which is the node that haresources lists for it. The other is a rule that lets hb_standby and
 // hb_takeover move the service.
 //
-// The rule for hb_standby and hb_takeover only adds a positive score, which favors the node that receives the
-// services. The node that gives the services up gets no negative score. With a negative score, that node could not
-// run the services if its peer died.
+// The rule for hb_standby and hb_takeover only adds a positive score, which favors the node that receives the services.
+// The node that gives the services up gets no negative score. A negative score would keep that node from taking the
+// services back if its peer died.
 //
 // The rule tests a transient node attribute, so a handover lasts until a restart clears the attribute. With
 // automatic failback, the rule matches every node on which the attribute is not [Gives]. The handover then ends

@@ -30,7 +30,7 @@ type Plan struct {
 	Clones   []*Resource
 	Fences   []*Fence
 	Levels   []FenceLevel
-	Slots    int // each node's utilization capacity, of which a normal service uses 1; 0 means unlimited
+	Slots    int // Slots is the utilization capacity of each node, or 0 for no limit. A normal service uses one slot.
 	// The Existing field holds the old cluster's CIB, if it had one. That CIB is then used instead of
 	// a generated one.
 	Existing *etree.Element

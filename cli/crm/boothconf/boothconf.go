@@ -23,8 +23,8 @@ const (
 const (
 	minVoters = 3
 	// minLease is the shortest ticket lease that is allowed, and longLease is the shortest lease that works with
-	// booth's default retry settings. Both are in seconds. Booth requires all of its retries to fit into half a
-	// lease, so [Config.Text] configures faster retries if the lease is shorter than longLease.
+	// booth's default retry settings. Both are in seconds. Booth requires all of its retries to fit into half a lease,
+	// so a lease that is shorter than longLease needs faster retries. [Config.Text] configures them.
 	minLease, longLease = 20, 120
 )
 

@@ -70,9 +70,8 @@ func (c *Config) CatchUp(now *etree.Element) *Config {
 	return next
 }
 
-// addUnseenConflicts appends a conflict to the list for each edit that overwrites an unseen change. A change is
-// unseen if another client made it and [Config.CatchUp] then merged it into c, because CatchUp does not tell the
-// user.
+// addUnseenConflicts appends a conflict to the list for each edit that overwrites a change that the user has not seen.
+// Such changes come from other clients, and [Config.CatchUp] merges them into c without telling the user.
 func (c *Config) addUnseenConflicts(list []merge.Conflict) []merge.Conflict {
 	if c.seen == nil {
 		return list
@@ -131,9 +130,8 @@ func (c *Config) ConflictLine(conflict merge.Conflict, hide func(string) bool) s
 	if line := c.Line(conflict.Object, hide); line != "" || conflict.Gone {
 		return line
 	}
-	// The object in the conflict does not exist in c. The conflict might be about an option
-	// that c stores in a different set than the newer CIB does, so search c's sets for the
-	// option's name.
+	// The object in the conflict does not exist in c. The conflict might be about an option, and c might store that
+	// option in a different set than the newer CIB does. Search all of c's sets for the option's name.
 	for _, o := range c.Objects() {
 		if isOptions(o) && document.ChildWith(o.Element, "nvpair", "name", conflict.Name) != nil {
 			return c.Line(o.ID, hide)

@@ -93,10 +93,10 @@ func (c *Config) Context() *grammar.Context {
 	return ctx
 }
 
-// providerOf returns the OCF provider to use when the user gives only an agent's type. If the configuration
-// already uses ocf:heartbeat:TYPE, the result is "heartbeat", even if that agent is not installed on this machine.
-// This rule is needed because the shell omits "ocf:heartbeat:" when it prints a resource. Without the rule,
-// loading the printed text could switch the resource to another provider.
+// providerOf returns the OCF provider to use when the user gives only an agent's type. If the configuration already
+// uses ocf:heartbeat:TYPE, the result is "heartbeat", even if that agent is not installed on this machine. This rule is
+// needed because the shell omits "ocf:heartbeat:" when it prints a resource. If the user loads the printed text again,
+// the bare type must still mean ocf:heartbeat, even if another provider has an agent of that type.
 func (c *Config) providerOf(typ string) string {
 	const omitted = "heartbeat"
 	if c.provider == nil {
@@ -161,9 +161,9 @@ func (c *Config) Objects() []grammar.Object {
 	return out
 }
 
-// Sort sorts objects for display, by kind and then by ID. Option sets of the same kind, such as two rsc_defaults
-// sets, are an exception and keep their relative order. The order of these sets determines their precedence, and
-// loading the displayed text again must not change the precedence.
+// Sort sorts objects for display, by kind and then by ID. Option sets of the same kind, such as two rsc_defaults sets,
+// are an exception and keep their relative order. The order of these sets determines their precedence. If Sort
+// reordered them, saving the displayed text and loading it again would change the precedence.
 func Sort(list []grammar.Object) {
 	slices.SortStableFunc(list, func(a, b grammar.Object) int {
 		if a.Kind == b.Kind && isOptions(a) {

@@ -15,8 +15,8 @@ import (
 // can differ in one situation: the user defines a node in c, and before the commit that node joins the cluster for
 // the first time. The cluster then creates its own entry for the node, with its own ID.
 //
-// If the IDs are the same, a merge updates the cluster's entry for the node. If the IDs differed, the merge would
-// add a second entry. The DC would delete the second entry, and the attributes that the user set would be lost.
+// A merge matches nodes by ID, so with different IDs it would add a second entry for the node instead of updating the
+// cluster's entry. The DC would delete the second entry, and the attributes that the user set would be lost.
 func (c *Config) withNodeIDsOf(now *etree.Element) *Config {
 	own := c
 	for theirs := range document.Children(document.Section(now, "nodes"), "node") {

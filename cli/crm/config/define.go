@@ -327,10 +327,10 @@ func (c *Config) mergePairs(into, from *etree.Element) {
 	}
 }
 
-// nextNamed searches an attribute set for a child with the same tag and name as x, and returns nil if there is
-// none. If several children match, nextNamed prefers the first child that the caller has not merged yet. Repeated
-// calls therefore return children of the same name in order. This order ensures that saving a set and loading it
-// again changes nothing.
+// nextNamed searches an attribute set for a child with the same tag and name as x, and returns nil if there is none. If
+// several children match, nextNamed prefers the first child that the caller has not merged yet. Repeated calls
+// therefore return children of the same name in order. As a result, if a saved set is loaded again, each child is
+// merged into its own original, and nothing changes.
 func nextNamed(set, x *etree.Element, merged map[*etree.Element]bool) *etree.Element {
 	name := document.Get(x, "name")
 	for have := range document.Children(set, x.Tag) {

@@ -68,9 +68,13 @@ func (c *Config) resourcesOf(constraint grammar.Object) (ids []string) {
 	return ids
 }
 
-// isCopied reports whether one of the added constraints is a copy of the original constraint.
-// The argument covered lists the resources that the original applied to before the edit, and
-// covers lists those that it applies to now.
+// isCopied reports whether one of the added constraints is a copy of the original constraint. The argument "covered"
+// lists the resources that the original applied to before the edit. The argument "covers" lists the resources that it
+// applies to now.
+//
+// A constraint is copied for each resource that drops out of the original. isCopied recognizes such a copy in two ways.
+// Either the added constraint names that resource, or it has the ID that [Config.inheritConstraints] generates for that
+// resource. The ID identifies the copy even if the resource has since been renamed.
 //
 // An added constraint counts as a copy if it names a resource that the original no longer
 // applies to. It also counts if it has the ID that [Config.inheritConstraints] would give to
@@ -84,13 +88,12 @@ func isCopied(original grammar.Object, covered, covers []string, added []grammar
 	})
 }
 
-// resolveRedirectedConstraints reports a conflict for each constraint that both the user and
-// another client have changed, if either of them made the constraint refer to different
-// resources. It replaces the merged constraint with the user's version.
+// resolveRedirectedConstraints handles the constraints that both the user and another client have changed. If either
+// side has made such a constraint refer to different resources, the method reports a conflict. The method then replaces
+// the merged constraint with the user's version.
 //
-// Combining the two versions would be unsafe. The result could be a constraint that neither
-// side intended. The result could also disagree with the copies of the constraint that the
-// members of a deleted group have inherited.
+// Combining the two versions would be unsafe. The result could be a constraint that neither side intended. Also,
+// deleting a group copies its constraints to its members, and the combined version could contradict those copies.
 func (c *Config) resolveRedirectedConstraints(merged *Config) (conflicts []merge.Conflict) {
 	before, theirs := View(c.base), Between(c.base, merged.base)
 	byUser, byOthers := c.redirectedConstraints(), theirs.redirectedConstraints()
@@ -118,8 +121,8 @@ func (c *Config) resolveRedirectedConstraints(merged *Config) (conflicts []merge
 // a group copies the group's constraints to its members. A later change to the original
 // constraint has no effect on these replacements.
 //
-// A constraint is included if two conditions hold. The constraint was deleted or now applies
-// to different resources, and a constraint of the same kind was added.
+// A constraint is included if two conditions hold. First, the edits have deleted the constraint or made it apply to
+// different resources. Second, the edits have added a constraint of the same kind.
 func (c *Config) SupersededConstraints() (ids []string) {
 	added, redirected := c.addedConstraints(), c.redirectedConstraints()
 	for _, e := range View(c.base).section("constraints", false).ChildElements() {
@@ -131,9 +134,8 @@ func (c *Config) SupersededConstraints() (ids []string) {
 	return ids
 }
 
-// restoreOverriddenValues finds the values that the user has set but that are overridden in
-// the merged configuration. It makes each of these values take effect again, and reports a
-// conflict for it.
+// restoreOverriddenValues finds the user's settings that have no effect in the merged configuration because another
+// setting overrides them. It makes each of the user's values take effect again, and reports a conflict for it.
 //
 // A merge can override a value in two ways. First, the newer CIB might set the same name in
 // another attribute set, because each tool chooses its own IDs for new sets. Second, the newer

@@ -65,10 +65,9 @@ func (c *Config) inheritTags(from string, members []string) {
 	}
 }
 
-// noteLostRestrictions reports the restrictions that resources lose when they leave a group or
-// clone. It adds a note for each meta attribute of the group or clone that kept those resources
-// stopped, unpromoted or unmanaged. Former members do not inherit these attributes, so the
-// cluster may now start, promote or manage them.
+// noteLostRestrictions warns the user that resources are about to lose restrictions by leaving a group or clone. It
+// adds a note for each meta attribute of the group or clone that kept those resources stopped, unpromoted or unmanaged.
+// Former members do not inherit these attributes, so the cluster may now start, promote or manage them.
 func (c *Config) noteLostRestrictions(parent *etree.Element, members []string) {
 	for _, option := range []struct {
 		name      string

@@ -111,9 +111,9 @@ func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) er
 			c.invalidate()
 			return err
 		}
-		// If this object is a constraint, adding a group earlier in this loop might have deleted the constraint as
-		// a side effect. The constraint has just been added again, so remove any note that tells the user about
-		// the deletion.
+		// Adding a group can delete a constraint as a side effect, and leaves a note that tells the user about the
+		// deletion. If the current object is such a constraint, the constraint has just been added again, so remove the
+		// note.
 		c.notes = slices.DeleteFunc(c.notes, func(text string) bool { return text == danglingNote(o) })
 	}
 	c.markRemoteNodes()
@@ -288,10 +288,10 @@ func (c *Config) flatten(list []grammar.Object, edited bool) []grammar.Object {
 	return out
 }
 
-// Replace deletes all objects except the nodes, and then adds the listed objects. A resource or constraint that
-// existed before keeps its relative position in the CIB, because the scheduler uses this order to break ties. The
-// order of the list is not used for these objects, because the list might come from a saved file, which is sorted
-// by ID.
+// Replace deletes all objects except the nodes, and then adds the listed objects. A resource or constraint that existed
+// before keeps its relative position in the CIB, because the scheduler uses this order to break ties. The order of the
+// list is ignored for these objects. The list might come from a saved file, and such a file is sorted by ID instead of
+// having the CIB's order.
 func (c *Config) Replace(list []grammar.Object) error {
 	before := document.Clone(c.root)
 	c.Erase(false)
@@ -329,7 +329,8 @@ func restoreOrder(section, old *etree.Element) {
 // new definition does not, Push replaces the whole set.
 //
 // By default, Push keeps nodes that are missing from the list. It deletes them only if the last argument is true.
-// Deleting a node is rarely useful, because the cluster would add the node again, without the node's attributes.
+// Deleting a node is rarely useful: the cluster adds the node again, so the only effect is that the node loses its
+// attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
@@ -399,10 +400,10 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 // list holds the objects before the edit, and the second holds them afterward. Objects that are
 // missing from the second list are deleted.
 //
-// For each object that was shown in the editor, the object's first definition in the edited list replaces the
-// object. All other definitions in the edited list are treated like commands typed at the prompt. If such a
-// definition names an existing node or set of options, it is merged into that object. If it names an existing
-// object of any other kind, Exchange returns an error.
+// Each object that was shown in the editor is replaced by its first definition in the edited list. All other
+// definitions in the edited list are treated like commands typed at the prompt. If such a definition names an existing
+// node or set of options, it is merged into that object. If it names an existing object of any other kind, Exchange
+// returns an error.
 func (c *Config) Exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
 	old, list = c.withMembersShownAsXML(old), c.flatten(list, true)

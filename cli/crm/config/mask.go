@@ -47,10 +47,10 @@ func (c *Config) unmask(o grammar.Object) error {
 			ambiguous[nv] = source
 		}
 	}
-	// If a masked value matched several existing settings, the loop above chose one setting by position. Accept
-	// that choice only if the attribute set around the masked value is identical to the attribute set around the
-	// chosen setting. If the two sets differ, the user might have reordered the sets, and choosing by position
-	// would then swap their secrets.
+	// If a masked value matched several existing settings, the loop above chose one setting by position. That choice is
+	// wrong if the user has reordered the attribute sets, and the sets would then get each other's secrets. Therefore
+	// accept the choice only if two sets are identical: the set that holds the masked value, and the set that holds the
+	// chosen setting.
 	for _, nv := range typed {
 		if source := ambiguous[nv]; source != nil && !equalIgnoringIDs(source.Parent(), nv.Parent()) {
 			return maskError(o, nv)

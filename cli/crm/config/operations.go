@@ -56,9 +56,9 @@ func withSameKey(list []*etree.Element, op *etree.Element) []*etree.Element {
 // operations. To preserve them, adoptOperations copies them into the primitive. It returns the primitive's
 // <operations> element.
 //
-// An operation of a template is copied only if op would override it. In contrast, if the <operations> element has
-// an id-ref, all the referenced operations are copied and the id-ref is removed. The id-ref must be removed
-// because the scheduler ignores the children of an element that has an id-ref.
+// adoptOperations copies an operation from a template only if op would override that operation. In contrast, if the
+// <operations> element has an id-ref, all the referenced operations are copied and the id-ref is removed. The id-ref
+// must be removed because the scheduler ignores the children of an element that has an id-ref.
 func (c *Config) adoptOperations(rsc, op *etree.Element) *etree.Element {
 	listed := c.listedOperations(rsc)
 	ops := document.Child(rsc, "operations")
