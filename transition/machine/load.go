@@ -23,9 +23,9 @@ func newLoad(opts transition.Options) nodeLoad {
 	}
 }
 
-// canStart reports whether an action can start without exceeding a node's limits. A migration counts against the
-// limits of both its source node and its target node. The limits do not apply to cluster events such as fencing,
-// so they never make a fencing wait for a resource action.
+// canStart reports whether an action can start without exceeding a node's limits. A migration counts against the limits
+// of both its source node and its target node. The limits apply only to resource actions. Other actions, such as
+// fencing, therefore never have to wait for a free slot on a node.
 func (l *nodeLoad) canStart(a *graph.Action) bool {
 	if a.Kind != graph.RscOp {
 		return true

@@ -41,9 +41,9 @@ type synapse struct {
 	waiting int // number of inputs that have not completed
 	open    int // number of its own actions that have not completed
 	state   synState
-	// afterFailure is set if one of the synapse's inputs has failed, directly or indirectly. A
-	// synapse with infinite priority fires even if its own inputs have failed, and its actions
-	// then count as indirect failures.
+	// afterFailure is set if one of the synapse's inputs has failed, directly or indirectly. An input has failed
+	// indirectly if the synapse of that input has afterFailure set. This can happen because a synapse with infinite
+	// priority fires even after its own inputs have failed.
 	afterFailure bool
 }
 
@@ -302,10 +302,10 @@ func (m *Machine) finish(a *action, failed bool) {
 	m.notifyDependents(a)
 }
 
-// notifyDependents updates the synapses that are waiting for a finished action. If the action
-// failed, only synapses with infinite priority can proceed, and they pass the failure on to
-// their own dependents. If the failure were not passed on, a clone's "running" pseudo action
-// could signal that the clone has started, even though the start failed.
+// notifyDependents updates the synapses that are waiting for a finished action. If the action failed, only synapses
+// with infinite priority can proceed. Their actions are then treated as failed too, so the failure reaches the synapses
+// that depend on those actions. For example, the "running" pseudo action of a clone must not signal that the clone has
+// started after the start has failed.
 func (m *Machine) notifyDependents(a *action) {
 	failed := a.failed || a.syn.afterFailure
 	for _, dep := range m.dependents[a.src.ID] {
@@ -349,9 +349,9 @@ func (m *Machine) fireReady(now time.Duration, out *Output) bool {
 	return again
 }
 
-// isBatchFull reports whether the number of actions in flight has reached batch-limit. An attempt to connect to a
-// remote node does not count toward the limit, because the attempt only waits for that node. If the remote node is
-// dead, such attempts repeat endlessly, and counting them would starve other actions.
+// isBatchFull reports whether the number of actions in flight has reached batch-limit. Attempts to connect to a remote
+// node are not included in that number, because such an attempt only waits for the remote node. If the remote node is
+// dead, the attempts repeat endlessly. They would then use up the limit and starve other actions.
 func (m *Machine) isBatchFull() bool {
 	return m.opts.BatchLimit > 0 && m.pending-m.load.connecting >= m.opts.BatchLimit
 }
@@ -410,7 +410,9 @@ func (m *Machine) timeout(a *graph.Action) (time.Duration, bool) {
 		return 0, false
 	}
 	wait := millis(a.Attr("CRM_meta_timeout"))
-	if a.Operation != "cancel" { // A cancellation has the attributes of its monitor, but is not delayed.
+	// Do not add the start delay to a cancellation. A cancel action has the same attributes as the monitor that it
+	// cancels, but it is not delayed.
+	if a.Operation != "cancel" {
 		wait += millis(a.Attr("CRM_meta_start_delay"))
 	}
 	return wait + m.delay, true

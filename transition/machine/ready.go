@@ -10,15 +10,14 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A limitGroup identifies a set of synapses that are subject to the same concurrency limits.
-// If a limit keeps the first synapse of a group from firing, the machine can skip the rest of
-// the group. The cost of handling an action result therefore does not grow with the number of
-// probes that are waiting to fire.
+// A limitGroup identifies a set of synapses that are subject to the same concurrency limits. If a limit keeps the first
+// synapse of a group from firing, the machine can skip the rest of the group. As a result, the machine handles each
+// action result quickly, no matter how many probes are waiting to fire.
 type limitGroup struct {
 	kind     graph.Kind
 	node     string // the node whose limit applies
 	priority int
-	uniqueID int // a unique nonzero number if the synapse shares its limits with no other
+	uniqueID int // nonzero and unique if the synapse is the only member of its group
 }
 
 func limitGroupOf(s *graph.Synapse, order int) limitGroup {

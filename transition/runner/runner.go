@@ -114,9 +114,9 @@ type run struct {
 	began    time.Duration
 	fired    map[int]time.Duration // when each action was fired; owned by the loop goroutine
 
-	// The channel "wake" is signaled when steps are added to the queue from which [transition.Run.Next] reads. The
-	// size of the graph limits the length of that queue, because each action fires once and times out at most
-	// once.
+	// The channel "wake" is signaled when steps are added to the queue from which [transition.Run.Next] reads. That
+	// queue needs no limit of its own. Each action of the graph adds at most two steps: one when the action fires, and
+	// one if it times out.
 	wake  chan struct{}
 	mu    sync.Mutex
 	steps []transition.Step // guarded by mu
