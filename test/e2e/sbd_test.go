@@ -162,9 +162,13 @@ func TestDebianSBDStartsAndStopsWithCluster(t *testing.T) {
 	for _, unit := range []string{"quorate.target", "corosync"} {
 		c.run(one, "systemctl", "stop", unit)
 		c.awaitLine(one, "systemctl is-active sbd", "inactive")
-		c.run(one, "sh", "-xc", "[ $(systemctl show -P InactiveEnterTimestampMonotonic quorate-lrmd) -le $(systemctl show -P ActiveExitTimestampMonotonic sbd) ]")
+		c.run(one, "sh", "-xc",
+			"[ $(systemctl show -P InactiveEnterTimestampMonotonic quorate-lrmd) "+
+				"-le $(systemctl show -P ActiveExitTimestampMonotonic sbd) ]")
 		c.up()
-		c.run(one, "sh", "-xc", "[ $(systemctl show -P ActiveEnterTimestampMonotonic sbd) -le $(systemctl show -P InactiveExitTimestampMonotonic quorate-lrmd) ]")
+		c.run(one, "sh", "-xc",
+			"[ $(systemctl show -P ActiveEnterTimestampMonotonic sbd) -le "+
+				"$(systemctl show -P InactiveExitTimestampMonotonic quorate-lrmd) ]")
 	}
 	c.run(one, "dd", "if=/dev/zero", "of="+sbdDisk, "count=1", "oflag=direct")
 	c.logMeasurement("sbd: time from wiping the disk to the reset of a healthy node", c.awaitReset(one))

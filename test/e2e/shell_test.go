@@ -237,7 +237,8 @@ func (p shellSession) colocateResources() {
 func (p shellSession) failWebServer() {
 	n := p.Node(1)
 	p.run(n, "/etc/init.d/httpd", "stop")
-	p.typeLine("resource show", `webserver\s.*Started`) // there is no monitor yet, so the cluster does not notice
+	// The resource has no monitor yet, so the cluster does not notice that the server has stopped.
+	p.typeLine("resource show", `webserver\s.*Started`)
 	// Configure an editor that appends a line of terminal input. The editor can read the line
 	// only if the crm shell has restored the normal terminal mode.
 	p.typeLine(`options editor 'printf "add: "; read -r more; sed -i "s/$/ $more/"'`)

@@ -35,10 +35,10 @@ func TestFailedStopOfWorkerIsNoticedIfServiceWasStartedByHand(t *testing.T) {
 	}
 }
 
-// This test checks that a mount stops together with a service even if the mount used to be a
-// Filesystem resource. In maintenance mode, an administrator deletes the Filesystem resource,
-// and adds a mount unit that is tied to the service with PartOf=. The mount's unit file is
-// later removed, and the service moves. In the control case, the mount was never a resource.
+// This test checks that a file system is unmounted when a service stops, even if a Filesystem resource used to manage
+// the mount. In maintenance mode, an administrator deletes the Filesystem resource, and adds a mount unit that is tied
+// to the service with PartOf=. The mount's unit file is later removed, and the service moves. In the control case, the
+// mount was never a resource.
 func TestMountStopsWithServiceEvenIfItWasFilesystemResource(t *testing.T) {
 	const mountFile = "/etc/systemd/system/srv-data.mount"
 	for _, title := range []string{"control", "former resource"} {

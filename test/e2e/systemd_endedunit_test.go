@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	appFile        = "/etc/systemd/system/app.service"
-	invalidateApp  = "echo ExecStart=/bin/true >>" + appFile + "; systemctl daemon-reload; " // A second ExecStart= is invalid.
+	appFile = "/etc/systemd/system/app.service"
+	// This command makes the unit invalid by adding a second ExecStart= line.
+	invalidateApp  = "echo ExecStart=/bin/true >>" + appFile + "; systemctl daemon-reload; "
 	removeApp      = "rm " + appFile + "; systemctl daemon-reload; "
 	crashApp       = "kill -9 $(systemctl show --value -p MainPID app); "
 	quitApp        = "kill $(systemctl show --value -p MainPID app); " // systemd counts SIGTERM as a clean exit.
@@ -43,10 +44,9 @@ func (c *cluster) checkUnitRunsOnlyOnNode2(unit string) {
 	}
 }
 
-// This test checks that the units that are tied to a service with PartOf= are stopped after
-// the service's daemon has exited, even if they are not active services. In one case, the tied
-// unit is a timer. In the other case, it is a long-running oneshot job, which systemd shows as
-// "activating" while it runs.
+// This test stops a service whose daemon has already exited. The cluster must also stop any unit that is tied to the
+// service with PartOf=, even if that unit is not an active service. In one case, the tied unit is a timer. In the other
+// case, it is a long-running oneshot job, which systemd shows as "activating" while it runs.
 func TestTimersAndJobsOfServiceStopAfterItsDaemonExits(t *testing.T) {
 	for part, text := range map[string]string{
 		"job.timer":    "[Timer]\nOnActiveSec=1\nOnUnitActiveSec=1\nAccuracySec=100ms\n",
@@ -114,9 +114,8 @@ func TestLaterCommandDoesNotHideFailedStopCommand(t *testing.T) {
 	}
 }
 
-// This test checks that the units that are tied to a service with PartOf= stop in the order
-// that their After= settings require. This must hold even if the service's unit file has
-// become invalid and its daemon has exited.
+// This test ties several units to a service with PartOf=. Those units must stop in the order given by their After=
+// settings. This must hold even if the service's unit file has become invalid and its daemon has exited.
 func TestWorkersStopInOrderIfServiceUnitFileIsInvalid(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", invalidateApp + crashApp},

@@ -77,7 +77,7 @@ func TestRemovingUnitAliasDoesNotDuplicateService(t *testing.T) {
 				"vip.service": idleService + "ExecStartPre=" + addAddressCommand + "\nExecStopPost=-" + deleteAddressCommand +
 					"\n[Install]\nWantedBy=multi-user.target\nAlias=address.service\n",
 			})
-			c.onAll("systemctl enable vip") // Debian's packages do this.
+			c.onAll("systemctl enable vip") // Enable the unit, as a Debian package does during its installation.
 			c.startGroupOnNode1("systemd:" + tc.unit)
 			c.run(c.Node(1), "systemctl", "disable", "vip")
 			lab.For(t, 12*time.Second, "r0 stays on node1 across a monitor", func() error {
@@ -118,7 +118,9 @@ func TestFailedStartOfForkingServiceLeavesNoDaemon(t *testing.T) {
 func TestProbeDetectsPendingRestartBySystemd(t *testing.T) {
 	const restart = "[Service]\nRestart=on-failure\nRestartSec=5\n"
 	for _, tc := range []struct{ name, class, override string }{
-		{"control", "systemd", restart}, // The override keeps Restart= in effect despite the cluster's drop-in.
+		// The cluster's drop-in file normally disables Restart=. The override file in this case takes precedence over
+		// that drop-in.
+		{"control", "systemd", restart},
 		{"service class", "service", ""},
 		{"lsb class", "lsb", ""},
 	} {

@@ -17,10 +17,10 @@ func (c *cluster) awaitMonitors() {
 	c.awaitIdle()
 }
 
-// handOverToApp returns a cluster in which an already running unit has been tied to
-// app.service, which is the resource r0. The change is made in maintenance mode, by replacing
-// the unit's file with /root/part. If isResource is true, the unit begins as a separate
-// resource, and that resource is deleted without being stopped.
+// handOverToApp returns a cluster in which the resource r0 manages app.service, and a second unit is tied to
+// app.service. The second unit is already running when the function ties it. To do so, the function turns on
+// maintenance mode and replaces the unit's file with /root/part. If isResource is true, the second unit is at first a
+// separate resource. The function deletes that resource without stopping it.
 func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]string) *cluster {
 	t.Helper()
 	files["app.service"] = idleService
@@ -69,9 +69,8 @@ func TestStopFailsIfBusyMountUsedToBeSeparateResource(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster notices the failed stop command of a oneshot unit that is
-// tied to a resource with PartOf=. This must hold even if that unit used to be a separate
-// resource.
+// This test ties a oneshot unit to a resource with PartOf=. If the unit's stop command fails, the cluster must notice
+// the failure. This must hold even if that unit used to be a separate resource.
 func TestFailedStopOfDeletedSystemdResourceIsNoticed(t *testing.T) {
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {

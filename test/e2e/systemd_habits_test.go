@@ -39,9 +39,10 @@ func TestBackgroundProcessDoesNotHideFailedStopOfScript(t *testing.T) {
 	}
 }
 
-// This test checks that the parts of a crashed service (the units that are tied to it with PartOf=) are stopped
-// before the resource moves. systemd does not stop them when the service's daemon crashes. A probe must not report
-// the service as stopped, because the cluster would then never stop the parts.
+// This test checks that the cluster stops the parts of a crashed service before the resource moves. The parts are the
+// units that are tied to the service with PartOf=. systemd leaves the parts running when the service's daemon crashes.
+// A probe must therefore not report the service as stopped. After such a report, the cluster would not run a stop
+// action, and the parts would keep running.
 func TestProbeDetectsRunningPartOfCrashedUnit(t *testing.T) {
 	for name, command := range map[string]string{
 		"no probe":         "true",
@@ -65,10 +66,9 @@ func TestProbeDetectsRunningPartOfCrashedUnit(t *testing.T) {
 	}
 }
 
-// This test checks that the start of an umbrella unit completes only when the units that do
-// its work have started (see umbrellaService). The umbrella unit suite.service starts
-// db.service. The resource app.service is ordered after suite.service, so it must not start
-// before db.service.
+// This test checks the start of an umbrella unit, which does nothing itself and only starts other units (see
+// umbrellaService). The start must not complete until those other units have started. The umbrella unit suite.service
+// starts db.service. The resource app.service is ordered after suite.service, so it must not start before db.service.
 func TestStartWaitsForPartsOfUnit(t *testing.T) {
 	for _, order := range []string{"Before", "After"} {
 		t.Run(order, func(t *testing.T) {
@@ -140,9 +140,10 @@ var orderedStopUnits = map[string]string{
 	"late.service":  "[Unit]\nAfter=multi-user.target\n" + idleService,
 }
 
-// lateUnitRuns lists the systemd unit for each subtest. The first subtest is the control case, and uses
-// early.service. The other subtests use late.service, which is ordered after multi-user.target and could create an
-// ordering cycle. The list repeats late.service because systemd breaks such a cycle by dropping an arbitrary job.
+// lateUnitRuns lists the systemd unit for each subtest. The first subtest is the control case, and uses early.service.
+// The other subtests use late.service, which is ordered after multi-user.target and could create an ordering cycle.
+// systemd breaks such a cycle by dropping an arbitrary job, so the outcome can vary. The list therefore has
+// late.service several times.
 var lateUnitRuns = []string{"early", "late", "late", "late", "late"}
 
 // This test checks that a mount resource stops without fencing at poweroff, even if a second resource has a unit

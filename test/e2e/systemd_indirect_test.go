@@ -29,8 +29,8 @@ func TestStopWaitsForSlowDaemonOfUmbrellaUnit(t *testing.T) {
 		{"another scope", "PartOf", scope, noWait},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			// If vipd.service is tied to the resource with BindsTo=, the resource's start does not wait for
-			// vipd.service. The command below therefore runs "systemctl start vipd", which returns once
+			// The test needs vipd.service to be running. If vipd.service is tied to the resource with BindsTo=, the
+			// resource's start can finish first. The command "systemctl start vipd" therefore serves to wait until
 			// vipd.service has started.
 			fenced := moveAddressUnit(t, map[string]string{
 				"/usr/local/bin/vipd": "#!/bin/sh\ntrap \"trap '' TERM; sleep 9; " + deleteAddressCommand + "; exit 0\" TERM\n" +

@@ -5,10 +5,10 @@ package e2e
 
 import "testing"
 
-// This test checks that the cluster notices the failed stop command of a worker unit that
-// started a few seconds after the resource. The resource is a service, which activates a
-// timer, which in turn starts the worker. The worker holds the floating IP address. The
-// service crashes before its next monitor, and systemd stops the worker because of BindsTo=.
+// This test checks that the cluster notices when a worker unit's stop command fails, even if the worker started a few
+// seconds later than its resource. The resource is a service, which activates a timer, which in turn starts the worker.
+// The worker holds the floating IP address. The service crashes before its next monitor, and systemd stops the worker
+// because of BindsTo=.
 func TestFailedStopOfWorkerThatStartedLateIsNoticed(t *testing.T) {
 	for _, tc := range []struct{ name, wants, stop string }{
 		{"control with a working command", "worker.timer", deleteAddressCommand},
@@ -32,11 +32,10 @@ func TestFailedStopOfWorkerThatStartedLateIsNoticed(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster notices the failed stop command of a worker unit that a
-// service has started with systemctl. The service runs that command in ExecStartPre=, and then
-// fails to start. No unit file refers to the worker, so systemd has not loaded the worker when
-// the service's start begins. In one control case, the service also lists the worker in
-// After=, which makes systemd load it.
+// This test checks that the cluster notices when a worker unit's stop command fails. A service starts the worker by
+// running systemctl in ExecStartPre=. The service itself then fails to start. No unit file refers to the worker, so
+// systemd has not loaded the worker when the service's start begins. In one control case, the service also lists the
+// worker in After=, which makes systemd load it.
 func TestFailedStopOfWorkerStartedByCommandIsNoticed(t *testing.T) {
 	for _, tc := range []struct{ name, order, stop string }{
 		{"control with a working command", "", deleteAddressCommand},

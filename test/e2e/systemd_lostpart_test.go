@@ -33,9 +33,9 @@ func TestWorkerStopsWithServiceAfterWorkerUnitFileIsRemoved(t *testing.T) {
 	}
 }
 
-// This test checks that the stop of a masked service succeeds if systemd is already stopping a
-// worker unit that is tied to the service with PartOf=. The worker takes two seconds to stop.
-// It has RefuseManualStop=yes, so it cannot be stopped directly.
+// This test stops a masked service while systemd is already stopping the service's worker unit. The stop must succeed.
+// The worker is tied to the service with PartOf=. The worker takes two seconds to stop. It has RefuseManualStop=yes, so
+// it cannot be stopped directly.
 func TestStopOfMaskedUnitWaitsForWorkerWithRefuseManualStop(t *testing.T) {
 	for _, tc := range []struct{ name, setting, command string }{
 		{"control with an intact file", "RefuseManualStop=yes\n", ""},
@@ -87,10 +87,9 @@ func TestIdleTimerOnFormerNodeDoesNotRestartHealthyResource(t *testing.T) {
 	}
 }
 
-// This test checks that a worker unit that starts on demand is stopped together with its
-// service, even after the service's unit file has been removed. That file listed the worker in
-// PropagatesStopTo=. In one case, the worker first starts after the removal. In the other
-// case, a path unit starts the worker again whenever the worker has stopped.
+// This test checks that an on-demand worker unit is stopped together with its service, even after the service's unit
+// file has been removed. That file listed the worker in PropagatesStopTo=. In one case, the worker first starts after
+// the removal. In the other case, a path unit starts the worker again whenever the worker has stopped.
 func TestOnDemandWorkerStopsAfterServiceUnitFileIsRemoved(t *testing.T) {
 	const demand = "touch /run/demand; until systemctl -q is-active worker; do sleep 0.1; done; "
 	const probe = "crm -w resource refresh r0; "

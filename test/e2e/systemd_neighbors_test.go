@@ -68,9 +68,11 @@ func TestSystemdTargetStaysHealthyIfUnmanagedWorkerIsStopped(t *testing.T) {
 			c.awaitIdle()
 			c.run(node, "sh", "-ec", "systemctl stop worker; "+tc.command)
 			c.awaitMonitors()
-			c.crmConfigure(node, "primitive r0 systemd:app.target op monitor interval=3s meta migration-threshold=1") // Force a new monitor.
+			// Change the monitor interval, so that the cluster runs a new monitor.
+			c.crmConfigure(node, "primitive r0 systemd:app.target op monitor interval=3s meta migration-threshold=1")
 			c.awaitMonitors()
-			c.run(node, "systemctl", "start", "worker") // The administrator has finished the work.
+			// Start the worker again, as the administrator would after the maintenance.
+			c.run(node, "systemctl", "start", "worker")
 			if status := c.run(node, "crm_mon", "-1", "-f"); strings.Contains(status, "runs nothing") {
 				t.Errorf("the target failed because of another resource:\n%s", status)
 			}

@@ -7,9 +7,9 @@ import "testing"
 
 const partOfApp = "[Unit]\nPartOf=app.service\n"
 
-// This test checks that the stop of a resource fails if a oneshot unit that is tied to the
-// resource's unit fails to stop. The tied unit holds the floating IP address. The node must be
-// fenced if that address might still be configured, and must not be fenced otherwise.
+// This test ties a oneshot unit to a resource's unit. If the oneshot unit fails to stop, the stop of the resource must
+// fail too. The tied unit holds the floating IP address. The node must be fenced if that address might still be
+// configured, and must not be fenced otherwise.
 func TestStopFailsIfOneshotWorkerMightStillBeActive(t *testing.T) {
 	const (
 		worker   = "[Unit]\nBindsTo=app.service\nAfter=app.service\n"
@@ -45,9 +45,9 @@ func TestStopFailsIfOneshotWorkerMightStillBeActive(t *testing.T) {
 	}
 }
 
-// This test checks that a probe notices the failed stop command of a worker unit that is tied
-// to a resource's unit with PartOf=. The command fails when an administrator stops the
-// resource's unit by hand in maintenance mode.
+// This test checks that a probe notices when a worker unit's stop command has failed. The worker is tied to a
+// resource's unit with PartOf=. The command fails when an administrator stops the resource's unit by hand in
+// maintenance mode.
 func TestProbeNoticesFailedStopCommandOfWorker(t *testing.T) {
 	c := startAppOnNode1(t, "2s", map[string]string{
 		"app.service":    "[Unit]\nWants=worker.service\n" + idleService,
@@ -78,10 +78,9 @@ func TestFailedStopOfWorkerIsNoticedAfterFailedStart(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster notices the failed stop command of a worker unit that no
-// monitor has seen running. The worker starts after the resource's daemon, and its start takes
-// three seconds. The daemon then crashes before the next monitor, which makes systemd stop the
-// worker.
+// This test checks that the cluster notices when a worker unit's stop command fails, even if no monitor ever saw the
+// worker running. The worker starts after the resource's daemon, and its start takes three seconds. The daemon then
+// crashes before the next monitor, which makes systemd stop the worker.
 func TestFailedStopOfWorkerIsNoticedEvenIfNoMonitorSawIt(t *testing.T) {
 	const await = "until systemctl -q is-active worker; do sleep 0.2; done; "
 	for _, tc := range []struct{ name, command string }{

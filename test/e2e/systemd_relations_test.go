@@ -100,8 +100,9 @@ func TestUnitsStopInOrderAfterStackRestart(t *testing.T) {
 	}
 }
 
-// This test checks that the executor logs a warning when it stops a unit that another running unit lists in
-// Wants=. A restart of report.service would start the stopped db.service again, outside the cluster's control.
+// This test checks that the executor warns if a stopped unit might be started again outside the cluster's control. The
+// executor stops db.service. However, the running unit report.service lists db.service in Wants=, so a restart of
+// report.service would start db.service too.
 func TestStopWarnsIfAnotherUnitCanRestartResource(t *testing.T) {
 	c := clusterWithUnits(t, map[string]string{
 		"db.service":     idleService,

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// awaitFailCount waits until the status shows a failure. If none appears, it prints the state of db.service.
+// awaitFailCount waits until the cluster status shows a failure. If no failure appears, the function prints the state
+// of db.service.
 func (c *cluster) awaitFailCount(n *lab.Node) {
 	c.t.Helper()
 	lab.Until(c.t, 8*time.Second, "the status shows the failure", func() error {

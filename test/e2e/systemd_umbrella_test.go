@@ -8,10 +8,9 @@ import (
 	"testing"
 )
 
-// This test checks that the cluster reports a failure if an umbrella unit (see
-// umbrellaService) cannot start the only unit that does its work. That must hold even if the
-// cause is a failed dependency or assertion, in which case systemd does not mark that unit as
-// failed.
+// This test uses an umbrella unit, which does nothing itself and only starts one worker unit (see umbrellaService). The
+// cluster must report a failure if the worker cannot start. That must hold even if the cause is a failed dependency or
+// assertion. In those cases, systemd does not mark the worker as failed.
 func TestUmbrellaUnitFailsIfDaemonCannotStart(t *testing.T) {
 	for name, obstacle := range map[string]string{
 		"failed command":    "[Service]\nExecStartPre=/bin/false\n",

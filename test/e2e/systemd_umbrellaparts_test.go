@@ -39,7 +39,8 @@ func TestUmbrellaUnitFailsIfMountCannotStart(t *testing.T) {
 	}
 }
 
-// This test checks that the start of an umbrella unit succeeds if none of the units that it needs has failed.
+// This test checks that the start of an umbrella unit succeeds as long as none of its required units has failed. An
+// umbrella unit does nothing itself, and only starts other units.
 func TestHealthyUmbrellaUnitStarts(t *testing.T) {
 	const part = "[Unit]\nPartOf=suite.service\n"
 	for name, files := range map[string]map[string]string{

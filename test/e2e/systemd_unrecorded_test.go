@@ -104,11 +104,10 @@ func TestEarlierFailedUnmountDoesNotFailALaterStop(t *testing.T) {
 	}
 }
 
-// This test checks that a worker unit does not run twice after its service has lost the alias
-// by which the resource refers to it. An administrator disables the running service, which
-// removes the alias. The service's daemon later exits cleanly, but the worker, which is tied
-// to the service with PartOf=, keeps running. The worker must be stopped before the resource
-// starts elsewhere. In the control case, the resource uses the service's real name.
+// This test checks that a worker unit does not run twice after its service has lost an alias. The resource refers to
+// the service by that alias. An administrator disables the running service, which removes the alias. The service's
+// daemon later exits cleanly, but the worker, which is tied to the service with PartOf=, keeps running. The worker must
+// be stopped before the resource starts elsewhere. In the control case, the resource uses the service's real name.
 func TestWorkerDoesNotRunTwiceAfterServiceLosesAliasAndExits(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app"}, {"alias", "shop"}} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -73,9 +73,9 @@ esac
 	}
 }
 
-// This test checks that a resource whose unit has After=multi-user.target stops without fencing at poweroff.
-// Enabling the cluster's own units orders them before multi-user.target, and therefore also before the resource's
-// unit.
+// This test checks that a resource whose unit has After=multi-user.target stops without fencing at poweroff. When the
+// cluster's own units are enabled, systemd orders them before multi-user.target. They are therefore also ordered before
+// the resource's unit.
 func TestLateStartingUnitStopsAtPoweroff(t *testing.T) {
 	const enable = "systemctl enable quorate.target pacemaker"
 	for _, tc := range []struct{ name, agent, before, after string }{
@@ -106,8 +106,8 @@ func TestFailedExecStopPostDoesNotDuplicateService(t *testing.T) {
 	}
 }
 
-// This test checks that a node is not fenced if a unit that merely uses a resource is slow to stop. That unit,
-// exporter.service, is not a cluster resource, and its stop takes longer than the resource's stop timeout.
+// This test checks that a slow unit outside the cluster does not get a node fenced. The unit, exporter.service, uses a
+// cluster resource but is not a resource itself. It takes longer to stop than the resource's stop timeout allows.
 func TestSlowClientUnitCausesNoFencing(t *testing.T) {
 	for _, tie := range []string{"Wants", "Requires"} {
 		t.Run(tie, func(t *testing.T) {
@@ -145,7 +145,7 @@ func TestStopOfInitScriptWaitsForWorkerAtPoweroff(t *testing.T) {
 			c.try(c.Node(1), "systemctl", "poweroff")
 			time.Sleep(20 * time.Second)
 			c.awaitResourceOn("r2", c.Node(2))
-			time.Sleep(time.Second) // Let the witness take a sample.
+			time.Sleep(time.Second) // Give the test harness time to notice a duplicate address.
 		})
 	}
 }

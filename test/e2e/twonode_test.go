@@ -49,7 +49,8 @@ func TestSurvivorRunsResourcesWhenQuorumIsIgnored(t *testing.T) {
 		}
 		return s.Stopped("webip")
 	})
-	if out := c.run(left, "crm_mon", "-1r"); !strings.Contains(out, "partition WITHOUT quorum") || !strings.Contains(out, "webip\t(ocf:heartbeat:IPaddr2):\t Stopped") {
+	if out := c.run(left, "crm_mon", "-1r"); !strings.Contains(out, "partition WITHOUT quorum") ||
+		!strings.Contains(out, "webip\t(ocf:heartbeat:IPaddr2):\t Stopped") {
 		t.Errorf("crm_mon -1r:\n%s", out)
 	}
 	c.run(left, "crm_attribute", "-n", "no-quorum-policy", "-v", "ignore")

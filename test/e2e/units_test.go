@@ -131,7 +131,7 @@ func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 		}
 		return webRunsOn(to)(s)
 	})
-	active.Kill() // Remove what is left of the container.
+	active.Kill() // The node has halted, but its container must still be killed before it can boot again.
 	c.boot(active)
 	c.awaitOnline(c.members()...)
 	if r := c.Fence().Records(); len(r) > 0 {
@@ -149,7 +149,8 @@ func TestShutdownCompletesAfterSchedulerCrash(t *testing.T) {
 	n := c.dc()
 	c.run(n, "crm", "configure", "primitive", "slow", "ocf:pacemaker:Dummy", "params", "op_sleep=2")
 	c.run(n, "crm_resource", "--wait")
-	n.Signal("pengined", syscall.SIGSTOP) // Keep the scheduler from planning the shutdown before the test kills it.
+	// Suspend the scheduler, so that it cannot plan the shutdown in the moment before the test kills it.
+	n.Signal("pengined", syscall.SIGSTOP)
 	c.run(n, "systemctl", "stop", "--no-block", "pacemaker")
 	c.awaitLine(n, "systemctl show -P ActiveState quorate-crmd", "deactivating")
 	n.Signal("pengined", syscall.SIGKILL)

@@ -24,8 +24,7 @@ const (
 	// tokenTimeout is somewhat longer than the real token timeout, which defaults to 900 ms for
 	// three nodes. The tests express the duration of a fault as a multiple of this constant.
 	tokenTimeout = 1125 * time.Millisecond
-	// formLimit is the time that connected nodes may take to form a ring on a busy
-	// machine.
+	// formLimit is the timeout for connected nodes to form a ring. It is long enough for a busy machine.
 	formLimit = 10 * time.Second
 	// healLimit is the time that the nodes may take to merge into one ring after a
 	// partition heals.
@@ -168,7 +167,8 @@ func (c *cluster) saveLogs() {
 		}
 		var b strings.Builder
 		for _, v := range n.rec.Recording().Views {
-			fmt.Fprintf(&b, "%s gone=%t ring=%v quorate=%t members=%v\n", v.At.Format("15:04:05.000000"), v.Gone, v.Ring, v.Quorate, judge.Members(v.QuorumView))
+			fmt.Fprintf(&b, "%s gone=%t ring=%v quorate=%t members=%v\n",
+				v.At.Format("15:04:05.000000"), v.Gone, v.Ring, v.Quorate, judge.Members(v.QuorumView))
 		}
 		_ = os.WriteFile(filepath.Join(dir, n.name+".views"), []byte(b.String()), 0o644)
 	}
@@ -370,7 +370,8 @@ func (c *cluster) checkTools(n *node, nodes []*node) error {
 	if !strings.Contains(out, fmt.Sprintf("Nodes:            %d\n", len(nodes))) || code != wantCode {
 		return fmt.Errorf("%s: corosync-quorumtool -s: exit code %d, want %d nodes:\n%s", n, code, len(nodes), out)
 	}
-	if out, code := n.runTool("corosync-cfgtool", "-s"); code != 0 || !strings.Contains(out, fmt.Sprintf("nodeid:          %d:", n.id)) && !strings.Contains(out, "Local node ID "+strconv.Itoa(n.id)) {
+	if out, code := n.runTool("corosync-cfgtool", "-s"); code != 0 ||
+		!strings.Contains(out, fmt.Sprintf("nodeid:          %d:", n.id)) && !strings.Contains(out, "Local node ID "+strconv.Itoa(n.id)) {
 		return fmt.Errorf("%s: corosync-cfgtool -s: exit code %d\n%s", n, code, out)
 	}
 	for _, other := range nodes {

@@ -94,7 +94,8 @@ func TestDaemonToleratesHighCPULoad(t *testing.T) {
 	// This call skips the test if the node has no CPU cgroup. Without such a cgroup, the busy loops would slow
 	// down all nodes.
 	n.setCgroupLimit(cpu, "cpu.shares", "1024")
-	loops := exec.Command("/bin/sh", "-c", `echo $$ >"$0"; i=0; while [ $((i+=1)) -le 200 ]; do while :; do :; done & done; wait`, filepath.Join(n.cgroupPath(cpu), "cgroup.procs"))
+	loops := exec.Command("/bin/sh", "-c", `echo $$ >"$0"; i=0; while [ $((i+=1)) -le 200 ]; do while :; do :; done & done; wait`,
+		filepath.Join(n.cgroupPath(cpu), "cgroup.procs"))
 	loops.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	must(t, loops.Start())
 	end := sync.OnceFunc(func() {

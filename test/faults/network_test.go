@@ -97,9 +97,9 @@ func (c *cluster) checkStableRings(nodes []*node, hears func(a, b int) bool, res
 	return nil
 }
 
-// stablePeriod is how long a ring must last to count as stable. The period must exceed 3s for
-// the following reason. If a node outside the ring cannot reach one of the members, it waits
-// 3s and then joins the ring in place of that member.
+// stablePeriod is how long a ring must last to count as stable. The period must exceed 3s, because a ring can still
+// change after that time. A node outside the ring might be unable to reach one of the members. Such a node waits 3s,
+// and then joins the ring in place of that member.
 const stablePeriod = 3*time.Second + 2*tokenTimeout
 
 // checkOneWayCuts blocks the traffic from node a to node b for each pair {a, b} in the set "deaf". It then checks

@@ -209,9 +209,9 @@ const (
 
 // cgroupPath returns the path of the node's cgroup for one cgroup controller.
 //
-// The node's CPU and freezer cgroups are nested inside the cgroups of the test process, so the nodes are throttled
-// or frozen whenever the test process is. The test process simulates the network. If only the test process were
-// paused, the nodes would see a network outage.
+// The node's CPU and freezer cgroups are nested inside the cgroups of the test process, so the nodes are throttled or
+// frozen whenever the test process is. This matters because the test process forwards the nodes' packets. If the test
+// process were paused while the nodes kept running, the nodes would see a network outage.
 func (n *node) cgroupPath(kind string) string {
 	within := ""
 	if kind != memory {

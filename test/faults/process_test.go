@@ -43,7 +43,8 @@ func (c *cluster) checkQuorateSince(since time.Time, nodes ...*node) {
 	for _, n := range nodes {
 		for _, v := range n.rec.Recording().Views {
 			if v.At.After(since) && (v.Gone || !v.Quorate) {
-				c.t.Errorf("%s was not quorate (daemon gone: %t, quorate: %t) at %v after the start", n, v.Gone, v.Quorate, v.At.Sub(since).Round(time.Millisecond))
+				c.t.Errorf("%s was not quorate (daemon gone: %t, quorate: %t) at %v after the start",
+					n, v.Gone, v.Quorate, v.At.Sub(since).Round(time.Millisecond))
 			}
 		}
 	}

@@ -109,7 +109,8 @@ func (s *site) certify() {
 // quorum device settings in corosync.conf.
 func (s *site) start(device ...string) {
 	s.t.Helper()
-	lines := append([]string{"device {", "model: net", "votes: 1", "timeout: 3000", "sync_timeout: 6000", "net {", "host: " + s.server.Address().String(), "tls: required"}, device...)
+	lines := append([]string{"device {", "model: net", "votes: 1", "timeout: 3000", "sync_timeout: 6000",
+		"net {", "host: " + s.server.Address().String(), "tls: required"}, device...)
 	conf := lab.CorosyncConf(2, append(lines, "}")...)
 	key := string(lab.NewKey())
 	for _, n := range []*lab.Node{s.first, s.second} {
@@ -174,10 +175,12 @@ func TestCorosyncQdeviceWorksWithQuorateServer(t *testing.T) {
 	s := newSite(t)
 	s.start("algorithm: ffsplit", "}")
 	s.awaitVotes(3, 3)
-	if out := s.run(s.server, "/opt/quorate", "corosync-qnetd-tool", "-lv"); strings.Count(out, "TLS active:\t\tYes (client certificate verified)\n") != 2 || !strings.Contains(out, "KAP Tie-breaker") {
+	if out := s.run(s.server, "/opt/quorate", "corosync-qnetd-tool", "-lv"); strings.Count(out, "TLS active:\t\tYes (client certificate verified)\n") != 2 ||
+		!strings.Contains(out, "KAP Tie-breaker") {
 		t.Errorf("%s", out)
 	}
-	if out := s.run(s.first, "corosync-qdevice-tool", "-sv"); !strings.Contains(out, "State:\t\t\tConnected\n") || !strings.Contains(out, "TLS active:\t\tYes (client certificate sent)\n") {
+	if out := s.run(s.first, "corosync-qdevice-tool", "-sv"); !strings.Contains(out, "State:\t\t\tConnected\n") ||
+		!strings.Contains(out, "TLS active:\t\tYes (client certificate sent)\n") {
 		t.Errorf("%s", out)
 	}
 	s.splitAndCheckVotes(2, 1)

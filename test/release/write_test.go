@@ -101,7 +101,8 @@ func TestWriteState(t *testing.T) {
 	files["said/quorum"] = []byte(n.tool("corosync-quorumtool", "-s"))
 	stop()
 	files["ringid_1"] = n.read("var/lib/corosync/ringid_1")
-	files["qdisk"] = bytes.TrimRight(n.read("qdisk"), "\x00") // Drop the unused slots of other nodes.
+	// Trim the trailing zero bytes, which are the unused slots of other nodes.
+	files["qdisk"] = bytes.TrimRight(n.read("qdisk"), "\x00")
 	for name, data := range files {
 		path := filepath.Join("testdata", commit, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, data, 0o644)); err != nil {

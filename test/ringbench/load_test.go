@@ -106,7 +106,8 @@ func formLoaded(t *testing.T, k stackKind, group, title string) *loadedRing {
 	k.argv = append([]string{"setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice", "--"}, k.argv...)
 	before := k.conf
 	k.conf = func(text string) string {
-		text = strings.Replace(before(text), "to_syslog: yes\n\tto_logfile: no\n", "to_syslog: no\n\tto_logfile: yes\n\tlogfile: /var/log/corosync.log\n\ttimestamp: hires\n", 1)
+		text = strings.Replace(before(text), "to_syslog: yes\n\tto_logfile: no\n",
+			"to_syslog: no\n\tto_logfile: yes\n\tlogfile: /var/log/corosync.log\n\ttimestamp: hires\n", 1)
 		return text + "system {\n\tsched_rr: no\n}\n"
 	}
 	r := &loadedRing{bareLab: startBare(t, k, 3, group), title: title}

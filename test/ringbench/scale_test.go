@@ -72,7 +72,8 @@ func (l *bareLab) checkRingStays(tb testing.TB) {
 	<-time.After(period)
 	after := l.counts(tb)
 	load, _ := os.ReadFile("/proc/loadavg")
-	fmt.Fprintf(os.Stderr, "%s: ring %s of %d nodes after %v is %s, load of the machine %s", tb.Name(), before[0].ring, len(l.nodes), period, after[0].ring, load)
+	fmt.Fprintf(os.Stderr, "%s: ring %s of %d nodes after %v is %s, load of the machine %s",
+		tb.Name(), before[0].ring, len(l.nodes), period, after[0].ring, load)
 	for i, c := range after {
 		if c != before[i] || c.ring != after[0].ring {
 			tb.Errorf("node%d: %+v, was %+v", i+1, c, before[i])

@@ -203,10 +203,10 @@ func (s *lossSweep) runWithLosses(count *atomic.Int64, late time.Duration, lost 
 	return packets
 }
 
-// sweepFrom tests the loss of packet i, both alone and together with the loss of one or two later packets. Losing
-// a packet changes which packets are sent afterward. To choose an additional packet to drop, sweepFrom therefore
-// first runs the scenario with only the losses chosen so far. It ignores packets that are sent after the ring has
-// become stable, because losing those packets makes no difference.
+// sweepFrom tests the loss of packet i, both alone and together with the loss of one or two later packets. Losing a
+// packet changes which packets are sent afterward. Before it picks another packet to drop, sweepFrom therefore runs the
+// scenario with the losses chosen so far, to see which packets follow. It ignores packets that are sent after the ring
+// has become stable, because losing those packets makes no difference.
 func (s *lossSweep) sweepFrom(i int) {
 	n := s.runWithLosses(&s.singles, 0, i)
 	for late := 500 * time.Microsecond; late < 20*time.Millisecond; late = late * 3 / 2 {
@@ -249,7 +249,9 @@ func TestRingRecoversFromEveryPacketLoss(t *testing.T) {
 		wg.Wait()
 		runs := s.singles.Load() + s.pairs.Load() + s.triples.Load() + s.late.Load()
 		total += runs
-		t.Logf("%d nodes, %s: the ring is stable after %d packets; tested the loss of %d single packets, %d pairs and %d triples, and %d delays", d.nodes, d.what, packets, s.singles.Load(), s.pairs.Load(), s.triples.Load(), s.late.Load())
+		t.Logf("%d nodes, %s: the ring is stable after %d packets; tested the loss of %d single packets, "+
+			"%d pairs and %d triples, and %d delays", d.nodes, d.what, packets,
+			s.singles.Load(), s.pairs.Load(), s.triples.Load(), s.late.Load())
 		if s.bad.Load() > 0 && maxFailures() == 1 {
 			return
 		}

@@ -212,7 +212,9 @@ func (a *arbiter) isDecisive(sides [][]*node) bool {
 	for _, side := range sides {
 		for _, n := range side {
 			if n.groups.votes.core.Result().WaitForAll {
-				return false // after losing quorum, the node waits for all nodes whatever the device says
+				// The device's vote makes no difference here. After losing quorum, this node waits for all nodes to
+				// return (wait_for_all).
+				return false
 			}
 		}
 	}

@@ -169,7 +169,8 @@ func (k *checker) ringNumber(r messaging.RingID) int32 {
 // synchronization.
 func (k *checker) checkGroupsAgree(n messaging.NodeID, incarnation int, ring messaging.RingID, table uint64) {
 	if other, ok := k.tables[ring]; ok {
-		k.expect("groups agree", other == table, "node %d incarnation %d: its groups differ from the other nodes' after the synchronization on ring %v", n, incarnation, ring)
+		k.expect("groups agree", other == table,
+			"node %d incarnation %d: its groups differ from the other nodes' after the synchronization on ring %v", n, incarnation, ring)
 	}
 	k.tables[ring] = table
 }
@@ -363,7 +364,8 @@ func (k *checker) compareNodes(ring messaging.RingID, a, b *configRecord, x, y i
 	// must have delivered the same messages.
 	k.expect("virtual synchrony", slices.Equal(all, bll), "%s to %v: %v + %v and %v + %v", who, a.next, a.regular, a.trans, b.regular, b.trans)
 	k.expect("transitional agreement", slices.Equal(a.transMemb, b.transMemb), "%s to %v: %v and %v", who, a.next, a.transMemb, b.transMemb)
-	k.expect("transitional agreement", slices.Contains(a.transMemb, y.node) && slices.Contains(b.transMemb, x.node), "%s to %v: not in each other's set %v", who, a.next, a.transMemb)
+	k.expect("transitional agreement", slices.Contains(a.transMemb, y.node) && slices.Contains(b.transMemb, x.node),
+		"%s to %v: not in each other's set %v", who, a.next, a.transMemb)
 }
 
 // hasSuccessor reports whether the node installed another configuration after the

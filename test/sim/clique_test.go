@@ -213,7 +213,8 @@ func TestPausedNodeDoesNotSplitPeers(t *testing.T) {
 				for _, s := range c.check.incarnations[incarnationID{n.id, n.incarnation}].configs[1:] {
 					for _, o := range c.nodes {
 						if o != sleeper && !slices.Contains(s.members, o.id) {
-							t.Errorf("seed %d: node %d was on ring %v with members %v, which lacks node %d, after a %v pause of node %d", seed, n.id, s.ring, s.members, o.id, pause, sleeper.id)
+							t.Errorf("seed %d: node %d was on ring %v with members %v, which lacks node %d, "+
+								"after a %v pause of node %d", seed, n.id, s.ring, s.members, o.id, pause, sleeper.id)
 						}
 					}
 				}

@@ -17,9 +17,9 @@ func TestNodeThatCannotReceiveIsRemovedEvenIfItMissesHeartbeats(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		for _, tc := range []struct {
 			name    string
-			gap     float64 // for how many token timeouts the node's outgoing packets are lost
-			in, out float64 // the lasting loss
-			pause   bool    // a healthy node is paused for the gap instead
+			gap     float64 // how long all outgoing packets are lost, in token timeouts
+			in, out float64 // the permanent loss rates of incoming and outgoing packets
+			pause   bool    // pause a healthy node during the gap, instead of dropping packets
 		}{
 			{"control", 0, 1, 0, false},
 			{"short gap", 0.6, 1, 0, false},

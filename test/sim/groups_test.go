@@ -144,7 +144,8 @@ func mayCorrupt(ring messaging.RingID, id messaging.NodeID) bool {
 // refuse handles an invalid sync message as the daemon does, by excluding the sender from the ring.
 func (g *groups) refuse(a *cpg.Refused) totem.Event {
 	k, n := g.n.c.check, g.n
-	k.expect("only corrupt sync messages are refused", n.c.corruptUntil > 0 && mayCorrupt(n.ring, a.Node), "node %d ring %v: node %d: %s", n.id, n.ring, a.Node, a.Why)
+	k.expect("only corrupt sync messages are refused", n.c.corruptUntil > 0 && mayCorrupt(n.ring, a.Node),
+		"node %d ring %v: node %d: %s", n.id, n.ring, a.Node, a.Why)
 	if a.Node != n.id {
 		return &totem.Exclude{Nodes: []messaging.NodeID{a.Node}}
 	}
@@ -197,7 +198,8 @@ func (g *groups) checkEvent(d *cpg.Deliver) {
 					want = slices.Insert(want, at, j.Member)
 				}
 			}
-			k.expect("group changes once", slices.Equal(want, ev.Members), "node %d client %d: members %v do not follow from %v", n.id, d.Client, ev.Members, have)
+			k.expect("group changes once", slices.Equal(want, ev.Members),
+				"node %d client %d: members %v do not follow from %v", n.id, d.Client, ev.Members, have)
 		}
 		g.clients[d.Client] = ev.Members
 		k.spans.view(k, n, d.Client, ev)
@@ -236,8 +238,8 @@ func (s *groupSyncChecker) add(n *node, client uint64, text string) {
 
 func (s *groupSyncChecker) view(k *checker, n *node, client uint64, ev *messaging.ConfigChange) {
 	id := messaging.MemberID{Node: n.id, Client: client}
-	// Name the view after its ring and members. The name is not unique: if a client joins and
-	// leaves again, the same name occurs twice on one ring.
+	// Name the view after its ring and members. Two views can have the same name. For example, if a client joins and
+	// leaves again, the views before and after have the same ring and members.
 	name := fmt.Sprint(ev.Ring, ev.Members)
 	if sp := s.now[id]; sp != nil {
 		// Add the joins and leaves to the key, because two clients can arrive at the same member list through

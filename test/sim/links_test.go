@@ -211,7 +211,8 @@ func (w *multiNetwork) injectLoss(ways []direction, loss float64, d time.Duratio
 func (w *multiNetwork) directionsOn(l int, node, peer *node) (out []direction) {
 	for _, a := range w.c.nodes {
 		for _, b := range w.c.nodes {
-			if a != b && l < w.sharedLinks(a.index, b.index) && (node == nil || a == node && (peer == nil || b == peer) || b == node && (peer == nil || a == peer)) {
+			if a != b && l < w.sharedLinks(a.index, b.index) &&
+				(node == nil || a == node && (peer == nil || b == peer) || b == node && (peer == nil || a == peer)) {
 				out = append(out, direction{l, a.index, b.index})
 			}
 		}
@@ -286,7 +287,8 @@ func (s *scenario) flapLink(c *cluster, ways []direction, times int, until time.
 func (s *scenario) checkLinkFailover(c *cluster) {
 	c.net.SetFaults(lan)
 	defer c.net.SetFaults(s.faults)
-	for _, n := range c.nodes { // restore the original Totem timeouts, which match the link timeouts
+	// Restore the original Totem timeouts, because the link layer's timeouts were chosen to match them.
+	for _, n := range c.nodes {
 		n.step(&totem.Reconfigure{Config: s.cfg})
 	}
 	c.net.clearLinkFaults()

@@ -80,7 +80,8 @@ func TestRingSurvivesHeavyPacketLoss(t *testing.T) {
 			continue
 		}
 		r := runUnderLoss(t, c.nodes, float64(c.percent)/100)
-		t.Logf("%d nodes, %2d %%: %5.1f messages a second, %4.1f tokens retransmitted, %2d rings in 90 s, whole %5.1f %%", c.nodes, c.percent, r.delivered, r.sentAgain, r.rings, 100*r.whole)
+		t.Logf("%d nodes, %2d %%: %5.1f messages a second, %4.1f tokens retransmitted, %2d rings in 90 s, whole %5.1f %%",
+			c.nodes, c.percent, r.delivered, r.sentAgain, r.rings, 100*r.whole)
 		if want := c.delivered * float64(c.nodes) * 50; r.delivered < want || r.rings > c.rings {
 			t.Errorf("%d nodes, %d %%: %d rings, want at most %d; %.1f messages a second, want %.1f", c.nodes, c.percent, r.rings, c.rings, r.delivered, want)
 		}

@@ -116,9 +116,9 @@ func TestSurvivorsStayTogetherOnSlowNetwork(t *testing.T) {
 	})
 }
 
-// This test checks that two nodes stay in one ring at 75% packet loss. The link layer
-// tolerates this much loss if it affects all of a node's peers, because the cause might be
-// congestion of the whole network rather than one faulty node.
+// This test checks that two nodes stay in one ring at 75% packet loss. The link layer tolerates this much loss if a
+// node sees the loss from all of its peers. In that case, the cause might be congestion of the whole network rather
+// than one faulty node.
 func TestTwoNodesSurviveHeavyLoss(t *testing.T) {
 	compareLossCheck(t, 2, func(c *cluster, nodes []*node) bool {
 		loseFor(c, 10*time.Second, 0.75, everyPacket)

@@ -199,9 +199,9 @@ func TestMalformedPacketsCauseNoPanicOrMemoryGrowth(t *testing.T) {
 		for range 500 {
 			p := bytes.Clone(packets[r.IntN(len(packets))])
 			if r.IntN(8) > 0 {
-				// The receiver processes a packet's body only if the header passes its checks. The function mutate
-				// therefore usually leaves the header intact. In addition, the code below writes the receiver's
-				// ring ID into half of the packets.
+				// Most packets need a valid header, because the receiver does not look at the body otherwise. The
+				// function mutate therefore usually leaves the header intact. For the same reason, the code below
+				// writes the receiver's ring ID into half of the packets.
 				p = mutate(r, p)
 			}
 			if len(p) >= 16 && r.IntN(2) == 0 && p[1] != byte(wire.TypeJoin) {

@@ -22,10 +22,9 @@ func (s *scenario) runPartitions(c *cluster) {
 		rounds = partitionRounds
 	}
 	if s.options.lease > 0 && s.evidence > 0 {
-		// Isolate every node briefly, so that the next rings form by merging. This tests a
-		// special case of the quorum lease. A node must wait for the leases of the absent
-		// nodes to expire even if its latest ring change removed no members and only added
-		// some.
+		// Isolate every node briefly, so that the next rings form by merging. This tests a special case of the quorum
+		// lease. A node must wait until the leases of the absent nodes have expired. That wait is required even if the
+		// node's latest ring change only added members.
 		alone := make([]int, len(c.nodes))
 		for i := range alone {
 			alone[i] = i

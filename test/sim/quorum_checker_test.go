@@ -59,7 +59,8 @@ func (k *quorumChecker) checkFirstCount(b *voteState, words map[messaging.NodeID
 		}
 	}
 	if o.cfg.WaitForAll && r.Quorate && !k.votesChanged {
-		check.expect("wait for all", all || last.Seq > 0, "node %d: ring %v of %v is quorate although none of its members was quorate before", b.n.id, b.ring, b.members)
+		check.expect("wait for all", all || last.Seq > 0,
+			"node %d: ring %v of %v is quorate although none of its members was quorate before", b.n.id, b.ring, b.members)
 	}
 	if o.cfg.TwoNode && len(b.members) == 1 && known {
 		check.expect("two_node", r.Quorate, "node %d lost quorum when it was left alone on ring %v", b.n.id, b.ring)
@@ -97,23 +98,27 @@ func (k *quorumChecker) checkCountsAgree(b *voteState) {
 	r := b.core.Result()
 	b.n.highest = max(b.n.highest, r.ExpectedVotes)
 	if !k.o.cfg.LastManStanding && !k.votesChanged {
-		k.c.check.expect("expected votes are kept", r.ExpectedVotes >= k.o.cfg.ExpectedVotes, "node %d expects %d votes on ring %v, %d are configured", b.n.id, r.ExpectedVotes, b.ring, k.o.cfg.ExpectedVotes)
+		k.c.check.expect("expected votes are kept", r.ExpectedVotes >= k.o.cfg.ExpectedVotes,
+			"node %d expects %d votes on ring %v, %d are configured", b.n.id, r.ExpectedVotes, b.ring, k.o.cfg.ExpectedVotes)
 	}
 	if b.moving || k.o.cfg.Device.Name != "" {
-		return // the nodes may differ: each leaves the ring and gets the device's vote at its own time
+		// Skip the comparison, because the nodes can disagree for a while. They leave the ring at different times, and
+		// they also get the quorum device's vote at different times.
+		return
 	}
 	now := outcome{r.Quorate, r.ExpectedVotes}
 	list := k.outcomes[b.ring]
 	if b.ops < len(list) {
-		k.c.check.expect("members agree on quorum", list[b.ops] == now, "ring %v after %d operations: node %d says %v, another said %v", b.ring, b.ops, b.n.id, now, list[b.ops])
+		k.c.check.expect("members agree on quorum", list[b.ops] == now,
+			"ring %v after %d operations: node %d says %v, another said %v", b.ring, b.ops, b.n.id, now, list[b.ops])
 		return
 	}
 	k.outcomes[b.ring] = append(list, now)
 }
 
-// checkTie checks the quorum decision of a ring that has exactly half of the nodes. Such a ring must be quorate if
-// and only if it contains the node that is currently the tie breaker. While the tie breaker role is moving to
-// another node, the ring needs both the old and the new tie breaker to be quorate.
+// checkTie checks the quorum decision of a ring that has exactly half of the nodes. Such a ring must be quorate if and
+// only if it contains the node that is currently the tie breaker. While the tie breaker role is moving to another node,
+// the ring is quorate only if it contains both the old and the new tie breaker.
 //
 // There are two exceptions to this rule. First, the ring must not be quorate if a member has restarted and might
 // have forgotten which node is the tie breaker. Second, the ring is allowed to be inquorate while wait_for_all
@@ -126,12 +131,13 @@ func (k *quorumChecker) checkTie(b *voteState, words map[messaging.NodeID]syncPa
 	}
 	wins := informed && slices.Contains(b.members, m.Rule.Tie) && (m.Next.Expected == 0 || slices.Contains(b.members, m.Next.Tie))
 	quorate := b.core.Result().Quorate
-	k.c.check.expect("auto_tie_breaker", quorate == wins || waits && !quorate, "node %d: quorate=%v on ring %v of %v with %+v", b.n.id, quorate, b.ring, b.members, m)
+	k.c.check.expect("auto_tie_breaker", quorate == wins || waits && !quorate,
+		"node %d: quorate=%v on ring %v of %v with %+v", b.n.id, quorate, b.ring, b.members, m)
 }
 
-// checkDownscale checks the allow_downscale option when members leave a ring cleanly. The node
-// must plan to lower the expected votes if and only if, before the members left, the ring was
-// quorate and its expected votes exceeded the configured value.
+// checkDownscale checks the allow_downscale option when members leave a ring cleanly. The node must plan to lower the
+// expected votes if and only if two conditions held before the members left. The ring must have been quorate, and its
+// expected votes must have exceeded the configured value.
 func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, before quorum.Result) {
 	isMember := func(id messaging.NodeID) bool { return slices.Contains(b.members, id) }
 	if !k.o.cfg.AllowDownscale || !slices.ContainsFunc(clean, isMember) || k.votesChanged {
@@ -139,10 +145,13 @@ func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, b
 	}
 	want := uint32(0)
 	if before.Quorate && before.ExpectedVotes > k.o.cfg.ExpectedVotes {
-		want = k.o.cfg.ExpectedVotes // the simulation has at most one node beyond the configured votes
+		// The expected votes drop straight to the configured value, because the simulation never exceeds that value by
+		// more than one node.
+		want = k.o.cfg.ExpectedVotes
 	}
 	got := b.core.Info().Memory.Target
-	k.c.check.expect("allow_downscale", got == want, "node %d wants %d expected votes after %v left, has %d: want %d", b.n.id, got, clean, before.ExpectedVotes, want)
+	k.c.check.expect("allow_downscale", got == want, "node %d wants %d expected votes after %v left, has %d: want %d",
+		b.n.id, got, clean, before.ExpectedVotes, want)
 }
 
 // checkRuleInEffect checks a quorate node that has been in the same ring for a long time. By then,
@@ -156,7 +165,8 @@ func (k *quorumChecker) checkRuleInEffect(b *voteState) {
 		k.c.check.expect("auto_tie_breaker", m.Rule.Tie == k.o.tieBreakerOf(b.members), "node %d has %+v on ring %v of %v", b.n.id, m, b.ring, b.members)
 	}
 	if k.o.cfg.LastManStanding && b.windowRing == b.ring {
-		k.c.check.expect("last_man_standing", int(r.ExpectedVotes) == len(r.Nodes), "node %d expects %d votes on ring %v of %v after the window", b.n.id, r.ExpectedVotes, b.ring, b.members)
+		k.c.check.expect("last_man_standing", int(r.ExpectedVotes) == len(r.Nodes),
+			"node %d expects %d votes on ring %v of %v after the window", b.n.id, r.ExpectedVotes, b.ring, b.members)
 	}
 }
 
@@ -164,7 +174,8 @@ func (k *quorumChecker) checkRuleInEffect(b *voteState) {
 // accepted a vote change from an administrator, and after the node has handled the confirmation of a new quorum
 // rule.
 func (k *quorumChecker) checkQuorumKept(b *voteState, before bool, format string, args ...any) {
-	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving, "node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
+	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving,
+		"node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
 }
 
 // checkQuorateViews checks that two quorate nodes never have disjoint memberships. If the run uses
@@ -200,11 +211,13 @@ func (k *quorumChecker) checkQuorateViews(b *voteState) {
 			// The other node might already be on a newer ring that this node has not installed yet. That is
 			// allowed if the newer ring includes this node.
 			invited := v.ring.Seq > b.ring.Seq && slices.Contains(v.members, b.n.id)
-			k.c.check.expect("lease", v.ring == b.ring || invited || slices.Contains(b.members, n.id), "node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
+			k.c.check.expect("lease", v.ring == b.ring || invited || slices.Contains(b.members, n.id),
+				"node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
 				b.n.id, b.ring, b.members, n.id, v.ring, v.members)
 		}
 		if !n.host.Paused() {
-			k.c.check.expect("one quorate side", !areDisjoint(v.members, b.members) || k.isSuperseded(v), "node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
+			k.c.check.expect("one quorate side", !areDisjoint(v.members, b.members) || k.isSuperseded(v),
+				"node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
 				b.n.id, b.ring, b.members, n.id, v.ring, v.members)
 		}
 	}
@@ -244,7 +257,8 @@ func (k *quorumChecker) checkSingleDeviceVote(b *voteState) {
 			continue
 		}
 		v := n.groups.votes
-		k.c.check.expect("one side has the device's vote", !v.core.Result().DeviceCast || n.ring == b.n.ring, "node %d on ring %v has it and node %d on ring %v", b.n.id, b.n.ring, n.id, n.ring)
+		k.c.check.expect("one side has the device's vote", !v.core.Result().DeviceCast || n.ring == b.n.ring,
+			"node %d on ring %v has it and node %d on ring %v", b.n.id, b.n.ring, n.id, n.ring)
 	}
 }
 
@@ -281,7 +295,8 @@ func (k *quorumChecker) checkAllQuorate() {
 		k.c.w.Run(k.c.w.Now()+deviceConnect+deviceTimeout+deviceBeat, k.c.failed)
 	}
 	for _, n := range k.c.nodes {
-		v := n.groups.votes // a lease may lapse for a moment when tokens are lost
+		// Check the vote count and not the quorum lease, because a lease can lapse briefly when tokens are lost.
+		v := n.groups.votes
 		k.c.check.expect("all together are quorate", v.core.Result().Quorate && !v.device.denied, "node %d: %+v", n.id, n.groups.votes.core.Result())
 	}
 }

@@ -88,7 +88,8 @@ func TestReplayReproducesRecordedRun(t *testing.T) {
 			segments += rep.Segments
 		}
 	})
-	t.Logf("replayed %d events in %d segments; quorum events: %d, lease events: %d, link events: %d", events, segments, cores["votes"], cores["lease"], cores["links"])
+	t.Logf("replayed %d events in %d segments; quorum events: %d, lease events: %d, link events: %d",
+		events, segments, cores["votes"], cores["lease"], cores["links"])
 	if segments < 10 || cores["votes"] == 0 || cores["lease"] == 0 || cores["links"] == 0 {
 		t.Errorf("only %d segments, %v", segments, cores)
 	}

@@ -394,7 +394,9 @@ func (s *scenario) healAndCheck(c *cluster) {
 		}
 	}
 	for before := -1; before < c.packetsSent(); {
-		before = c.packetsSent() // keep waiting while packets are sent; a small window makes that slow
+		// Keep waiting as long as the nodes send packets. With a small send window, they take a long time to empty
+		// their queues.
+		before = c.packetsSent()
 		if c.w.Run(c.w.Now()+5*time.Second+2*s.cfg.Token, func() bool { return c.failed() || c.isIdle() }) {
 			break
 		}

@@ -119,10 +119,16 @@ var rules = []string{
 	"sender is a member", "sender is a transitional member", "member of my configuration", "alternation",
 	"transitional members", "left list", "joined list", "ring of the change", "ring ids grow",
 	"one member list for a ring id", "total order", "virtual synchrony", "transitional agreement",
-	"self delivery", "synchronization first", "one ring after the faults", "one version on a ring", "highest common version", "everything is sent and released", "liveness", "bounded work", "bounded state", "ring number durable",
-	"only corrupt sync messages are refused", "groups agree", "group changes once", "sender is in the group", "virtual synchrony of groups", "synchronization completes",
-	"one quorate side", "members agree on quorum", "wait for all", "two_node", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking", "expected votes are kept", "requests keep quorum", "lease",
-	"one side has the device's vote", "the device decides", "only a decisive device is waited for", "one quorate side in a long partition", "all together are quorate", "window", "requests end", "ring numbers are written rarely", "replay", "sealed packets", "links go down", "links keep the ring",
+	"self delivery", "synchronization first", "one ring after the faults", "one version on a ring",
+	"highest common version", "everything is sent and released", "liveness", "bounded work", "bounded state",
+	"ring number durable",
+	"only corrupt sync messages are refused", "groups agree", "group changes once", "sender is in the group",
+	"virtual synchrony of groups", "synchronization completes",
+	"one quorate side", "members agree on quorum", "wait for all", "two_node", "auto_tie_breaker", "last_man_standing",
+	"allow_downscale", "expected_votes_tracking", "expected votes are kept", "requests keep quorum", "lease",
+	"one side has the device's vote", "the device decides", "only a decisive device is waited for",
+	"one quorate side in a long partition", "all together are quorate", "window", "requests end",
+	"ring numbers are written rarely", "replay", "sealed packets", "links go down", "links keep the ring",
 }
 
 // These invariants apply only when a particular option is enabled, so a short run might

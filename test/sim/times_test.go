@@ -252,7 +252,8 @@ func TestDuplicateTokensDoNotDisturbIdleRing(t *testing.T) {
 		st := n.core.Stats()
 		tokens, want := st.TokensReceived-before[i].TokensReceived, uint64(20*time.Second/(203*time.Millisecond))
 		if st.TokensDuplicate == 0 || st.TokenRetransmits != before[i].TokenRetransmits || tokens < want-3 || tokens > want+3 {
-			t.Errorf("node %d: %d tokens in 20 s, want %d; %d duplicates, %d retransmitted", n.id, tokens, want, st.TokensDuplicate, st.TokenRetransmits-before[i].TokenRetransmits)
+			t.Errorf("node %d: %d tokens in 20 s, want %d; %d duplicates, %d retransmitted", n.id,
+				tokens, want, st.TokensDuplicate, st.TokenRetransmits-before[i].TokenRetransmits)
 		}
 	}
 	finishChecks(t, c)

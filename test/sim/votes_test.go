@@ -30,7 +30,7 @@ type voteState struct {
 	tokens  uint64
 	lost    bool               // some members disappeared without a clean leave
 	after   time.Duration      // earliest time to act on the new ring
-	stayed  []messaging.NodeID // members of the last view that have been in every ring since
+	stayed  []messaging.NodeID // the members of the last view that have not left this node's ring since then
 	settled uint64             // the token count at which the new ring may begin to renew the quorum lease
 	holding bool               // the sync message is being held back
 

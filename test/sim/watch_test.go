@@ -40,5 +40,6 @@ func (n *node) checkFewDiskWrites() {
 		starts += o.incarnation
 	}
 	bound := uint64(2 + starts + len(n.c.check.rings)/200)
-	n.c.check.expect("ring numbers are written rarely", n.writes <= bound, "node %d incarnation %d wrote %d times, %d starts and %d rings", n.id, n.incarnation, n.writes, starts, len(n.c.check.rings))
+	n.c.check.expect("ring numbers are written rarely", n.writes <= bound,
+		"node %d incarnation %d wrote %d times, %d starts and %d rings", n.id, n.incarnation, n.writes, starts, len(n.c.check.rings))
 }

@@ -72,8 +72,8 @@ func TestStoppedStatusOfHeartbeatScriptIsRecognized(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster recognizes a running Heartbeat resource whose script prints its state in
-// capital letters, as supervisorctl does. Otherwise, a refresh would start the service on a second node.
+// This test uses a Heartbeat script that prints its state in capital letters, as supervisorctl does. The cluster must
+// recognize that the service is running. Otherwise, a refresh would start the service on a second node.
 func TestUppercaseStatusOfHeartbeatScriptIsRecognized(t *testing.T) {
 	for _, word := range []string{"running", "RUNNING"} {
 		t.Run(word, func(t *testing.T) {

@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// This test checks that the cluster does not rely on the watchdog of a stopped node to which a service was moved
-// by hand. In maintenance mode, the Pacemaker daemons of node1 and node2 are stopped. An administrator moves the
-// service to node3, refreshes the resource and stops the stack of node3. Node1 and node2 then start again, and
-// must not start a second copy of the service. In the control case, the service is moved before any daemon is
-// stopped.
+// This test moves a service to a node by hand, and stops that node's cluster stack. The cluster must not assume that a
+// watchdog has reset the node. In maintenance mode, the Pacemaker daemons of node1 and node2 are stopped. An
+// administrator moves the service to node3, refreshes the resource and stops the stack of node3. Node1 and node2 then
+// start again, and must not start a second copy of the service. In the control case, the service is moved before any
+// daemon is stopped.
 func TestDisarmedWatchdogIsNotTrustedAfterManualMove(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, movesLate bool) {

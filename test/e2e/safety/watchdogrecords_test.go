@@ -45,8 +45,8 @@ func (c *cluster) cutOffFromPeers(node int) {
 // service runs on two nodes meanwhile. When the fake watchdog of the given node fires, the function powers that
 // node off.
 //
-// The service does not have to move in two cases. Either crm_mon on node1 shows the given node as unclean, or the
-// given node has rejoined without a reset and still runs the service.
+// The check also passes without a move in two cases. In the first, crm_mon on node1 shows the given node as unclean. In
+// the second, the given node has rejoined without a reset and still runs the service.
 func (c *cluster) checkTakeoverFollowsReset(node int) {
 	wasReset := false
 	for began := time.Now(); time.Since(began) < limit; c.pause(50 * time.Millisecond) {

@@ -38,15 +38,17 @@ func TestDisarmedWatchdogIsNotTrustedAfterSlowShutdown(t *testing.T) {
 		c.startAsUnits(1, 2, 3, 4, 5)
 		c.awaitOnline(1, 2, 3, 4, 5)
 		dc := c.currentDC()
-		// The DC tells the nodes to shut down in descending order of their numbers. The node that holds the
-		// service must be told first, so choose the highest number other than the DC's.
+		// The DC tells the nodes to shut down in descending order of their numbers. The test needs the service's node
+		// to be told first. Run the service on the highest-numbered node other than the DC.
 		members := slices.DeleteFunc([]int{5, 4, 3, 2, 1}, func(n int) bool { return n == dc })
 		holder, others := members[0], members[1:]
 		c.loadConfig(1, "property stonith-watchdog-timeout=20s\n"+service+"\nlocation home svc 100: "+name(holder))
 		c.awaitService(holder)
 		c.awaitWatchdogRecords(1, 2, 3, 4, 5)
 		c.run(1, "crm -w resource unmanage svc")
-		c.run(1, "crm_attribute -n transition-delay -v 2s") // The stall then always begins before the DC's order.
+		// Delay each transition, so that the test can pause the controller before the DC tells that controller to shut
+		// down.
+		c.run(1, "crm_attribute -n transition-delay -v 2s")
 		c.awaitIdle(1)
 
 		awaitStop := c.beginStoppingAllNodes(others[0])

@@ -28,7 +28,8 @@ var fakeWatchdogPrograms = variantFromScript(buildFakeWatchdog).programs
 func fakeWatchdogCluster(t *testing.T, bin string, totem ...string) *cluster {
 	c := newCluster(t, 3, totem...)
 	c.bin = bin
-	c.inNamespace("ip", "link", "set", "lo", "gso_max_segs", "1") // The packet filter must see single packets.
+	// Turn off segmentation offload, so that the packet filter sees each packet separately.
+	c.inNamespace("ip", "link", "set", "lo", "gso_max_segs", "1")
 	c.start(1, 2, 3)
 	c.awaitOnline(1, 2, 3)
 	c.loadConfig(1, "property stonith-watchdog-timeout=10s\n"+service+"\nlocation home svc 100: node1\n"+

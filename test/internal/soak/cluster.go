@@ -101,7 +101,8 @@ func newCluster(ctx context.Context, l *lab.Lab) (*cluster, error) {
 	}
 	l.Fence().SetPowerOff(func(n *lab.Node) { c.fence(ctx, n) })
 	for _, n := range l.Nodes() {
-		c.run(ctx, n.Name, "quorate remote authkey") // This sets the owner and mode of the key.
+		// Run this command to set the owner and mode of the remote key file.
+		c.run(ctx, n.Name, "quorate remote authkey")
 	}
 	c.heal(ctx)
 	if err := await(ctx, stackTimeout, func() error { return c.checkOnline(ctx, layout.Nodes) }); err != nil {

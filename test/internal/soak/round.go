@@ -120,7 +120,8 @@ func (c *cluster) checkOnline(ctx context.Context, want []string) error {
 func (c *cluster) checkSettled(ctx context.Context) error {
 	for _, n := range c.lab.Nodes() {
 		if !n.Running() {
-			c.powerOn(ctx, n.Name) // Delayed fencing may have powered the node off after the repair.
+			// Power the node on again. A delayed fencing might have powered it off after the test repaired the cluster.
+			c.powerOn(ctx, n.Name)
 		}
 	}
 	if err := c.checkOnline(ctx, append(slices.Clone(layout.Nodes), layout.Remote)); err != nil {

@@ -157,9 +157,9 @@ func (c *cluster) fenceByHand(ctx context.Context, s step) {
 	c.run(ctx, nextNode(s.node), "stonith_admin --reboot "+s.node)
 }
 
-// applyTemporarily runs the command in the argument "change", waits for the duration of the step, and then runs
-// the command in the argument "revert". The revert command runs again at the end of the test round, because its
-// CIB write might be lost if the node that ran the command had no quorum.
+// applyTemporarily runs the command in the argument "change", waits for the duration of the step, and then runs the
+// command in the argument "revert". The revert command runs again at the end of the test round. Its first CIB write
+// might have been made on a node without quorum, and such a write can be lost.
 func (c *cluster) applyTemporarily(ctx context.Context, s step, change, revert string) {
 	c.runOnAnyNode(ctx, change)
 	sleep(ctx, s.hold)

@@ -111,9 +111,9 @@ func (w *world) fenceByHand(l Line) {
 	}, check)
 }
 
-// unfenceByHand runs stonith_admin --unfence. It does nothing if the target is running in
-// another partition. An administrator who unfences a node confirms that the node runs no
-// resources, and that might be untrue for such a target.
+// unfenceByHand runs stonith_admin --unfence. It does nothing if the target is running in another partition than the
+// administrator's node. By unfencing a node, an administrator asserts that the node runs no resources. That assertion
+// might be false for a node in another partition.
 func (w *world) unfenceByHand(l Line) {
 	target, via := w.pick(l.text("node", "node1")), w.adminNode(l, controllerDaemon)
 	if via == nil || target.on && !sameRing(via, target) {
@@ -166,7 +166,9 @@ func (w *world) standby(l Line) {
 	m := w.pickNode(l.text("node", "dc"))
 	w.configureFor(l, func(on bool) (string, string) {
 		if !m.configured {
-			return "", "" // Skip a removed node, as the real tools do. The update would add it back to the CIB.
+			// Do not update a node that has been removed from the cluster, because the update would add the node back
+			// to the CIB. The real tools skip such a node too.
+			return "", ""
 		}
 		var x xmlText
 		x.add(`<nodes><node id="%d" uname="%s"><instance_attributes id="%[2]s-attrs">`, m.id, m.name)

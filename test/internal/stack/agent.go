@@ -302,10 +302,10 @@ func (r *agentRun) completeDeviceAction() lrmd.ExitCode {
 	return outcome.OK
 }
 
-// The stop method simulates an agent's stop action. It stops the service only if the operation has the same
-// parameters that the service was started with. With different parameters, the service keeps running, but the
-// action still reports success, as many real agents do. A different "size" parameter is tolerated if the node
-// cannot know the original value, for example after a cleanup.
+// The stop method simulates an agent's stop action. It stops the service only if the operation has the same parameters
+// that the service was started with. With different parameters, the service keeps running, but the action still reports
+// success, as many real agents do. There is one exception. If the node cannot know the original value of the parameter
+// "size", for example after a cleanup, the stop works with any value of that parameter.
 func (r *agentRun) stop(s *service) {
 	if s == nil {
 		return

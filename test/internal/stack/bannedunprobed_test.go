@@ -12,10 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a resource that is banned from a remote node does not start elsewhere
-// while it is still running on that node. The remote node is reachable throughout. Probes of
-// the resource on that node are disabled by a separate constraint with
-// resource-discovery=never and a score of 0, not by the ban itself.
+// This test bans a resource from a remote node. The resource must not start elsewhere while it is still running on the
+// remote node. The remote node is reachable throughout. Probes of the resource on that node are disabled by a separate
+// constraint with resource-discovery=never and a score of 0, not by the ban itself.
 func TestResourceBannedFromRemoteNodeDoesNotStartTwiceIfDiscoveryIsOff(t *testing.T) {
 	const (
 		text = "cluster\nremote\nresource name=vm prefer=far stop=5s\n"

@@ -8,11 +8,10 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A deception tracks a false fencing report, in which a fence device claims to have fenced a
-// machine that is still running. The cluster has no choice but to believe the report if the
-// machine is unreachable, or becomes unreachable soon afterward. However, if the cluster later
-// sees the machine's controller exit, it has proof that the machine kept running. From then
-// on, the cluster must not rely on the report.
+// A deception tracks a false fencing report, in which a fence device claims to have fenced a machine that is still
+// running. If the machine is unreachable, or becomes unreachable soon after the report, the cluster has to believe the
+// report. However, if the cluster later sees the machine's controller exit, it has proof that the machine kept running.
+// From then on, the cluster must not rely on the report.
 type deception int
 
 const (
@@ -47,13 +46,13 @@ func (st *fencingStatus) exposeLie() {
 	}
 }
 
-// waiveDeceivedCopies exempts certain running copies of a resource instance from the check for
-// duplicates. A copy is exempt if a fence device has falsely reported fencing its machine, and
-// the given cluster node (holder) is not in contact with that machine.
+// waiveDeceivedCopies exempts some running copies of a resource instance from the check that no resource runs twice. A
+// copy is exempt if two conditions hold. First, a fence device has falsely reported fencing the copy's machine. Second,
+// the given cluster node (the holder) is not in contact with that machine.
 //
-// Call waiveDeceivedCopies when the holder sends a start or promote request to one of its
-// remote nodes. The exemption is needed because the cluster cannot cancel a request in
-// transit, even if it discovers in the meantime that the report was false.
+// Call waiveDeceivedCopies when the holder sends a start or promote request to one of its remote nodes. The cluster
+// might discover the false report while that request is in transit. The cluster cannot cancel the request by then, so
+// the resulting second copy is not a violation.
 func (w *world) waiveDeceivedCopies(holder *machine, instance string) {
 	for _, o := range w.machines {
 		if s := o.services[instance]; s.active() && !s.leaked && isDeceived(o) && !inSameGroup(holder, o) {

@@ -84,8 +84,9 @@ func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role 
 	}
 }
 
-// isDeceived reports whether a fence device has falsely reported fencing a machine, and the cluster is allowed to
-// believe that report. Such a machine still runs its resources, and still starts resources on its remote nodes.
+// isDeceived reports whether the cluster is allowed to believe, wrongly, that a machine has been fenced. That is the
+// case after a false report from a fence device. Such a machine still runs its resources, and still starts resources on
+// its remote nodes.
 func isDeceived(m *machine) bool { return m != nil && m.fencingStatus.deception != undeceived }
 
 // isAssumedStopped reports whether the cluster may assume that a machine runs no resources. That is

@@ -15,8 +15,8 @@ import (
 // This file tracks the real state of each machine, and checks that no machine is fenced
 // without a cause (part of guarantee G3).
 
-// causeExpiry is how long a past fault can justify fencing a machine. The period begins when the machine becomes a
-// healthy member again.
+// causeExpiry is how long the cluster is still allowed to fence a machine because of a past fault. The period begins
+// when the machine becomes a healthy member again.
 const causeExpiry = 15 * time.Second
 
 // maxJoinTime is the longest time that a node needs to join the cluster and write its resource history after rings
@@ -48,22 +48,23 @@ type fencingStatus struct {
 	// machine since it booted.
 	needsTicket bool
 	resets      int // how often a device has reported fencing the machine, truthfully or not
-	// lacksWatchdog is set when the machine starts an old release that has no watchdog support. After
-	// an upgrade, the flag stays set until the machine is a healthy member, because the partition with
-	// quorum cannot learn of the upgrade any earlier.
+	// lacksWatchdog is set when the machine starts an old release that has no watchdog support. After an upgrade, the
+	// flag stays set until the machine is a healthy member again. Only then can the partition with quorum learn that
+	// the machine has been upgraded.
 	lacksWatchdog bool
 	// armedWithQuorum is set once the machine has fed its watchdog while in a working ring with
 	// quorum. Until then, the cluster cannot have recorded that the machine has a watchdog.
 	armedWithQuorum bool
 	armed           bool // the watchdog is running
-	// leftUnarmed is set if the other nodes cannot rely on this machine's watchdog, for one of
-	// two reasons. Either the executor was down, so the watchdog could not be armed, or the
-	// controller disarmed the watchdog and exited while services might still have been
-	// running. The flag is cleared when the machine feeds its watchdog as a healthy member.
-	// The partition with quorum cannot learn any earlier that the watchdog is armed again.
+	// leftUnarmed is set if the other nodes cannot rely on this machine's watchdog, for one of two reasons. Either the
+	// executor was down, so the watchdog could not be armed, or the controller disarmed the watchdog and exited while
+	// services might still have been running. The flag is cleared when the machine feeds its watchdog as a healthy
+	// member. Only then can the partition with quorum learn that the watchdog is armed again.
 	leftUnarmed bool
 
-	requested requestedFencing // the latest manually requested fence agent run since the machine booted
+	// requested describes the latest fence agent run against this machine that was due to an administrator's request.
+	// It covers only the current boot.
+	requested requestedFencing
 
 	// incoming maps each resource that is migrating to this machine to its latest migrate_to run. The
 	// entry is removed when a probe, stop or migrate_from succeeds on this machine after that run has
@@ -202,7 +203,8 @@ func (w *world) onCleanLeave(b *bus) {
 	w.noteFencingCause(m, "its controller has left")
 	m.fencingStatus.exposeLie()
 	m.fencingStatus.lostServices = nil
-	// The connection to a remote node is a resource too, and stays active in maintenance mode.
+	// Check whether the node still runs a connection to a remote node. Such a connection is a resource too, and stays
+	// active if the node leaves in maintenance mode.
 	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })
 	// The other nodes know the state of this node's resources only under two conditions. The node's
 	// CIB daemon must have been running, so that it could report the last stops. The node must also
@@ -374,7 +376,9 @@ func (w *world) updateFencingStatus() {
 			st.lostServices = nil
 		}
 		if m.remote == nil && m.inGroup() {
-			st.knownDownBy = nil // A controller can rejoin its group without its node ever leaving the ring.
+			// Forget that the machine was down. Check the controllers' process group rather than the ring, because a
+			// controller can leave and rejoin that group while its node stays in the ring.
+			st.knownDownBy = nil
 		}
 		if m.isHealthy() && !m.oldRelease {
 			st.lacksWatchdog = false
@@ -443,8 +447,8 @@ func (w *world) checkFencing(by, target *machine, op string) {
 	isInformed := func(c *controller) bool { return slices.Contains(st.knownDownBy, c) }
 	isUnsure := func(c *controller) bool { return isInformed(c) && c.knowledge.unsureUntil[target] > st.downSince }
 	known := slices.ContainsFunc(present, isInformed) && !slices.ContainsFunc(present, isUnsure)
-	// A clean shutdown does not prove that the node is safe if a resource was migrating to it. This
-	// holds even if the resource never arrived, because the cluster cannot know that.
+	// A clean shutdown does not prove that the node runs no resources if a resource was migrating to the node. This
+	// holds even if the resource never arrived, because the cluster cannot know whether it did.
 	known = known && (st.downBy != orderlyShutdown || len(st.incoming) == 0 && !st.mustTerminate)
 	noun := "a node"
 	if target.remote != nil {
@@ -488,7 +492,7 @@ func (w *world) onFencingRequested(via, target *machine) func(error) {
 		shared = target.bus.ring
 	}
 	return func(err error) {
-		// Even a failed request justifies a later reset, because the request might have had side effects. For
+		// Allow a later reset of the target even if the request has failed. A failed request can have side effects. For
 		// example, the target might have stopped feeding its watchdog.
 		w.noteFencingCause(target, "the administrator asked for it")
 		st.requests--
@@ -500,8 +504,8 @@ func (w *world) onFencingRequested(via, target *machine) func(error) {
 			w.fail("G2", "a client is told of a fencing whose target has not left the ring", "%s", target.name)
 		}
 		untouched := target.enabled && target.boots == boots && st.resets == resets && w.now-target.bootedAt > causeExpiry
-		// A watchdog does not reset a node that runs no resources. Watchdog fencing
-		// promises only that nothing runs on the node.
+		// Watchdog fencing is allowed to succeed without a reset if the target runs no resources. The watchdog does not
+		// reset such a node, because watchdog fencing promises only that nothing runs on the target.
 		spared := w.cfg.fencing == "watchdog" && len(target.services) == 0
 		// Storage fencing guarantees only that the node cannot access the shared disks. It may therefore succeed
 		// without acting if an earlier request has already cut the node off.

@@ -11,11 +11,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A knowledge value tracks whether a controller can still be sure that a machine is down. A
-// controller can lose that certainty while it lacks quorum, because the machine could boot,
-// join another partition and start resources unnoticed. After regaining quorum, the controller
-// therefore has to rely on the CIB. If the CIB that it receives does not show the machine as
-// down, the machine's state is uncertain.
+// The knowledge type tracks whether a controller can still be sure that a machine is down. A controller can lose that
+// certainty while it lacks quorum, because the machine could boot, join another partition and start resources
+// unnoticed. After regaining quorum, the controller therefore has to rely on the CIB. If the CIB that it receives does
+// not show the machine as down, the machine's state is uncertain.
 type knowledge struct {
 	inquorate   bool
 	inquorateAt time.Duration // when the controller last lacked quorum, if it has quorum now

@@ -33,7 +33,7 @@ type recovery struct {
 	settled  bool          // at the last tick, everything ran as configured
 	failures map[placement]int
 	anyFault bool          // some operation has failed
-	causeAt  time.Duration // the time of the latest step that may justify a stop
+	causeAt  time.Duration // the time of the latest scenario step that might be a reason to stop a service
 	// changedUntil is the time of the latest change to a resource or a placement rule. For a temporary change, it is
 	// the time at which the change will be undone.
 	changedUntil time.Duration
@@ -68,9 +68,10 @@ func (rc *recovery) failed(m *machine, r *resource, op lrmd.Op) {
 // guestMonitorTimeout is the default timeout for the monitor of a guest's connection.
 const guestMonitorTimeout = 30 * time.Second
 
-// noteEndOf is called when the connection to a guest node ends. If the guest was silent for the whole monitor
-// timeout, noteEndOf records a failure of the guest's container resource. The checker would otherwise miss this
-// failure, because the controller detects the failure directly and no executor reports it.
+// noteEndOf is called when the connection to a guest node ends. If the guest was silent for the whole monitor timeout,
+// noteEndOf records a failure of the guest's container resource. The checker normally learns of failures from the
+// executors' results. This failure needs special handling, because the controller detects it directly and no executor
+// reports it.
 func (rc *recovery) noteEndOf(s *session) {
 	if s != nil && s.to.remote.container != "" && s.heard > 0 && s.c.w.now >= s.heard+guestMonitorTimeout {
 		rc.failed(s.c.m, s.c.w.cfg.resource(s.to.remote.container), lrmd.Op{Interval: guestMonitorTimeout})
@@ -140,9 +141,9 @@ func (w *world) isConnecting() bool {
 	})
 }
 
-// hasAgentSince reports whether an agent that started at or before the given time is still
-// running. Such an agent might be a hung monitor. The cluster then looks idle, but stop
-// actions from an earlier scenario step might still be queued behind the monitor.
+// hasAgentSince reports whether an agent that started at or before the given time is still running. Such an agent might
+// be a hung monitor. Stop actions from an earlier scenario step might be queued behind that monitor, so the cluster can
+// look idle although it still has work to do.
 func (w *world) hasAgentSince(at time.Duration) bool {
 	return slices.ContainsFunc(w.machines, func(m *machine) bool {
 		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.began <= at })
@@ -234,7 +235,8 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 		troubled = troubled || w.hasLostTicket(m, able[0].cib.core.Root())
 		troubled = troubled || w.isSplit() && m.remote == nil && !slices.Contains(able, m)
 		gone := m.remote == nil && (!m.on || !m.enabled || m.side != able[0].side)
-		// A node that shuts down with unmanaged services disarms its watchdog, and the services keep running.
+		// A node is detached if it has shut down its stack while unmanaged services keep running. Such a node has
+		// disarmed its watchdog, so watchdog fencing cannot reset it.
 		detached := m.on && !m.enabled && m.mayHaveServices()
 		switch {
 		case !troubled:
@@ -415,9 +417,8 @@ func (m *machine) monitors(s *service) bool {
 // this side of the split. The result is true only if the cluster node on the other side
 // currently holds the connection to the remote node.
 //
-// In this situation both cluster nodes have quorum, so they keep taking the remote connection
-// from each other. Each cluster node then stops the resources that its peer started on the
-// remote node.
+// If a two-node cluster without fencing is split, both cluster nodes have quorum, so they keep taking the remote
+// connection from each other. Each cluster node then stops the resources that its peer started on the remote node.
 func (w *world) runsInCompetingHalf(r *resource, able []*machine) bool {
 	return w.cfg.fencing == "none" && w.isSplit() && slices.ContainsFunc(w.remotes, func(far *machine) bool {
 		holder := far.managingNode()
@@ -441,8 +442,8 @@ func (w *world) isRunning(r *resource, able []*machine, on *machine) bool {
 	return false
 }
 
-// isEligible reports whether the resource is allowed to run on a node. Past failures count forever, because the
-// checker does not track cleanups or failure timeouts.
+// isEligible reports whether the resource is allowed to run on a node. The function takes all past failures of the
+// resource into account, however old they are, because the checker does not track cleanups or failure timeouts.
 func (w *world) isEligible(m *machine, r *resource) bool {
 	rc := &w.recovery
 	if m.stopping || rc.setting(m.name+"-standby") == "true" || w.isInMaintenance(m) {

@@ -5,10 +5,10 @@ package stack
 
 import "slices"
 
-// checkReload checks that the cluster reloads a service before other operations use a new value of the reloadable
-// parameter "tune". A start or a migration applies the new value too. A recurring monitor or a promotion that gets
-// the value earlier is a violation, because such an operation can fail although the service is healthy. Call
-// checkReload when an agent begins.
+// checkReload checks that a service is reloaded after a change of its reloadable parameter "tune". A start or a
+// migration can take the place of the reload, because those actions apply the new value too. Until the new value has
+// been applied, no recurring monitor or promotion may be called with that value. Such an operation could fail although
+// the service is healthy. Call checkReload when an agent begins an action.
 func (r *agentRun) checkReload() {
 	s, value := r.m.services[r.op.Resource], r.op.Params["tune"]
 	if !s.active() {

@@ -105,9 +105,9 @@ func (m *machine) noteHealthyStop(s *service) {
 	m.storage.stopped[s.name], m.storage.stoppedAt = s.startedAt, m.w.now
 }
 
-// checkRestart detects needless restarts caused by unfencing, and is called whenever an instance starts. Unfencing a
-// machine that never lost access to storage must not restart its services. A restart is allowed if it could be due to
-// a failure, a configuration change or an ordering dependency.
+// checkRestart detects needless restarts caused by unfencing, and is called whenever an instance starts. If a machine
+// has never lost access to storage, its unfencing must not restart its services. A restart is allowed if it could be
+// due to a failure, a configuration change or an ordering dependency.
 func (w *world) checkRestart(m *machine, r *resource, instance string) {
 	st := &m.storage
 	startedAt, stopped := st.stopped[instance]

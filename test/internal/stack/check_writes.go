@@ -29,9 +29,8 @@ type writeLog struct {
 
 type note struct {
 	id string
-	// mayBeLost is set if the write may legitimately be lost, because the administrator has
-	// replaced disks or changed the set of nodes. A majority can then form in which no node has
-	// the write.
+	// mayBeLost is set if the cluster is allowed to lose the write. That is the case after the administrator has
+	// replaced disks or changed the set of nodes, because nodes without the write can then form a majority.
 	mayBeLost bool
 }
 

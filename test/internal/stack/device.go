@@ -168,9 +168,10 @@ func (c *controller) checkAccess(a step.CheckAccess) {
 // onFenceAgentStart checks that a fencing is justified, and triggers the scenario steps that wait for a fence agent
 // to start.
 //
-// The check is skipped in two cases. First, once one device of a fencing level has acted, the cluster always runs
-// the remaining devices of that level. Those devices need no justification, unless the target has rebooted in the
-// meantime. Second, storage fencing is harmless if the target has already lost access to the disks.
+// The check is skipped in two cases. The first is a fencing level in which another device has already acted, because
+// the cluster always completes such a level. (The check does apply if the target has rebooted since that device acted.)
+// The second is storage fencing of a target that has already lost access to the disks, because such a fencing is
+// harmless.
 func (w *world) onFenceAgentStart(run agentStart) {
 	m, circuit := run.target, run.device.circuit
 	w.logf(run.by, "the fence agent starts: %s %s with %s %s", run.action, m.name, run.device.name, run.fault)
@@ -220,18 +221,18 @@ func (c *controller) actOnDevice(run agentStart) (result error) {
 	return result
 }
 
-// provesDown reports whether the cluster can be certain that the target is down if the given fence agent succeeds.
-// The device must be a power switch, and must be the only device in its fencing level. With any other device, one
-// successful agent does not immediately complete the fencing operation.
+// provesDown reports whether the cluster can be certain that the target is down if the given fence agent succeeds. The
+// device must be a power switch, and must be the only device in its fencing level. In any other configuration, the
+// success of one agent does not immediately complete the fencing operation.
 func (w *world) provesDown(run agentStart) bool {
 	circuit := run.device.circuit
 	if len(w.cfg.devicesOfLevel(circuit.level)) > 1 || circuit.kind != "switch" || run.fault == "lies" {
 		return false
 	}
-	// With storage fencing, there is one more case in which a successful agent proves nothing:
-	// the target returned from a network split while the agent was running. The target might
-	// then have become the DC. A DC accepts an agent's result only if it is sure that it has
-	// had quorum ever since the fencing was requested.
+	// In a cluster with storage fencing, the agent's success also proves nothing if the target returned from a network
+	// split while the agent was running. The target might then have become the DC. A DC accepts an agent's result only
+	// if the DC is sure that it has had quorum ever since the fencing was requested. The returning target might
+	// therefore discard the result.
 	return !w.isFencingInconclusive(run) && (!w.cfg.hasStorage() || run.target.limits.splitEndedAt < run.at)
 }
 
@@ -270,9 +271,9 @@ type agentStart struct {
 //   - The target's controller has restarted, so the target might have booted after the
 //     fence agent acted. The cluster must then fence the target again.
 //
-// The second reason does not apply if the cluster has since probed every resource on the
-// target successfully and is still in contact with it. However, such probes are not enough if
-// quorum depends on the vote of a node whose controller is down.
+// A restart of the target's controller is not a reason for doubt if the cluster has since probed every resource on the
+// target successfully, and is still in contact with the target. However, doubt is allowed despite such probes if quorum
+// depends on the vote of a node whose controller is down.
 func (w *world) isFencingInconclusive(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
 	m, st := run.target, &run.target.fencingStatus

@@ -116,7 +116,8 @@
 //
 // # Checkers
 //
-// The checkers examine the actual state of the simulated machines, not the cluster's view of them.
+// The checkers examine the actual state of the simulated machines, not the cluster's view of those machines. They check
+// the following five guarantees.
 //
 //   - G1: when an agent begins an action, the resource is not active or promoted on too many
 //     machines, and no mandatory ordering constraint is violated. A stop with the wrong parameters

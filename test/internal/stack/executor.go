@@ -252,7 +252,8 @@ func (e *executor) close(done func()) {
 				e.report(r.Result)
 			}
 		}
-		_ = e.journal.End(e.state(e.core.Left())) // a full file system leaves an empty journal
+		// Ignore the error. If the file system is full, the journal is simply left empty.
+		_ = e.journal.End(e.state(e.core.Left()))
 		e.exit()
 	}
 	wait()

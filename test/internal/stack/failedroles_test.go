@@ -76,7 +76,9 @@ func watchRoles(text string, length time.Duration, observe func(*orderWorld)) *o
 	}
 	for o.now < time.Minute+length {
 		o.advance()
-		o.failure = nil // The general checks do not know the order constraints or the policies of these scenarios.
+		// Discard any failure from the simulation's general checkers. They do not know about the order constraints and
+		// on-fail policies in these scenarios.
+		o.failure = nil
 		observe(o)
 	}
 	return o

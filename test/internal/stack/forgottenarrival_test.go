@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that the cluster keeps track of a VM that might have migrated to a node that is later fenced
+// This test checks that the cluster remembers a VM's possible migration to a node, even after that node has been fenced
 // from storage. The VM migrates from node1 to node3. The controller on node3 dies before it has recorded the VM as
-// active, but the VM still arrives. The cluster cuts node3 off from the shared disks and recovers the VM on
-// another node. An administrator then restarts the cluster stack on node3.
+// active, but the VM still arrives. The cluster cuts node3 off from the shared disks and recovers the VM on another
+// node. An administrator then restarts the cluster stack on node3.
 //
 // The cluster must not unfence node3 while the old copy of the VM still runs there. This must hold even if a
 // second fault makes the DC stop tracking the migrate_to action before node3 is fenced.
@@ -23,7 +23,9 @@ func TestMigrationTargetIsNotUnfencedWhileOldVMRuns(t *testing.T) {
 		"the source's controller dies": {after: "kill node=node1 daemon=crmd for=20s after=2200ms\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for timing := range 10 { // The timing decides whether the target sees the order before its controller dies.
+			// Try several timing seeds. The timing decides whether the target's controller learns of the migration
+			// before that controller dies.
+			for timing := range 10 {
 				s, err := Parse(fmt.Sprintf(`cluster nodes=5 timing=%d
 device kind=fabric
 resource name=vm kind=vm prefer=node1 migrate_to=2s

@@ -24,7 +24,9 @@ var remoteStorageLayouts = []string{"fabric", "fabric", "fabric", "fabric,switch
 func GenerateRemoteStorage(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 7)), theme: &remoteStorageTheme} //nolint:gosec // a seed must be repeatable
 	g.features = []string{"remote", g.word(g.theme.features), g.word(g.theme.features)}
-	for g.nodes < 3 { // Two nodes could cut each other off; see majorityLayouts.
+	// Use at least three cluster nodes. In a two-node cluster, the nodes could fence each other from storage (see
+	// majorityLayouts).
+	for g.nodes < 3 {
 		g.scenario, g.others = nil, nil
 		g.drawCluster()
 	}

@@ -5,10 +5,10 @@ package stack
 
 import "slices"
 
-// A generated scenario is a series of episodes, and each episode has up to three parts. The first part
-// sets up a condition that is harmless by itself. The second part gives the cluster work to do: a
-// change or an outage. The third part interferes with that work. The lists below hold the step verbs
-// for each part. A verb that is listed twice is chosen twice as often.
+// A generated scenario is a series of episodes, and each episode has up to three parts. The first part creates a
+// precondition that is harmless by itself. The second part gives the cluster work to do: a change or an outage. The
+// third part interferes with that work. The lists below hold the step verbs for each part. A verb that is listed twice
+// is chosen twice as often.
 var (
 	conditions = []string{
 		"write", "write", "refresh", "refresh", "cleanup", "clear-history", "maintenance", "step-clock", "fill-disk",

@@ -95,9 +95,9 @@ func (g *generator) drawThemedSteps() {
 	}
 }
 
-// drawAftermath appends one simple fault to some scenarios. The fault is injected after all earlier faults have
-// ended. Its purpose is to expose any incorrect state that earlier steps left behind, because incorrect state
-// stays hidden until the cluster relies on it.
+// drawAftermath appends one simple fault to some scenarios. The fault is injected after all earlier faults have ended.
+// Earlier steps might have left incorrect state behind, and such state stays hidden until the cluster relies on it. The
+// extra fault makes the cluster rely on that state.
 func (g *generator) drawAftermath() {
 	if g.percent(60) {
 		return

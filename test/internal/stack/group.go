@@ -38,7 +38,8 @@ func (b *bus) join(m *member, lost func()) {
 	b.onExit(func() { m.client.post(groupStream, lost) })
 	m.client.onExit(func() {
 		m.leave(messaging.ReasonProcDown)
-		lost, m.changed, m.deliver = nil, nil, nil // Do not keep the dead client in memory.
+		// Clear the callbacks, so that the dead client can be garbage-collected.
+		lost, m.changed, m.deliver = nil, nil, nil
 	})
 	b.deliverInOrder(func() {
 		b.groups[m.group] = m

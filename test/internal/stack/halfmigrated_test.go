@@ -32,7 +32,9 @@ func TestInterruptedMigrationIsCompleted(t *testing.T) {
 					v := v
 					v.text += "\nmove resource=vm to=node3\n" + step + "\nmove resource=vm after=1s to=" + to
 					want := "node2 migrate_to, node3 migrate_from, node2 stop, node3 migrate_to, " + to + " migrate_from, node3 stop"
-					for _, timing := range []int{0, 2, 5, 6} { // The timing decides the order of the nodes in the status section.
+					// Try several timing seeds, because the timing decides the order of the nodes in the CIB's status
+					// section.
+					for _, timing := range []int{0, 2, 5, 6} {
 						trace, failure := v.play(t, timing)
 						if failure != nil {
 							t.Errorf("timing %d: %v", timing, failure)

@@ -11,10 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// This file recognizes failures that are caused by the known limitations in
-// docs/operations/limits.md. The checkers report these failures like any other failure. It is
-// not practical to keep the scenario generators from triggering them: the limitations depend
-// on races, and avoiding those would mean never partitioning the network.
+// This file recognizes failures that are caused by the known limitations in docs/operations/limits.md. The checkers
+// report these failures like any other failure. The scenario generators do not try to avoid the limitations. The
+// limitations depend on races, and the only way to avoid those races would be to never partition the network.
 
 // These constants are the values of [Failure.Limit]. Each stands for one known limitation in
 // docs/operations/limits.md.
@@ -35,23 +34,24 @@ type limitStatus struct {
 	// restartedInSplitAt is the most recent time at which the node's controller started or exited during a network
 	// split. The split counts as ongoing until the node has rejoined the cluster.
 	restartedInSplitAt time.Duration
-	// isAnswerLate describes the last fence agent that acted on the node. It is set if the
-	// node rebooted after the agent started but before the agent switched the node off, and
-	// the agent then takes longer than maxAnswerDelay to report its result.
+	// isAnswerLate describes the last fence agent that acted on the node. The flag is set if two conditions hold.
+	// First, the node rebooted between the start of the agent and the moment when the agent switched the node off.
+	// Second, the agent then takes longer than maxAnswerDelay to report its result.
 	isAnswerLate bool
 }
 
-// maxAnswerDelay is the longest time that a fence agent may take to report its result after it
-// has switched a node off. The limit matters only if the node rebooted and rejoined while the
-// agent was running. If the result arrives later, the cluster cannot be sure that it was the
-// agent that took the rejoined node down.
+// maxAnswerDelay is the longest time that a fence agent may take to report its result after it has switched a node off.
+// The limit matters only if the node rebooted and rejoined while the agent was running. If the result arrives after the
+// limit, the cluster cannot tell whether the agent switched the node off before or after that reboot.
 const maxAnswerDelay = 5 * time.Second
 
 // limitOfStopUnder is called when a resource stops although a dependent resource is still running. It returns the
 // known limitation that explains the stop, or "" if there is none.
 func (w *world) limitOfStopUnder(dependent *service, m *machine) string {
 	if n := m.managingNode(); n != nil && n.procs[cibDaemon].alive() {
-		w.recovery.indexSettings(n.cib.core.Root()) // The node may have no quorum, and thus a configuration of its own.
+		// Read the settings from this node's own CIB. If the node has no quorum, its configuration can differ from that
+		// of the other nodes.
+		w.recovery.indexSettings(n.cib.core.Root())
 	}
 	if w.isUnmanaged(dependent.spec, m) {
 		return limitUnmanagedDependent
@@ -85,7 +85,9 @@ func (w *world) noteReturns(r *ring, previous map[*bus]*ring) {
 // none. The argument startedAt is the time at which the service was originally started.
 func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
 	if r.cloned() && r.maxInstances() < len(m.w.nodes) && m.storage.unfencedAt < m.storage.stoppedAt {
-		return limitSurplusInstance // No unfencing came between the stop and the start.
+		// The machine was not unfenced between the service's stop and its new start, so unfencing did not cause the
+		// restart.
+		return limitSurplusInstance
 	}
 	if m.limits.restartedInSplitAt > startedAt {
 		return limitRestartInSplit

@@ -33,10 +33,10 @@ func sweepWrites(t *testing.T, writingAfter func(delay string) outage) {
 // group with one unmanaged member, and loses power. While node2 is being fenced, an unrelated CIB write makes the
 // DC run the scheduler, and the fencing succeeds during that run.
 //
-// The previous transition is still stopping the resource "proxy" at that time. The transition from the new
-// scheduler run therefore replaces an unfinished transition, and contains no fencing action of its own. The DC
-// must nevertheless run the scheduler once more, because the last scheduler run did not see that the fencing had
-// erased node2's operation history. In the control cases, the CIB write happens earlier or later.
+// The previous transition is still stopping the resource "proxy" at that time. The transition from the new scheduler
+// run therefore replaces an unfinished transition, and contains no fencing action of its own. The DC must nevertheless
+// run the scheduler once more. The fencing has erased node2's operation history, but the input of the last scheduler
+// run still had that history. In the control cases, the CIB write happens earlier or later.
 func TestSchedulerRunsAgainIfFencingFinishesDuringRun(t *testing.T) {
 	writingAfter := func(delay string) outage {
 		return outage{service: "db", watch: unmanageApp, text: `cluster fence-time=2s compute-time=300ms

@@ -190,7 +190,9 @@ func (m *machine) start(d daemon) {
 		p.after(loop.lives, func() {
 			m.absent[d] = max(m.absent[d], m.w.now+loop.down)
 			if d == messagingDaemon {
-				m.w.noCauseToStop = false // The last crash can follow a later step, and costs the node its quorum.
+				// The crash costs the node its quorum, which is a valid reason to stop services. Record that reason
+				// now, because the crash loop can continue after later scenario steps have begun.
+				m.w.noCauseToStop = false
 			}
 			m.kill(d)
 		})
@@ -297,7 +299,8 @@ func (m *machine) feedWatchdog(timeout time.Duration) {
 		return
 	}
 	if b := m.bus; b.isWorking() && b.quorate() && m.w.now >= m.fencingStatus.mergedAt+maxJoinTime {
-		m.fencingStatus.armedWithQuorum = true // The node has had the time to join and to record its watchdog.
+		// By now, the node has had enough time to join the cluster and to record its watchdog in the CIB.
+		m.fencingStatus.armedWithQuorum = true
 	}
 	if m.isHealthy() {
 		m.fencingStatus.leftUnarmed = false

@@ -60,10 +60,9 @@ type orderWorld struct {
 	units  map[string]*unit
 	orders []Line
 	serial int
-	// The map "outlived" records the dependents that have to be started or promoted again,
-	// because the "first" resource of their ordering constraint was unavailable for a while.
-	// The value describes the latest such outage. The entry is deleted when the dependent is
-	// started or promoted again.
+	// The map "outlived" records the dependent resources that must be started or promoted again. A dependent is added
+	// when the "first" resource of its ordering constraint becomes unavailable. The map's value describes the latest
+	// such outage. The entry is deleted when the dependent is started or promoted again.
 	outlived map[dependent]string
 }
 

@@ -105,7 +105,9 @@ func playPolicies(lines []Line, trace io.Writer) string {
 		o.failure = nil
 		for _, m := range o.nodes {
 			if !m.on && o.now > settled {
-				return "" // Fencing stops resources regardless of their order.
+				// Stop checking once a node is off, because fencing stops resources regardless of their ordering
+				// constraints.
+				return ""
 			}
 			for _, r := range m.agents {
 				if r.op.Interval > 0 || seen[r] {

@@ -24,8 +24,8 @@ type remoteSide struct {
 	m         *machine
 	container string        // the resource that runs the guest; "" for a remote node
 	host      *machine      // where the guest runs
-	holder    *machine      // the cluster node that has claimed the machine
-	claimedAt time.Duration // when the holder began to claim it
+	holder    *machine      // the cluster node that holds the connection to the machine
+	claimedAt time.Duration // when the holder began to connect
 	session   *session
 	cut       int // the number of faults that keep the machine off the network
 }

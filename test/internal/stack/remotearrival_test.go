@@ -45,9 +45,9 @@ write after=40s
 maintenance on=migrate_to after=1s for=60s
 `
 
-// This test checks that a VM that arrived on a remote node through an interrupted migration is
-// still probed there, even if the connection to that node is lost and restored before the
-// probe. The probes of four other resources delay the VM's probe by eight seconds.
+// This test checks that a VM is probed on a remote node after an interrupted migration has left the VM there. The
+// connection to the remote node is lost and restored before the probe, and the probe must still run. The probes of four
+// other resources delay the VM's probe by eight seconds.
 func TestMigratedVMIsStillProbedAfterRemoteNodeReconnects(t *testing.T) {
 	const text = "cluster node-action-limit=2\nremote\nresource name=aa copies=4 monitor=4s prefer=node1\n" + returnToRemote +
 		"move resource=vm to=node3 after=0s\ncold-start orderly=yes after=10s\n"
@@ -99,10 +99,10 @@ func TestProbeDoesNotMakeOldMigrationFromRemoteNodeLookUnfinished(t *testing.T) 
 		"shutdown node=node1 for=5s after=100s\nshutdown node=node2 for=5s healed=1\nshutdown node=node3 for=5s healed=1"})
 }
 
-// This test checks that a VM that is recorded as possibly active on a remote node is probed
-// there, even with enable-startup-probes=false. The VM arrives through an interrupted
-// migration, and another cluster node then takes over the remote connection. In the scenario
-// steps, "node=it" refers to the source node of the migration.
+// This test checks that the cluster probes a VM on a remote node if the CIB says that the VM might be active there. The
+// probe must run even with enable-startup-probes=false. The VM arrives through an interrupted migration, and another
+// cluster node then takes over the remote connection. In the scenario steps, "node=it" refers to the source node of the
+// migration.
 func TestPossiblyMigratedVMIsProbedEvenIfStartupProbesAreDisabled(t *testing.T) {
 	const (
 		text    = "cluster nodes=5\nremote\n" + returnToRemote + "move resource=vm to=node2 after=0s\n"

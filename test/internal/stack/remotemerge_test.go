@@ -38,7 +38,8 @@ func TestRemoteNodeDisconnectsCleanlyDuringNetworkSplit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for timing := range 8 { // The timing decides which status section wins the merge.
+			// Try several timing seeds, because the timing decides which partition's status section survives the merge.
+			for timing := range 8 {
 				expectNoFencing(t, cluster+steps+"write after=120s", timing)
 			}
 		})

@@ -61,10 +61,9 @@ func TestResourceDiscoveryNeverStillPreventsProbeAfterClusterRestart(t *testing.
 		remoteCase{"another resource can migrate", webLeftRemote + restartAllStacks})
 }
 
-// This test checks that a remote node that has never run a resource is not fenced if its
-// daemon stops before the node has been probed. The cluster stack has just been restarted on
-// all nodes in maintenance mode. The slow probes of the resource "aa" delay all other probes
-// by eight seconds.
+// This test stops the daemon of a remote node before the node has been probed. The node has never run a resource, so it
+// must not be fenced. The cluster stack has just been restarted on all nodes in maintenance mode. The slow probes of
+// the resource "aa" delay all other probes by eight seconds.
 func TestUnusedRemoteNodeIsNotFencedIfItStopsBeforeBeingProbed(t *testing.T) {
 	const text = "cluster batch-limit=3\nremote\nresource name=aa monitor=8s prefer=node1\nresource name=vm kind=vm prefer=node1\n" +
 		"maintenance for=60s\n" + restartAllStacks + "shutdown node=far for=200s after=%s\nwrite after=100s"
@@ -89,9 +88,9 @@ func TestRemoteMigrationTargetIsNotConsideredIdleUntilProbed(t *testing.T) {
 		remoteCase{"second attachment", unprobedArrival + "kill node=host:far daemon=crmd after=3s\nshutdown node=far for=100s after=3s"})
 }
 
-// This test checks that the cluster remembers that a VM might have migrated to a remote node,
-// even after allow-migrate has been turned off. The migration is interrupted, an administrator
-// turns the option off, and the cluster stack then restarts on all nodes.
+// This test checks that turning off allow-migrate does not make the cluster forget a VM's possible migration to a
+// remote node. The migration is interrupted, an administrator turns the option off, and the cluster stack then restarts
+// on all nodes.
 func TestInterruptedMigrationIsRememberedAfterMigrationIsDisabled(t *testing.T) {
 	for _, tc := range []struct{ name, allowMigrate, stopAfter string }{
 		{"control that keeps the option", "true", "4s"},
@@ -124,10 +123,9 @@ func TestInterruptedMigrationIsRememberedAfterMigrationIsDisabled(t *testing.T) 
 	}
 }
 
-// This test checks that the cluster remembers that a VM might have migrated to a remote node,
-// even if a controller crashes while it connects to that node. The crash happens after the
-// controller has erased the remote executor's results, but before it has written the node's
-// state to the CIB.
+// This test checks that a controller crash does not make the cluster forget a VM's possible migration to a remote node.
+// The controller crashes while it is connecting to that node. The crash happens after the controller has erased the
+// remote executor's results, but before it has written the node's state to the CIB.
 //
 // That window lasts only a few milliseconds. To hit it, the test first runs the scenario with
 // a later crash, and reads the time of the connection from the trace.

@@ -5,11 +5,11 @@ package stack
 
 import "testing"
 
-// This test checks that the cluster does not overlook a migrating resource that reaches the target node only after
-// a probe there. During migrate_to, the controller on the target node restarts, and an administrator refreshes the
-// resource. The migrate_to action times out, and the cluster probes the resource on the target node. The resource
-// arrives there after the probe, so the cluster must not start the resource on another node. The control cases
-// omit either the controller restart or the refresh.
+// This test checks that the cluster does not lose track of a migrating resource. The resource reaches the target node
+// only after a probe has found it stopped there. During migrate_to, the controller on the target node restarts, and an
+// administrator refreshes the resource. The migrate_to action times out, and the cluster probes the resource on the
+// target node. The resource arrives there after the probe, so the cluster must not start the resource on another node.
+// The control cases omit either the controller restart or the refresh.
 func TestVMDoesNotStartTwiceIfItReachesTargetAfterProbe(t *testing.T) {
 	const (
 		restart = "\nkill daemon=crmd node=node3 after=2s"

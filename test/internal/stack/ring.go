@@ -202,7 +202,9 @@ func (n *network) scheduleRing(side []*bus) {
 func (n *network) timeToNotice(b, missing *bus) time.Duration {
 	token := n.w.cfg.token
 	switch {
-	case b.m.side != 0 && b.m.receivesPackets: // the node keeps trying to form a ring with the nodes that it hears
+	// The node can receive but not send. It keeps trying to form a ring with the nodes whose packets it receives, so it
+	// takes longer to notice the loss.
+	case b.m.side != 0 && b.m.receivesPackets:
 		return n.w.randomBetween(4*token, token*9/2)
 	case b.m.side == missing.m.side && missing.left:
 		return 0
@@ -242,7 +244,8 @@ func (b *bus) watch(client *process, f func(messaging.QuorumView)) {
 	send := func(v messaging.QuorumView) {
 		client.post(quorumStream, func() { f(v) })
 	}
-	client.onExit(func() { f = nil }) // A crash loop would otherwise keep every dead client in memory.
+	// Drop the callback when the client exits. Otherwise, a crash loop would keep all of its dead clients in memory.
+	client.onExit(func() { f = nil })
 	b.watchers = append(b.watchers, send)
 	if b.ring != nil {
 		send(b.view())

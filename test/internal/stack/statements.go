@@ -12,10 +12,11 @@ import (
 
 // The statements type holds the facts that the checkers have extracted from a controller's log messages.
 type statements struct {
-	isFenced bool     // the controller has heard of its own fencing
-	gaveUpOn []string // the targets that have reached stonith-max-attempts, until their fencing is requested again
-	// gaveUpUnfencing lists the nodes that the controller has stopped trying to unfence. The field gaveUpOn is the
-	// corresponding list for fencing.
+	isFenced bool // the controller has heard of its own fencing
+	// gaveUpOn lists the fencing targets that have reached stonith-max-attempts. A target is removed from the list when
+	// its fencing is requested again.
+	gaveUpOn []string
+	// gaveUpUnfencing lists the nodes that the controller has stopped trying to unfence.
 	gaveUpUnfencing []string
 }
 

@@ -25,10 +25,9 @@ func checkStopFollowsRevocation(t *testing.T, v variant) {
 	}
 }
 
-// This test checks that revoking a ticket stops the resource db, which needs the ticket, in a
-// partition without quorum. A resource that is ordered after db runs on a remote node, and
-// that node is unreachable because node3, which held its connection, has lost power. db must
-// stop whether or not node3 was fenced before quorum was lost.
+// This test revokes a ticket in a partition without quorum. The resource db needs the ticket, so db must stop. A
+// resource that is ordered after db runs on a remote node, and that node is unreachable because node3, which held its
+// connection, has lost power. db must stop whether or not node3 was fenced before quorum was lost.
 func TestRevokedTicketStopsResourceEvenIfRemoteDependentIsUnreachable(t *testing.T) {
 	for name, steps := range map[string]string{
 		"control without fencing":    "power-off node=node2 for=600s\npower-off node=node3 for=600s after=30s\n",
@@ -53,10 +52,9 @@ func TestRevokedTicketStopsResourceEvenIfRemoteDependentIsUnreachable(t *testing
 	}
 }
 
-// This test checks that revoking a ticket stops the resource db, which needs the ticket,
-// although db's dependent cannot be stopped first. The dependent's node is lost and cannot be
-// fenced. db must stop even if the ordering constraint is an explicit "stop app, then stop
-// db".
+// This test revokes a ticket that the resource db needs. The resource app depends on db, and would normally stop first.
+// However, app's node is lost and cannot be fenced. db must stop even if the ordering constraint is an explicit "stop
+// app, then stop db".
 func TestRevokedTicketStopsResourceDespiteExplicitStopOrdering(t *testing.T) {
 	for _, name := range []string{"control", "stop only"} {
 		for place, dependent := range map[string]string{

@@ -53,7 +53,8 @@ func TestGuaranteesHoldWhenTicketIsRevokedAndGrantedAgain(t *testing.T) {
 		"partition":       "ticket revoke=1\npartition node=node1 for=60s after=1s\nticket after=2s\n",
 		"move":            "ban resource=r node=node1 for=60s\nticket revoke=1 after=1s\nkill node=dc daemon=crmd after=1s\nticket after=20s\n",
 		"move and source": "ban resource=r node=node1 for=60s\nticket revoke=1 after=1s\npower-off node=node1 for=60s after=3s\nticket after=20s\n",
-		"failed stop":     "fail-action resource=r action=stop how=error times=1\nban resource=r node=node1 for=60s\nticket revoke=1 after=1s\nticket after=20s\n",
+		"failed stop": "fail-action resource=r action=stop how=error times=1\n" +
+			"ban resource=r node=node1 for=60s\nticket revoke=1 after=1s\nticket after=20s\n",
 	} {
 		for _, kind := range []string{"primitive", "vm migrate_to=2s migrate_from=2s", "promotable demote=2s promote=2s"} {
 			for _, loss := range []string{"freeze", "demote", "fence"} {

@@ -19,9 +19,8 @@ func bindTicketToPromotedRole(root *etree.Element) {
 	document.Unset(document.ByID(root, "op", "db-monitor"), "on-fail")
 }
 
-// This test checks that revoking a ticket stops the resource db, which needs the ticket,
-// although the node of db's dependent is lost. db must stop without waiting for that node to
-// return.
+// This test revokes a ticket that the resource db needs. Another resource depends on db, and runs on a node that is
+// lost. The cluster must stop db without waiting for that node to return.
 func TestRevokedTicketStopsResourceEvenIfNodeOfDependentIsLost(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control": "resource name=app after=db prefer=node3\n",

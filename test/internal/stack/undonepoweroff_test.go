@@ -55,11 +55,11 @@ fence node=%[1]s action=off via=node1 after=1s
 	}
 }
 
-// This test checks that a new DC that takes over a power-off switches an outlet off a second time if necessary.
-// The target has two power outlets. A client requests a power-off, which switches off the first outlet and is then
-// postponed. Meanwhile, a client requests a reboot, which switches the first outlet on again. The DC then shuts
-// down cleanly, and another node becomes the DC. When the power-off finally succeeds, the machine must be down. In
-// the control cases, the DC does not change.
+// This test checks a power-off request that a new DC has to finish. If an outlet has been switched on again in the
+// meantime, the new DC must switch it off a second time. The target has two power outlets. A client requests a
+// power-off, which switches off the first outlet and is then postponed. Meanwhile, a client requests a reboot, which
+// switches the first outlet on again. The DC then shuts down cleanly, and another node becomes the DC. When the
+// power-off finally succeeds, the machine must be down. In the control cases, the DC does not change.
 func TestNewDCSwitchesOutletOffAgainAfterReboot(t *testing.T) {
 	const (
 		sameDC = `cluster nodes=4 boot-time=10s

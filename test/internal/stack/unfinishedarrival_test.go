@@ -5,10 +5,10 @@ package stack
 
 import "testing"
 
-// This test checks that a resource is recovered if its migrate_from action is still pending or
-// has failed. By then, the source node has already stopped the resource, although the target
-// node's migrate_from record still refers to a migrate_to action there. The target node's
-// operation history must be enough for the cluster to recover the resource.
+// This test checks that a resource is recovered if its migrate_from action is still pending or has failed. The source
+// node has already stopped the resource at that point. However, the target node's history entry for migrate_from still
+// refers to the migrate_to action on the source node. The cluster must be able to recover the resource by using only
+// the target node's history.
 func TestResourceIsRecoveredAfterUnfinishedMigrateFrom(t *testing.T) {
 	const cluster = "cluster nodes=4\nresource name=vm kind=vm migrate_from=10s stop=5s\nmove resource=vm to=node1\n"
 	for visit, earlier := range map[string]string{

@@ -12,10 +12,10 @@ import (
 // An outageCase is a test case that runs a scenario, and checks that a certain text appears in the trace soon
 // after a certain step.
 type outageCase struct {
-	scenario string        // the word TRIGGER stands for the trigger or the control
-	trigger  string        // the text that exposes the fault
-	control  string        // the text that replaces the trigger in the control run
-	from     string        // the step at which the time begins to count
+	scenario string        // the scenario's text, in which TRIGGER is a placeholder
+	trigger  string        // replaces TRIGGER in the run that provokes the bug
+	control  string        // replaces TRIGGER in the control run
+	from     string        // the scenario step from which the time limit is measured
 	want     string        // the text that the trace must contain
 	within   time.Duration // the time allowed
 }
@@ -116,9 +116,9 @@ func TestIdleNodeLeavesCleanlyWithoutExecutor(t *testing.T) {
 	}.run(t)
 }
 
-// This test checks that the watchdog resets an isolated node even if the node runs no resources and its CIB daemon
-// is down. One resource in the cluster is unmanaged. In that situation, even a node without resources must be
-// reset, because the other nodes assume that the isolated node has been fenced.
+// This test checks that the watchdog resets an isolated node even if the node runs no resources and its CIB daemon is
+// down. One resource in the cluster is unmanaged. The other nodes assume that the watchdog has fenced the isolated
+// node. With an unmanaged resource in the cluster, that assumption is safe only if the node is really reset.
 func TestIsolatedNodeIsResetEvenIfItIsIdleAndItsCIBDaemonIsDown(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3 fencing=watchdog

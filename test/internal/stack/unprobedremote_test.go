@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// migrationToRemote is a scenario in which the resource vm migrates from node3 to the remote
-// node. The other two constants are its parts.
+// migrationToRemote is a scenario in which the resource vm migrates from node3 to the remote node. It consists of the
+// cluster description vmBesideRemote and the step moveToRemote.
 const (
 	vmBesideRemote    = "cluster\nremote\nresource name=vm kind=vm prefer=node3 migrate_to=5s\n"
 	moveToRemote      = "move resource=vm to=far after=30s\n"
@@ -26,8 +26,8 @@ func disableDiscoveryOfFar(root *etree.Element) {
 		"id", "far-discovery", "name", "resource-discovery-enabled", "value", "false")
 }
 
-// This test checks that a resource does not start twice if it is recorded as possibly active
-// on a remote node that cannot be probed. Probes are disabled by the node attribute
+// This test checks that a resource does not start a second time. The CIB says that the resource might be active on a
+// remote node, but that node cannot be probed. Probes are disabled by the node attribute
 // resource-discovery-enabled=false. The control cases leave that attribute unset.
 func TestResourceDoesNotStartTwiceIfRemoteNodeCannotBeProbed(t *testing.T) {
 	const (
@@ -49,9 +49,9 @@ func TestResourceDoesNotStartTwiceIfRemoteNodeCannotBeProbed(t *testing.T) {
 	}
 }
 
-// This test checks that a resource that is banned from a remote node does not start elsewhere
-// while it is still running on that node. All cluster nodes lose power before they have
-// stopped the resource. The remote node stays up and reachable.
+// This test bans a resource from a remote node. The resource must not start elsewhere while it is still running on the
+// remote node. All cluster nodes lose power before they have stopped the resource. The remote node stays up and
+// reachable.
 func TestResourceBannedFromRemoteNodeDoesNotStartTwiceAfterPowerLoss(t *testing.T) {
 	const (
 		text   = "cluster\nremote\nresource name=vm prefer=far stop=5s\n"

@@ -85,9 +85,9 @@ func (u *unseenStart) endMaintenanceOnNode1() {
 // enough for quorum. When maintenance mode ends, the only thing that blocks the watchdog
 // fencing of node4 is that node1's CIB might be outdated.
 //
-// That obstacle disappears when node2's CIB daemon starts. The cluster then has to retract
-// node4's watchdog record (the CIB entry that allows other nodes to rely on node4's watchdog).
-// The fencing must not succeed in the short time before that retraction.
+// The fencing of node4 is no longer blocked once node2's CIB daemon starts. The cluster then has to retract node4's
+// watchdog record (the CIB entry that allows other nodes to rely on node4's watchdog). The fencing must not succeed in
+// the short time before that retraction.
 func TestUnseenNodeDoesNotCountAsFencedAfterCIBSync(t *testing.T) {
 	for name, cibDelay := range map[string]time.Duration{"control": 40 * time.Second, "after the maintenance": 2 * time.Minute} {
 		for timing := range 2 {
@@ -105,10 +105,10 @@ func TestUnseenNodeDoesNotCountAsFencedAfterCIBSync(t *testing.T) {
 	}
 }
 
-// This test checks that node2 remembers that it has not seen node3 since a cold start, even after node2's CIB has
-// been replaced. An administrator ends maintenance mode on node1 while node1 is alone, and then restarts node1.
-// Node2 starts during that restart, and its CIB still says that the cluster is in maintenance mode. Node2 later
-// adopts node1's CIB, in which maintenance mode has ended.
+// This test checks that replacing node2's CIB does not make node2 forget that node3 has been absent since a cold start.
+// An administrator ends maintenance mode on node1 while node1 is alone, and then restarts node1. Node2 starts during
+// that restart, and its CIB still says that the cluster is in maintenance mode. Node2 later adopts node1's CIB, in
+// which maintenance mode has ended.
 func TestUnseenNodeIsRememberedAfterCIBIsReplaced(t *testing.T) {
 	for name, restarts := range map[string]bool{"control": false, "node1 is restarted": true} {
 		for state, withStack := range map[string]bool{"has no stack": false, "is cut off": true} {

@@ -83,8 +83,8 @@ kill node=node3 daemon=cibd for=5m`}
 	keepsGuarantees(t, v.without(" kind=vm"), v, reportReset)
 }
 
-// This test checks that a node postpones leaving the cluster until its executor is back,
-// because the node needs the executor to stop its resources.
+// This test checks that a node does not leave the cluster while its executor is down. The node needs the executor in
+// order to stop its resources before it leaves.
 //
 // A node leaves the cluster once one of its daemons has been down for 18 s. On node2, the CIB
 // daemon fails first. The executor fails 8 s later and stays down for 14 s, so it is still

@@ -200,14 +200,15 @@ func (j *Judge) checkStop(action string, i instance) {
 	if !j.held[i] && !j.clones[i] {
 		return
 	}
-	// With two or more faults in a round, the cluster may have lost quorum, so it may stop any
-	// resource. Otherwise each stop needs a specific cause.
+	// If a test round has two or more faults, the cluster might have lost quorum. It is then allowed to stop any
+	// resource. In other rounds, each stop needs a specific cause.
 	if j.round.faults < 2 && !j.round.mayStop[i.node] && !j.round.mayStop[i.resource] {
 		j.report("G3", "%s of %s on %s without a cause", action, i.resource, i.node)
 		return
 	}
 	if j.held[i] {
-		j.allowStops(i.resource) // The chain may move more than once before it settles.
+		// Allow further stops of this resource's chain, because the chain might move more than once before it settles.
+		j.allowStops(i.resource)
 	}
 }
 
