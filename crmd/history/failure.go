@@ -141,10 +141,10 @@ func (n *Node) DropClearedFailures(state *etree.Element) {
 	}
 }
 
-// KeepMonitorFailures copies monitor failures from a node_state element into the history. It copies a failure only
-// if the resource was stopped after the failure and has not been started again. Such a failure cannot be restored
-// from the executor, because the executor discards a monitor's result when a stop cancels the monitor. The
-// scheduler still needs the failure in order to apply policies such as on-fail=stop.
+// KeepMonitorFailures copies monitor failures from a node_state element into the history. It copies a failure only if
+// the resource was stopped after the failure and has not been started again. The executor no longer has such a failure,
+// because the stop canceled the monitor, and the executor then discarded the monitor's result. The scheduler still
+// needs the failure in order to apply policies such as on-fail=stop.
 func (n *Node) KeepMonitorFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {
@@ -173,9 +173,9 @@ func (r *Resource) remember(res lrmd.Result) {
 	}
 }
 
-// isUnrecoveredFailure reports whether a result from r.latest is a failed reload, or a failed
-// attempt to change the resource's role or node. Such a failure needs recovery, even if a
-// later probe finds nothing wrong.
+// isUnrecoveredFailure reports whether a result is a failure of a reload, or of an action that changes the resource's
+// role or node. The result must come from the field Resource.latest. Such a failure needs recovery, even if a later
+// probe finds nothing wrong.
 func isUnrecoveredFailure(res lrmd.Result) bool {
 	return (changesState(res.Op.Action) || res.Op.IsReload()) && Failed(res, 0)
 }

@@ -117,10 +117,9 @@ func (n *Node) copyInstance(r *Resource) {
 	r.Started, r.StartedBy = i.Params, i.Agent
 }
 
-// Forget deletes the operation history of a resource. If the last operation was a failed stop,
-// the resource counts as inactive after the call. The node still remembers whether the
-// resource was promoted. If the next probe or stop fails and so does not show the role, a
-// formerly promoted resource still counts as promoted.
+// Forget deletes the operation history of a resource. If the last operation was a failed stop, the resource counts as
+// inactive after the call. The node still remembers whether the resource was promoted. That memory matters if the next
+// probe or stop fails, because a failed operation does not show the role.
 func (n *Node) Forget(id string) {
 	if r := n.resources[id]; r != nil && r.Active() {
 		if last := r.Last(); document.Get(last, "operation") != "stop" || IsPending(last) && n.instances[id].Known() {
@@ -214,8 +213,8 @@ func (n *Node) Disown(id string) {
 	n.instances.Disown(id)
 }
 
-// Unconfirmed returns the resources that were active when their history was deleted, and
-// for which no later result has arrived. They are probably still running.
+// Unconfirmed returns the resources that are probably still running although they have no history. Each of them was
+// active when its history was deleted, and has had no operation result since.
 func (n *Node) Unconfirmed() []*Resource {
 	var list []*Resource
 	for _, id := range slices.Sorted(maps.Keys(n.unconfirmed)) {

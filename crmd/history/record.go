@@ -59,8 +59,8 @@ func IsFailure(record *etree.Element) bool {
 	return strings.HasSuffix(document.ID(record), "_last_failure_0")
 }
 
-// Records builds the lrm_rsc_op elements for a result: two elements for a failed one-shot
-// operation, and one for any other result.
+// Records builds the lrm_rsc_op elements for a result. It builds two elements for a failed one-shot operation other
+// than a migration, and one element for any other result.
 func Records(res lrmd.Result, node string, origin Origin, meta *Metadata) []*etree.Element {
 	op := res.Op
 	targetRC := 0

@@ -132,8 +132,8 @@ func (l *Node) AccessChecked(ev step.AccessChecked) {
 	l.endAccessStep(ev.Token)
 }
 
-// endAccessStep records that one step of a disk access check has finished. A step is a query to a fence device or a
-// CIB write.
+// endAccessStep records that one step of a disk access check has finished. A step is either a query to a fence device,
+// or a write to the CIB.
 func (l *Node) endAccessStep(round step.Token) {
 	a := &l.access
 	if round != a.round {

@@ -95,9 +95,9 @@ func (l *Node) shutDownAlone() {
 	l.stopAll()
 }
 
-// A dcWait measures how long a node has been without a DC. Before the node stops its resources on its own, it allows
-// time for an election or a join to finish. Stopping without a DC is a last resort, because it ignores ordering
-// constraints that involve other nodes.
+// A dcWait measures how long a node has been without a DC. The node gives an election or a join time to finish before
+// it stops its resources on its own. Stopping without a DC is a last resort, because it ignores ordering constraints
+// that involve other nodes.
 type dcWait struct {
 	hadDC bool          // the node had a DC after the previous event
 	until time.Duration // when the node stops waiting for a new DC

@@ -35,9 +35,10 @@ func (l *Node) noteMigratableResources() {
 	}
 }
 
-// noteMigrationOrder prepares for an incoming live migration. It looks for a migrate_to action whose target is this
-// node, or a remote node whose connection runs here. Call it for every action that the DC sends to any node. Remote
-// connection resources are ignored, because they cannot become active here until this node runs an action itself.
+// noteMigrationOrder prepares for an incoming live migration. It looks for a migrate_to action whose target is either
+// this node or a remote node that is connected through this node. Call it for every action that the DC sends to any
+// node. Remote connection resources are ignored, because they cannot become active here until this node runs an action
+// itself.
 func (l *Node) noteMigrationOrder(m *wire.Invoke) {
 	a := &m.Action
 	if a.Operation != "migrate_to" || a.OfConnection() {
@@ -69,9 +70,8 @@ func (l *machine) expectArrival(migrateTo *graph.Action) {
 	}
 }
 
-// mayMissArrival reports whether this node must assume that it runs resources, because one
-// could have migrated here unnoticed. This matters only while the other nodes rely on this
-// node's watchdog.
+// mayMissArrival reports whether a resource could have migrated to this node unnoticed. If so, this node must assume
+// that it runs resources. This matters only while the other nodes rely on this node's watchdog.
 func (l *Node) mayMissArrival() bool {
 	return l.watchdog.resourcesMigrate && (l.wantedTimeout() > 0 || l.watchdog.armed > 0) && !l.isQuorumDown()
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// whyUnneeded returns a reason to cancel the run of a fence device, or "" if the device still
-// has to run. There are two possible reasons: the cause of the fencing has ended, or this
-// partition has lost the right to fence the target.
+// whyUnneeded returns a reason to cancel an order to run a fence device. It returns "" if the device still has to run.
+// There are two possible reasons: the cause of the fencing has ended, or this partition has lost the right to fence the
+// target.
 func (l *Node) whyUnneeded(run *wire.FenceRun) string {
 	return cmp.Or(l.whyCauseEnded(run), l.whyOutOfReach(run))
 }

@@ -110,9 +110,9 @@ func (l *Node) configuredKeys() []diskkeys.Use {
 	return l.keys.configured
 }
 
-// syncKeys writes this node's registered reservation keys to the CIB again if the CIB has lost them. If the keys
-// do not match the configuration of the fence devices, syncKeys requests an unfencing of this node. It makes the
-// request only once, because each unfencing restarts resources.
+// syncKeys repairs the CIB's record of this node's registered reservation keys if that record is missing or wrong. If
+// the keys do not match the configuration of the fence devices, syncKeys requests an unfencing of this node. It makes
+// the request only once, because each unfencing restarts resources.
 func (l *Node) syncKeys() {
 	if !l.Joined() || l.Root == nil || l.leaving || l.fenced || len(l.registeredKeys()) == 0 {
 		return

@@ -157,8 +157,8 @@ func (l *Node) evidence(m method, uuid string) string {
 //     that time.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
-		// A node that was removed from the nodelist may still compute its quorum from the old nodelist, and so may
-		// keep feeding its watchdog.
+		// A node that was removed from the nodelist may still be using the old nodelist. That node may believe that it
+		// has quorum, and keep feeding its watchdog.
 		return notInNodelist(n.Name)
 	}
 	reported := l.reportedRecord(m, n.UUID())
@@ -244,9 +244,9 @@ func (l *Node) timeoutOf(uuid string) time.Duration {
 	return max(fencing.WatchdogWait(l.Options)/2, fencing.Armed(l.NodeState(uuid)))
 }
 
-// waitWith returns how long a node must wait until it can assume that the target's watchdog has reset the target.
-// The argument ownLease is the length of the waiting node's watchdog lease. While the ring timeouts are being
-// changed, the target's lease can have a different length. The method uses the longer of the two leases.
+// waitWith returns how long a node must wait for the target's watchdog to reset the target. The argument ownLease is
+// the length of the waiting node's watchdog lease. While the ring timeouts are being changed, the target's lease can
+// have a different length. The method uses the longer of the two leases.
 func (l *Node) waitWith(target string, ownLease time.Duration) time.Duration {
 	recorded, _ := time.ParseDuration(l.storedRecord(byWatchdog, target)) // a value that is not a duration counts as 0
 	return max(recorded, resetTime(l.timeoutOf(target), max(ownLease, fencing.Lease(l.NodeState(target)))))

@@ -270,9 +270,9 @@ func (l *Node) mayRunResources(name string) bool {
 	})
 }
 
-// whyMissedChange returns a reason to distrust a fencing order, or "". An order is distrusted if the fence devices
-// or levels changed after the DC sent the order, and this node has not received the change. Without the change
-// itself, this node cannot tell whether the device in the order is affected.
+// whyMissedChange returns a reason to distrust a fencing order, or "". There is such a reason if the fence devices or
+// levels changed after the DC sent the order, and this node knows of the change but has not received it. This node then
+// cannot tell whether the change affects the device in the order.
 func (l *Node) whyMissedChange(run *wire.FenceRun) string {
 	isFencing := run.ID != "" && run.Action != "on"
 	if !isFencing || !l.FenceConfig.ChangedAfter(cib.Version{AdminEpoch: run.AdminEpoch, Epoch: run.Epoch}) {
@@ -336,8 +336,9 @@ func (l *Node) FenceRan(id, op string, err error) {
 	}
 	isEdited := func(d fencing.Device) bool { return d.ID == a.Device.ID && d.Digest() != a.Device.Digest() }
 	if err == nil && l.Root != nil && slices.ContainsFunc(l.Devices(l.Cfg.Name), isEdited) {
-		// The device was reconfigured while its agent ran, possibly to correct a wrong outlet number. Report a
-		// failure, because a later DC would not know which parameters the agent used.
+		// The device was reconfigured while its agent ran, possibly to correct a wrong outlet number. The agent might
+		// therefore have switched off the wrong machine. Report a failure, because a later DC cannot tell which
+		// parameters the agent used.
 		err = errors.New("device " + a.Device.ID + " was changed while its agent ran")
 	}
 	if why := l.whyMissedChange(&a.Run); err == nil && why != "" {
@@ -395,8 +396,8 @@ func (l *Node) OnListedAsCutOff() {
 }
 
 // OnCutOff is called when this node learns that a fence device revoked its disk access while it was out of the cluster.
-// It resets the machine if resources from before the fencing are still running. The cluster unfences a node before it
-// probes the node's resources, so those resources could otherwise write to the disks again.
+// It resets the machine if resources from before the fencing are still running. Without the reset, those resources
+// could write to the disks again, because the cluster unfences a node before it probes the node's resources.
 func (l *Node) OnCutOff() {
 	if l.hasStrays() && l.usesUnfencing() {
 		l.resetAfterFencing(straysWhy)

@@ -52,8 +52,8 @@ func (l *Node) noteConnectOrder(a *graph.Action) {
 	}
 }
 
-// abandonHandover records a remote node as disconnected and idle, provided that no resource can have reached the node
-// since its handover began.
+// abandonHandover records a remote node as disconnected and idle after the migration of its connection was abandoned.
+// It does nothing if a resource might have reached the remote node since the migration began.
 func (l *Node) abandonHandover(name string) {
 	h, ok := l.handovers[name]
 	delete(l.handovers, name)

@@ -191,9 +191,9 @@ func (l *machine) migratesToRemote(op lrmd.Op) bool {
 	return op.Action == "migrate_to" && l.Remote(op.Params["CRM_meta_migrate_target"]) != ""
 }
 
-// checkRecordIsShared returns an error if another partition might take over the resources without seeing this
-// node's latest CIB writes. That can happen in two cases: this partition lacks quorum, or a lost node might still
-// be active and has not been fenced yet.
+// checkRecordIsShared returns an error if another partition might miss this node's latest CIB writes and take over the
+// resources. That can happen in two cases: this partition lacks quorum, or a lost node might still be active and has
+// not been fenced yet.
 func (l *machine) checkRecordIsShared() error {
 	if !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") != "ignore" {
 		return errors.New("cannot activate resources on a remote node, because this partition has no quorum")

@@ -111,10 +111,10 @@ func (l *Node) Proceed() {
 // bootAttrSince is the first protocol version whose DC maintains [nodes.BootIDAttr].
 const bootAttrSince = 3
 
-// dropOutdatedBootID deletes the boot ID from this node's transient attributes if the ID dates from an earlier
-// boot. This is needed only if the DC runs an older release, which does not maintain the boot ID attribute. If the
-// stale ID remained, a later DC with a newer release would conclude that the node has rebooted, and would delete
-// valid attributes such as promotion scores.
+// dropOutdatedBootID deletes the boot ID from this node's transient attributes if the ID dates from an earlier boot.
+// This is needed only if the DC runs an older release, which does not maintain the boot ID attribute. The stale ID
+// would mislead a later DC with a newer release. That DC would conclude that the node has just rebooted, and would
+// delete valid attributes such as promotion scores.
 func (l *Node) dropOutdatedBootID() {
 	recorded := l.Seen.Attr(l.uuid, nodes.BootIDAttr)
 	if recorded != "" && recorded != l.Cfg.BootID && l.Speakers.NewestOf(l.DC) < bootAttrSince {
@@ -157,9 +157,9 @@ func (l *Node) OnShutdown(from messaging.MemberID, s *wire.Shutdown) {
 	l.leave("the DC has stopped all resources of this node")
 }
 
-// recordShutdown records in the CIB that this node is expected to be down. The DC records the same fact, but the
-// DC might fail or leave before it has done so, and the next DC would then fence this node. The write takes effect
-// only while the CIB contains this node's shutdown request, so a delayed write cannot affect the node's next join.
+// recordShutdown records in the CIB that this node is expected to be down. The DC records the same fact, but might fail
+// or leave before it has done so. Without either record, the next DC would fence this node. The write takes effect only
+// while the CIB contains this node's shutdown request, so a delayed write cannot affect the node's next join.
 func (l *Node) recordShutdown() {
 	l.ownWrite(cib.Request{
 		Op:    cib.OpModify,

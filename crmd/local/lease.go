@@ -63,11 +63,10 @@ func (l *Node) usableLease() step.Lease {
 	return step.Lease{From: e.from, Until: min(e.until, e.from+min(leaseLength(l.Timeouts), e.limit))}
 }
 
-// inheritLease returns a lease that continues the lease of the previous controller process on
-// this node. A new lease requires echoes, and none return while the ring is forming. Without
-// the old lease, a controller that restarts at such a time could not feed the watchdog.
-// Continuing the old lease is safe, because the other nodes wait for that lease to expire
-// anyway.
+// inheritLease returns a lease that continues the lease of the previous controller process on this node. A controller
+// that restarts while the ring is forming needs the old lease to feed the watchdog. It cannot get a new lease, because
+// a new lease requires messages to travel around the ring. Continuing the old lease is safe, because the other nodes
+// wait for that lease to expire anyway.
 func inheritLease(old step.Lease) lease {
 	return lease{from: old.From, until: old.Until, limit: old.Until - old.From}
 }

@@ -112,7 +112,8 @@ func (l *machine) dropVanished(op lrmd.Op) {
 // operation counts as lost if the new executor does not know it.
 func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	// An executor that has lost its journal starts its call IDs at 1 again. The results that this controller
-	// synthesizes must use the new numbering, or they would look newer than all later operations.
+	// synthesizes must use the new numbering. With the old, higher call IDs, those results would look newer than all
+	// later operations.
 	l.calls = 0
 	failures := l.history.UnrecoveredFailures(snap)
 	for _, r := range slices.Concat(snap.Results, failures) {
@@ -144,7 +145,7 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil)
 		}
 	}
-	l.history.DropClearedFailures(l.NodeState(l.uuid)) // the CIB's only later record may be a pending one
+	l.history.DropClearedFailures(l.NodeState(l.uuid)) // last, because a pending record can show that a failure was cleared
 	l.pushHistory()
 	for _, r := range kept.Results {
 		delete(l.accepted, r.Op.UserData)

@@ -42,9 +42,10 @@ func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource, isAwaite
 	l.SendSince(wire.OutageSince, &wire.Message{Management: m})
 }
 
-// withShownResources merges two lists of a node's resources. The argument "held" lists the resources that the node
-// has reported as possibly active. The function adds the resources that the node's node_state element shows as
-// active. The two lists differ if the node was unable to record a stop in the CIB.
+// withShownResources merges two lists of a node's resources. The argument "held" lists the resources that the node has
+// reported as possibly active. The function adds the resources that the node's node_state element shows as active. The
+// node_state element can show more resources than the node has reported if the node was unable to record a stop in the
+// CIB.
 func withShownResources(held []wire.HeldResource, state *etree.Element) []wire.HeldResource {
 	held = slices.Clone(held)
 	for r := range document.All(state, "lrm_resource") {

@@ -158,9 +158,9 @@ func (l *Node) arrivedResources() []string {
 	return ids
 }
 
-// possiblyActive returns the resources that might be running here. The result includes every active resource. It
-// also includes each resource that was active when a refresh or an executor restart erased its history, until that
-// resource is probed again.
+// possiblyActive returns the resources that might be running here. The result includes every active resource. A
+// resource also counts if it was active when a refresh or an executor restart erased its history, and it has not been
+// probed since.
 func (l *machine) possiblyActive() []*history.Resource {
 	var list []*history.Resource
 	for _, r := range l.history.Resources() {

@@ -299,8 +299,8 @@ func (l *machine) listActive(except ...string) {
 	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)
 }
 
-// longestTimeout returns the maximum of [lrmd.Op.LongestRun] over op and all unfinished one-shot operations. Those
-// operations count because op might be queued behind them in the executor.
+// longestTimeout returns the maximum of [lrmd.Op.LongestRun] over op and all unfinished one-shot operations. The other
+// operations are included because op might be queued behind them in the executor.
 func (l *machine) longestTimeout(op lrmd.Op) time.Duration {
 	longest := op.LongestRun()
 	for _, ops := range []map[string]lrmd.Op{l.accepted, l.unfinishedOps} {

@@ -121,9 +121,9 @@ func (l *Node) monitorOf(rsc string) (lrmd.Op, bool) {
 	return r.Recurring[slices.Min(slices.Collect(maps.Keys(r.Recurring)))], true
 }
 
-// deferConnectionResult holds back a result that shows a remote connection resource as running. The result is
-// recorded later, once the remote node's history is in the CIB. The method returns true if the caller must not
-// record the result now.
+// deferConnectionResult delays the recording of a result if the result shows that a remote connection resource is
+// running. The result is recorded later, once the remote node's history is in the CIB. The method returns true if the
+// caller must not record the result now.
 func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 	op := res.Op
 	if !op.Agent.IsConnection() || op.Action != "start" && op.Action != "migrate_from" && op.Action != "monitor" {
@@ -411,8 +411,8 @@ func (l *Node) failConnection(name, why string) {
 	if conn == nil {
 		return
 	}
-	// Date the failure one second ahead, so that it counts as the later record. Records with
-	// the same call ID are ordered by their time in whole seconds.
+	// Set the failure's time one second into the future, so that the failure sorts after the previous record. The two
+	// records can have the same call ID, and are then ordered by their time in whole seconds.
 	res := history.MadeUpFailure(name, conn.Agent, conn.Given, l.calls, l.Now.Wall.Add(time.Second), l.Cfg.NewID())
 	res.ExitReason = why
 	if op, ok := l.monitorOf(name); ok {

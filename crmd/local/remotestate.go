@@ -51,8 +51,9 @@ func (l *Node) writeRemoteState(r *remote) {
 		for _, res := range held {
 			l.record(res)
 		}
-		// Clear node_fenced last. The scheduler sees the connection's earlier failure until the new start has been
-		// recorded. If node_fenced were cleared before that, the scheduler would fence the remote node again.
+		// Clear node_fenced last. Until the connection's new start has been recorded, the scheduler still sees the
+		// connection's earlier failure. During that time, only node_fenced keeps the scheduler from fencing the remote
+		// node again.
 		if !r.leaving {
 			r.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
 		}
@@ -157,9 +158,10 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 		l.failBundleContainer(r)
 	}
 	r.ownWrite(statusUpdate(state), nil)
-	// Keep the transient attributes after a clean disconnect if resources still run and depend on them, as during a
-	// guest's live migration. The attributes are erased later if the node is fenced or turns out to have rebooted.
-	// For a node that is shutting down, see [Node.eraseAttrsOfDrained].
+	// After a clean disconnect, keep the remote node's transient attributes if resources are still running there. Those
+	// resources depend on the attributes, for example during a guest's live migration. The attributes are erased later
+	// if the node is fenced or turns out to have rebooted. For a node that is shutting down, see
+	// [Node.eraseAttrsOfDrained].
 	if !drained && (idle || !clean) {
 		r.ownWrite(l.attributeErasure(r.name), nil)
 	}

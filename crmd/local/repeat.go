@@ -62,8 +62,8 @@ func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	return true
 }
 
-// isCoveredByLaterStop reports whether op is a stop that need not be repeated, because an equivalent stop was
-// requested later and has not finished yet. The later stop must be the most recent request for the resource.
+// isCoveredByLaterStop reports whether op is a stop that need not be repeated. That is the case if an equivalent stop
+// was requested later and has not finished yet. The later stop must be the most recent request for the resource.
 func (l *machine) isCoveredByLaterStop(op lrmd.Op) bool {
 	key, last := cmp.Or(l.repeated[op.UserData].key, op.UserData), l.lastRequested[op.Resource]
 	if op.Action != "stop" || last == key || last == "" {

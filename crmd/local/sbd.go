@@ -165,7 +165,8 @@ func (l *Node) isSafeFromFencing() bool {
 		l.Now.Mono > l.mailbox.fencingUntil && l.haveMissedOrdersEnded()
 }
 
-// haveMissedOrdersEnded reports whether the fencing orders that this node may have missed have all timed out.
+// haveMissedOrdersEnded reports whether enough time has passed for any missed order to fence this node to have timed
+// out.
 func (l *Node) haveMissedOrdersEnded() bool {
 	m := &l.mailbox
 	return m.lastOutOfRisk > m.lastPartitionRisk || l.Now.Mono > m.lastPartitionRisk+m.longest
@@ -190,10 +191,10 @@ func (l *Node) hasPendingFencing() bool {
 	})
 }
 
-// NoteMissedOrders records that another partition might have ordered the fencing of this node,
-// at any time up to now. This explicit call is needed because the quorum views do not always
-// reveal the risk. For example, a node that was paused sees quorum in its old ring and in its
-// new ring, and does not see that it was out of the ring in between.
+// NoteMissedOrders records that another partition might have ordered the fencing of this node, at any time up to now.
+// This explicit call is needed because the quorum views do not always reveal the risk. For example, a paused node can
+// drop out of the ring and return. The node sees quorum in both its old ring and its new ring, and does not see the gap
+// in between.
 func (l *Node) NoteMissedOrders() { l.mailbox.lastPartitionRisk = l.Now.Mono }
 
 // NoteReturningMembers checks whether a member that returns from another partition might have
@@ -234,8 +235,8 @@ func (l *Node) Vouched(ev step.Vouched) bool {
 }
 
 // AdmitsFenceRun reports whether an order to run a fence device may proceed, and must be called for every such order.
-// It rejects the order, and reports it as failed, if this node would send a poison pill to a target that is not known
-// to watch the SBD disks.
+// It rejects the order if this node would send a poison pill to a target that is not known to watch the SBD disks. A
+// rejected order is reported as failed.
 func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 	m := &l.mailbox
 	if f.Action == "on" {

@@ -243,8 +243,8 @@ func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 	case l.hasLeftResourcesBehind(n), m == byWatchdog && l.retractsOnDeparture(n), isSet(stored) && l.wasUnseenInMaintenance(n):
 		return recordRetracted
 	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
-		// It is safe to set the self-fencing record of an absent node that runs nothing, because
-		// the node has to join before it starts anything.
+		// The node is absent and runs nothing. It is safe to set the node's self-fencing record, because the node has
+		// to join the cluster before it starts any resource.
 		if !isSet(stored) && !l.Runs(n.UUID()) && (m == bySBD || l.usesWatchdogFencing(n.Name)) {
 			return recordSet
 		}

@@ -192,9 +192,9 @@ func (l *Node) fireReady() bool {
 	return len(ready) > 0
 }
 
-// adoptStep reports whether the given stop or demotion is already running because an earlier transition graph
-// started it. If so, the running operation is assigned to the action, and its result will complete the action in
-// the current graph.
+// adoptStep reports whether an earlier transition graph has already started the given stop or demotion, and the
+// operation is still running. If so, the running operation is assigned to the action, and its result will complete the
+// action in the current graph.
 func (l *Node) adoptStep(m *machine, a *graph.Action) bool {
 	s := &l.selfStop
 	for _, key := range slices.Sorted(maps.Keys(s.running)) {

@@ -31,9 +31,9 @@ type unmanagedState struct {
 }
 
 // noteUnmanagedSettings records whether the configuration has any setting that can make a resource unmanaged. A
-// resource's or node's setting can be conditional on a rule. Such a setting is treated as always in effect,
-// because this node is not notified when the rule begins to apply. Likewise, stop-orphan-resources=false counts even if
-// there is no orphan.
+// resource's or node's setting can be conditional on a rule. Such a setting is treated as always in effect, because
+// this node is not notified when the rule begins to apply. Likewise, stop-orphan-resources=false is treated as such a
+// setting even if there is no orphan.
 func (l *Node) noteUnmanagedSettings() {
 	l.unmanaged.configured = l.Options.Bool("maintenance-mode") || !l.Options.Bool("stop-orphan-resources")
 	for pair := range document.All(document.Resolved(l.Root, document.Child(l.Root, "configuration")), "nvpair") {
@@ -152,9 +152,9 @@ func (l *Node) awaitsPeerRetraction() bool {
 	})
 }
 
-// lagsBehindShutdownOrder reports whether this node has received the DC's order to shut down although its copy of
-// the CIB does not show the shutdown request yet. The copy is then out of date, and might also lack an earlier
-// change, such as the beginning of a maintenance.
+// lagsBehindShutdownOrder reports whether the DC's shutdown order has overtaken this node's copy of the CIB. That is
+// the case if the order has arrived but the copy does not show this node's shutdown request yet. The copy is then out
+// of date, and might also lack an earlier change, such as the beginning of a maintenance.
 func (l *Node) lagsBehindShutdownOrder() bool {
 	return !l.Stale && l.Record(l.Peers.Get(l.Cfg.Self)).Is(nodes.Stopping) && !l.requestsShutdown(l.uuid)
 }

@@ -19,7 +19,8 @@ import (
 const (
 	timerUntracked = "untracked"
 	// untrackedDelay is how long the node waits before it looks for resources that will not be probed again. The search
-	// is costly, and most resources whose history was erased have a new probe result by then.
+	// is costly, and the delay often makes it unnecessary, because most resources are probed soon after their history
+	// is erased.
 	untrackedDelay = time.Second
 )
 
@@ -37,8 +38,8 @@ func (l *Node) dropUntrackedSoon() {
 	}
 }
 
-// clearedFailures returns the configured resources whose failure an administrator has cleaned up. It includes a
-// resource only if that failure is the sole reason why the resource still counts as possibly active.
+// clearedFailures returns the configured resources whose failure an administrator has cleaned up. It omits a resource
+// if anything other than that failure suggests that the resource might be active.
 func (l *machine) clearedFailures(strays []string) []string {
 	ids := slices.Clone(strays)
 	for _, r := range l.history.Unconfirmed() {

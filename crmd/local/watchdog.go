@@ -477,11 +477,10 @@ func (l *Node) isQuorateWithout(target string) bool {
 	return l.Quorum.Quorate && l.isConnected() && (n == nil || !n.Ring || l.isUnattended(n))
 }
 
-// isUnattended reports whether a ring member counts as absent for watchdog fencing because it
-// has no controller. Treating the member as absent is safe. If its watchdog is armed, the
-// member cannot renew its lease without a controller, and is reset before the fencing
-// completes. If its watchdog has never been armed during the current boot, the member cannot
-// have started any resources.
+// isUnattended reports whether a ring member counts as absent for watchdog fencing because it has no controller.
+// Treating the member as absent is safe. A member without a controller cannot renew its lease, so an armed watchdog
+// resets the member before the fencing completes. If its watchdog has never been armed during the current boot, the
+// member cannot have started any resources.
 //
 // In three cases the result is false, and the fencing succeeds only after the node has left
 // the ring:

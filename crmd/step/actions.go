@@ -168,9 +168,8 @@ type (
 	// Timeout. A Timeout of 0 disarms the watchdog. The result arrives as a [Fed] event.
 	Feed struct {
 		Timeout time.Duration
-		// If IfQuorate is set, the messaging daemon must first confirm that the node has quorum. Otherwise the
-		// watchdog is not fed. An explicit query is needed because a hung messaging daemon would never report a
-		// loss of quorum.
+		// If IfQuorate is set, the watchdog is fed only after the messaging daemon has confirmed that the node has
+		// quorum. An explicit query is needed because a hung messaging daemon would never report a loss of quorum.
 		IfQuorate bool
 		// DecidedAt is when the controller's state machine decided to feed the watchdog. The code that executes
 		// the action must drop the action if this time is too long ago.

@@ -183,7 +183,7 @@ func (x *Index) Update(root *etree.Element, s Scope) []Difference {
 		x.nodes = map[string]*nodeIndex{}
 	}
 	if s.Config || s.foreignProperty {
-		x.config = "" // The digest is computed only for snapshots, so the next snapshot will count as a change.
+		x.config = "" // Only snapshots compute the digest, so the next snapshot counts as a configuration change.
 	}
 	status := document.Section(root, "status")
 	touched := map[statePart]bool{}

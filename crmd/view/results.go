@@ -17,10 +17,10 @@ import (
 // MinLossDetection is the minimum time that the ring is given to notice that a machine was switched off.
 const MinLossDetection = 10 * time.Second
 
-// LossDetectionLimit returns how long the ring might take to notice that a machine was switched off. Noticing the
-// loss takes one token timeout and one consensus timeout. The sum is doubled, because a failure of another node
-// can force a second round. The result also includes the time that the new ring might spend waiting for quorum
-// before it reports the loss.
+// LossDetectionLimit returns how long the ring might take to notice that a machine was switched off. Noticing the loss
+// takes one token timeout and one consensus timeout. The sum of those timeouts is doubled, because the failure of
+// another node can force the ring to form a second time. The result also includes the time that the new ring might
+// spend waiting for quorum before it reports the loss.
 func (c *Cluster) LossDetectionLimit() time.Duration {
 	t := c.Timeouts
 	return max(MinLossDetection, 2*(t.Token+t.Consensus)+t.Hold)
@@ -100,11 +100,10 @@ func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
 	return !seen && !strings.EqualFold(e.Target, c.Cfg.Name)
 }
 
-// canVerify reports whether this node can check that the target of a successful fencing has
-// not rebooted in the meantime. The check compares the boot ID in the fencing result with the
-// boot ID that the target's current controller reports. A remote node cannot be checked,
-// because it has no boot ID. Storage fencing cannot be checked either, because this node
-// cannot tell whether another partition has unfenced the target.
+// canVerify reports whether this node can verify a successful fencing result, by checking that the target has not
+// rebooted in the meantime. The check compares the boot ID in the fencing result with the boot ID that the target's
+// current controller reports. A remote node cannot be checked, because it has no boot ID. Storage fencing cannot be
+// checked either, because this node cannot tell whether another partition has unfenced the target.
 //
 // canVerify also returns true for results that need no check:
 //

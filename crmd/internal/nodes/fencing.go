@@ -55,7 +55,7 @@ type Report struct {
 // states Unconfirmed, CutOff and Fenced.
 func (r *Record) Report() Report { return r.report }
 
-// Fence applies a successful fencing of the node's current incarnation.
+// Fence records that the node was fenced during its current boot.
 func (r *Record) Fence(report Report, now time.Duration) {
 	r.AwaitsUnfencing = r.AwaitsUnfencing || report.CutsOff || report.NeedsUnfencing
 	in := fenceReported

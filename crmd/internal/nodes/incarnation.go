@@ -102,9 +102,8 @@ func (r *Record) Joined(now time.Duration) {
 	r.endReport(now)
 }
 
-// StartedBeforeJoinOf reports whether the controller of node r has witnessed the latest join
-// of the other node. That is the case if the controller of r was already in the process group
-// when the other node completed that join.
+// StartedBeforeJoinOf reports whether the controller of node r was present when the other node last joined the cluster.
+// The controller was present if it was already in the process group when the other node completed that join.
 func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 	return !other.Away() && r.crashes.startedAt < other.identity.joinedAt
 }
@@ -157,9 +156,8 @@ func (r *Record) BootedAt() time.Duration {
 // EnteredAt returns when the node last entered the ring, or 0 if this controller has never seen it there.
 func (r *Record) EnteredAt() time.Duration { return r.identity.enteredAt }
 
-// UpSince returns the time since which the machine is known to have been up without a reboot.
-// The time refers to the boot in which the node's most recent controller ran. The returned
-// mark is unset if no such time is known.
+// UpSince returns the earliest time at which the machine is known to have been up in its last known boot. That is the
+// boot in which the node's most recent controller ran. The returned mark is unset if no such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to have rebooted since the boot with the given ID.

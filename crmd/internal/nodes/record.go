@@ -27,7 +27,8 @@ type Record struct {
 	ID string
 	// Missing is the time since which the node has been in the ring without a working controller.
 	Missing Mark
-	// Isolated is the time at which the node may have lost quorum and begun to stop its own resources.
+	// Isolated is the time at which the node might have become isolated. An isolated node loses quorum and begins to
+	// stop its own resources.
 	Isolated Mark
 	// Attributes tracks whether the node's transient attributes are still valid. Only the DC uses it.
 	Attributes Attributes
@@ -118,8 +119,9 @@ func (r *Record) Apply(in Input, now time.Duration) {
 	r.updateFacts(in, now)
 	r.transition(in)
 	if in == RingEntered && r.hasController() && !r.Is(Stopping) {
-		// The node has just entered the ring, but its controller is already in the process group. Either the
-		// group's notification arrived before the ring's, or the group never noticed that the node was away.
+		// The node has just entered the ring, but its controller is already in the process group. There are two
+		// possible causes. The process group may have reported the node's return before the ring did, or the process
+		// group may never have noticed the node's absence.
 		r.transition(ControllerJoined)
 	}
 	switch {

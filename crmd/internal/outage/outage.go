@@ -69,7 +69,8 @@ func (t *Tracker) IsFailing(since time.Duration) bool {
 // the next periodic ping.
 const pingLag = 3 * time.Second
 
-// isBack reports whether the daemon is up, or has just returned and has yet to answer a ping.
+// isBack reports whether the daemon is up. A daemon that has just returned counts as up even before it has answered a
+// ping.
 func (t *Tracker) isBack(now time.Duration) bool {
 	return !t.IsDown() || t.signs == Silent && t.last > t.failed && now < t.last+pingLag
 }
