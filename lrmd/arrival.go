@@ -9,10 +9,10 @@ import "context"
 // target node, the first operation of a migration is migrate_from. Without advance notice, the
 // executor would report the resource as stopped until that operation runs.
 type MigrationTarget interface {
-	// ExpectArrival records that the resource might be active, by adding an [Instance] with an
-	// unknown agent. It does nothing if the resource already has an Instance. The record lasts
-	// until a new result shows the resource's state. Earlier results are kept, so the resource
-	// appears in the Strays field of [Snapshot] only if those results are deleted later.
+	// ExpectArrival records that the resource might be active, by adding an [Instance] with an unknown agent. It does
+	// nothing if the resource already has an Instance. The record lasts until a new result shows the resource's state.
+	// ExpectArrival keeps the resource's earlier results. As long as those results exist, the resource is not listed in
+	// the Strays field of [Snapshot].
 	ExpectArrival(ctx context.Context, resource string) error
 }
 

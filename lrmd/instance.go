@@ -21,24 +21,23 @@ type Instance struct {
 	// is active but does not know its configuration.
 	Agent  Agent
 	Params map[string]string // without meta-attributes
-	// Failed is set if a probe or a stop has failed since the resource was last started or
-	// found running. If the resource is only suspected to be active, and was never started or
-	// found running, any failed probe or stop sets the field.
+	// Failed is set if a probe or a stop has failed since the resource was last started or found running. If the
+	// resource has never been started or found running, the field is set if any probe or stop has failed.
 	Failed bool
-	// Disowned is set if the cluster has stopped tracking the resource but has left it running (see [Disowner]).
-	// The resource then no longer counts as active. Its parameters are kept only in case the cluster had already
-	// requested a stop or demotion, which needs them.
+	// Disowned is set if the cluster has stopped tracking the resource but has left it running (see [Disowner]). The
+	// resource then no longer counts as active. Its parameters are still kept, because a stop or demotion that the
+	// cluster requested earlier might need them.
 	Disowned bool
 	// The Reloaded field holds the parameters of the last reload. The field is nil if no
 	// reload has run, and an empty map if the reload had no parameters.
 	//
-	// A later stop or demotion can have different parameters, because the reload failed or
-	// because the stop was requested before the reload ended. The stop or demotion must then
-	// run twice: once with its own parameters and once with these.
+	// A later stop or demotion can have different parameters than the reload. This happens if the reload failed, or if
+	// the stop was requested before the reload ended. The stop or demotion must then run twice: once with its own
+	// parameters and once with the parameters of the reload.
 	Reloaded map[string]string `json:",omitzero"`
-	// The Probed field holds the parameters of the last probe. The field is set only if the service might be using
-	// either those parameters or the ones in the Params field; see [Op.PreferringRecordedParams]. A stop or
-	// demotion must then run twice, once with each set of parameters. The field is nil if there was no such probe,
+	// The Probed field holds the parameters of the last probe. The field is set only if it is unclear which parameters
+	// the service is using: those of the probe, or those in the Params field. See [Op.PreferringRecordedParams]. A stop
+	// or demotion must then run twice, once with each set of parameters. The field is nil if there was no such probe,
 	// and an empty map if the probe had no parameters.
 	Probed map[string]string `json:",omitzero"`
 	// Promoted is set if the resource might be in the promoted role. The field is set when a promotion ends, even
@@ -53,19 +52,19 @@ const keepsParams = "CRM_meta_keeps_parameters"
 // the parameters that are recorded in the resource's [Instance], instead of replacing them with the probe's
 // parameters. If the probe finds the service running, the reported result also carries the recorded parameters.
 //
-// The flag exists because a successful probe does not prove that the service is using the probe's parameters. Use
-// this method when it is certain that nobody has restarted the service after its parameters were recorded.
+// The flag exists because a successful probe does not prove that the service is using the probe's parameters. Use this
+// method only if the service has certainly not been restarted since its parameters were recorded.
 func (op Op) KeepingParams() Op { return op.withFlag(keepsParams) }
 
 // prefersRecorded names the meta-attribute that [Op.PreferringRecordedParams] sets.
 const prefersRecorded = "CRM_meta_prefers_recorded_parameters"
 
-// PreferringRecordedParams returns a copy of op, which must be a probe, with a flag set. The flag tells the
-// executor to run the probe a second time even if the first run finds the service running. The first run uses the
-// probe's own parameters. The second run uses the parameters that are recorded in the resource's [Instance]. If
-// both runs find the service running, the executor reports the result of the second run. The scheduler then sees
-// that the parameters have changed, and restarts the resource. During that restart, the stop action runs once with
-// each set of parameters.
+// PreferringRecordedParams returns a copy of op, which must be a probe, with a flag set. Normally the executor does not
+// repeat a probe that finds the service running. The flag tells the executor to run the probe a second time in that
+// case too. The first run uses the probe's own parameters. The second run uses the parameters that are recorded in the
+// resource's [Instance]. If both runs find the service running, the executor reports the result of the second run. The
+// scheduler then sees that the parameters have changed, and restarts the resource. During that restart, the stop action
+// runs once with each set of parameters.
 //
 // Use this method when the service might be using either set of parameters.
 func (op Op) PreferringRecordedParams() Op { return op.withFlag(prefersRecorded) }
@@ -87,8 +86,8 @@ func (i Instance) Known() bool { return i.Agent != Agent{} }
 // needed if the service might be using parameters that differ from those of op. If no second run is needed,
 // OtherParams returns nil.
 //
-// The candidates are the Reloaded field and the Probed field. An operation is repeated only once, so if both
-// fields differ from the parameters of op, OtherParams returns the Reloaded field.
+// The candidates are the Reloaded field and the Probed field. If both fields differ from the parameters of op,
+// OtherParams returns the Reloaded field, because an operation is repeated only once.
 func (i Instance) OtherParams(op Op) map[string]string {
 	for _, params := range []map[string]string{i.Reloaded, i.Probed} {
 		if params != nil && !maps.Equal(params, InstanceParams(op.Params)) {
@@ -98,8 +97,8 @@ func (i Instance) OtherParams(op Op) map[string]string {
 	return nil
 }
 
-// IsKeptBy reports whether the instance keeps its recorded parameters despite the result res.
-// All of the following must be true:
+// IsKeptBy reports whether the result res leaves the instance's recorded parameters unchanged although res has other
+// parameters. All of the following must be true:
 //   - The result is from a probe that was marked with [Op.KeepingParams].
 //   - The probe used the instance's agent and found the service running.
 //   - The instance has not failed.
@@ -156,9 +155,9 @@ func (m Instances) Disown(resource string) {
 	}
 }
 
-// For returns the [Instance] that is recorded for the resource of op, or a zero Instance if none is recorded. It
-// also returns a zero Instance if op is a monitor and the cluster has stopped tracking the recorded resource (see
-// [Disowner]). In that case the monitor belongs to a new resource that has the same name as the recorded one.
+// For returns the [Instance] that is recorded for the resource of op, or a zero Instance if none is recorded. It also
+// returns a zero Instance for a monitor if the cluster has stopped tracking the recorded resource (see [Disowner]).
+// Such a monitor belongs to a new resource that has the same name as the recorded one.
 func (m Instances) For(op Op) Instance {
 	if i := m[op.Resource]; !i.Disowned || op.Action != "monitor" {
 		return i
@@ -220,9 +219,9 @@ func (res Result) leavesPromoted(before bool) bool {
 	return before
 }
 
-// reloadedAfter returns the new value of the Reloaded field. It is called when the result of op shows that the
-// resource is active. If op is a probe, the field keeps the parameters of an earlier failed reload, because a
-// probe cannot prove that the reload had no effect.
+// reloadedAfter returns the new value of the Reloaded field. It is called when the result of op shows that the resource
+// is active. If op is a probe, the field keeps the parameters of an earlier failed reload. That reload might have
+// applied its parameters, and a probe cannot rule this out.
 func (i Instance) reloadedAfter(op Op) map[string]string {
 	switch {
 	case op.IsReload():
@@ -269,10 +268,10 @@ func showsStopped(res Result) bool {
 // IsReload reports whether the operation applies new parameters to a running resource.
 func (op Op) IsReload() bool { return op.Action == "reload" || op.Action == "reload-agent" }
 
-// LongestRun returns how long to wait for the result of a one-shot operation, excluding any time that the
-// operation spends in the queue. For a stop or demotion, it allows twice the timeout, because the executor might
-// run the agent twice. The executor does that in three cases: it has restarted during the operation, it has killed
-// leftover processes, or it must repeat the operation with the parameters of a reload.
+// LongestRun returns how long to wait for the result of a one-shot operation, excluding any time that the operation
+// spends in the queue. For a stop or demotion, it allows twice the timeout, because the executor might run the agent
+// twice. The agent runs twice in three cases: the executor has restarted during the operation, the executor has killed
+// leftover processes, or the operation must be repeated with other parameters (see [Instance.OtherParams]).
 func (op Op) LongestRun() time.Duration {
 	if op.Action == "stop" || op.Action == "demote" {
 		return op.StartDelay + 2*op.Timeout
@@ -298,7 +297,7 @@ func (m Instances) Suspect(names ...string) {
 func (m Instances) Merge(list ...Instance) {
 	for _, i := range list {
 		if i.Known() || !m[i.Resource].Known() {
-			i.Promoted = i.Promoted || !i.Known() && m[i.Resource].Promoted // A mere suspicion says nothing about the role.
+			i.Promoted = i.Promoted || !i.Known() && m[i.Resource].Promoted // An entry without an agent does not show the role.
 			m[i.Resource] = i
 		}
 	}

@@ -95,12 +95,11 @@ type Executor interface {
 	// delivered through Watch. A recurring operation replaces any operation with the same
 	// resource, action and interval, and the replaced operation is reported as canceled.
 	//
-	// It is safe to retry Execute if the reply was lost. A request counts as a retry if it
-	// has the same UserData, resource, action and interval as an earlier request. A retry
-	// runs nothing and returns the earlier call ID. If the earlier operation has finished,
-	// its result is delivered through Watch again, unless the resource has had later
-	// operations. The executor remembers the last few thousand finished operations.
-	// Operations without UserData are never treated as retries.
+	// It is safe to retry Execute if the reply was lost. A request counts as a retry if it has the same UserData,
+	// resource, action and interval as an earlier request. A retry runs nothing and returns the earlier call ID. If the
+	// earlier operation has finished and is still the resource's latest operation, its result is delivered through
+	// Watch again. The executor remembers the last few thousand finished operations. Operations without UserData are
+	// never treated as retries.
 	Execute(ctx context.Context, op Op) (callID int, err error)
 	// Cancel cancels a recurring operation, or a one-shot operation that has not started. If the recurring operation is
 	// running, Cancel kills the agent and waits for it to exit. The operation is reported as canceled even if it has no

@@ -18,6 +18,6 @@ type Standing struct {
 	Detached bool
 }
 
-// WrongSlot is returned in place of the SBD watcher's name if the watcher monitors a slot other than
-// [Standing.Slot]. SBD cannot fence the node in that case, but the controller must still send health reports.
+// WrongSlot is returned in place of the SBD watcher's name if the watcher monitors a slot other than [Standing.Slot].
+// SBD cannot fence the node in that case. The controller must nevertheless keep sending health reports to the watcher.
 const WrongSlot = "wrong-slot"

@@ -10,9 +10,9 @@ func (a Agent) MayBeUnit() bool {
 	return a.Class == "systemd" || a.Class == "service" || a.Class == "lsb"
 }
 
-// A UnitSetter is an [Executor] that can be told which systemd units are cluster resources.
-// The executor cannot track that by itself, because a resource can be deleted from the
-// configuration without any operation being run.
+// A UnitSetter is an [Executor] that can be told which systemd units are cluster resources. The executor cannot derive
+// that list from the operations that it runs, because deleting a resource from the configuration does not always cause
+// an operation.
 type UnitSetter interface {
 	// SetUnits replaces the executor's list of resources that might be systemd units. The list
 	// holds the agent type of each configured resource for which [Agent.MayBeUnit] is true.

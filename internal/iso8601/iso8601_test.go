@@ -44,7 +44,10 @@ func TestOnlyValidDatesAndTimesAreParsed(t *testing.T) {
 			t.Errorf("%q: %v, %v; want %v", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"2023-02-29", "2024-13-01", "2024-366x", "2024-01-01T25:00", "x", "-2024-01-01", "20-24-01-01", "+202-01-01", "0000-01-01", "2024-01-01T24:00:01", "2024-01-01T00:60", "2024-01-01T00:00:60", "2024-01-01T00:00+24:00"} {
+	for _, text := range []string{
+		"2023-02-29", "2024-13-01", "2024-366x", "2024-01-01T25:00", "x", "-2024-01-01", "20-24-01-01", "+202-01-01",
+		"0000-01-01", "2024-01-01T24:00:01", "2024-01-01T00:60", "2024-01-01T00:00:60", "2024-01-01T00:00+24:00",
+	} {
 		if got, err := iso8601.ParseTime(text, time.UTC, ref); err == nil {
 			t.Errorf("%q is read as %v", text, got)
 		}
@@ -97,7 +100,10 @@ func TestOnlyValidIntervalsAreParsed(t *testing.T) {
 			t.Errorf("%q: %s, %v; want %s", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "/", "2024-01-01", "2024-01-01/", "/2024-01-01", "P1D/P1D", "P1/2024-01-01", "2024-01-01/P", "x/P1D", "P1D/x", "P1D/0001-01-01", "9999-12-31/P1D"} {
+	for _, text := range []string{
+		"", "/", "2024-01-01", "2024-01-01/", "/2024-01-01", "P1D/P1D", "P1/2024-01-01", "2024-01-01/P",
+		"x/P1D", "P1D/x", "P1D/0001-01-01", "9999-12-31/P1D",
+	} {
 		if start, end, err := iso8601.ParseInterval(text, time.UTC, now); !errors.Is(err, iso8601.ErrSyntax) {
 			t.Errorf("%q is read as %v to %v, %v", text, start, end, err)
 		}

@@ -61,8 +61,8 @@ func handleFor(size int) *codec.MsgpackHandle {
 	h := handles[class].Load()
 	if h == nil {
 		h = &codec.MsgpackHandle{}
-		// MaxInitLen limits how many bytes or elements the codec preallocates. If it were
-		// smaller than the input, the codec would repeatedly grow and copy its buffer.
+		// MaxInitLen limits how many bytes or elements the codec preallocates. The limit must be at least the size of
+		// the input, or the codec repeatedly grows and copies its buffer.
 		h.MaxInitLen = 1 << class
 		h.MaxDepth = maxDepth
 		handles[class].Store(h)

@@ -47,7 +47,10 @@ func encode(t testing.TB, typed bool, v any) []byte {
 // This test checks that Decode restores any value that the codec has encoded, with or without the codec's WriteExt
 // option. Decode must reject the encoding if it is truncated at any point.
 func TestDecodeAcceptsOnlyCompleteInput(t *testing.T) {
-	text := rapid.SampledFrom([]string{"", "a", strings.Repeat("b", 31), strings.Repeat("c", 32), strings.Repeat("d", 255), strings.Repeat("e", 256), strings.Repeat("f", 70_000)})
+	text := rapid.SampledFrom([]string{
+		"", "a", strings.Repeat("b", 31), strings.Repeat("c", 32), strings.Repeat("d", 255),
+		strings.Repeat("e", 256), strings.Repeat("f", 70_000),
+	})
 	rapid.Check(t, func(rt *rapid.T) {
 		one := func(most int) body {
 			b := body{

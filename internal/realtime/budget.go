@@ -12,9 +12,9 @@ const (
 	shareDivisor = 4
 	// maxBurst is how much CPU time the process may use beyond its share before it loses real-time priority.
 	maxBurst = 500 * time.Millisecond
-	// maxExcess is the upper limit of budget.excess, which counts the CPU time that the process has used beyond
-	// its share. Without the limit, one burst of work on many CPUs could cost the process its real-time priority
-	// for a long time.
+	// maxExcess is the upper limit of budget.excess, which counts the CPU time that the process has used beyond its
+	// share. Without the limit, one burst of work on many CPUs could build up a large excess, and the process would
+	// stay at normal priority for a long time.
 	maxExcess = time.Second
 )
 

@@ -78,7 +78,7 @@ func StartProcess(name string, argv []string, attr *os.ProcAttr) (p *os.Process,
 			p, err = os.StartProcess(name, argv, attr)
 		}
 		// Clear SCHED_RESET_ON_FORK again, because the flag also affects new threads. Clearing it requires
-		// CAP_SYS_NICE. If the call fails, the goroutine stays locked to this thread, and the runtime therefore
+		// CAP_SYS_NICE. If the flag cannot be cleared, leave the goroutine locked to this thread. The Go runtime then
 		// discards the thread when the goroutine exits.
 		if setScheduler(0, unix.SCHED_RR, priority) == nil {
 			runtime.UnlockOSThread()

@@ -127,9 +127,9 @@ type listener struct {
 	pid    int // 0 if unknown
 }
 
-// couldBeStarved reports whether this process could starve the listening process of CPU time by switching to
-// real-time priority. That is the case if the listening process exists and its priority does not exceed the
-// priority that a [Protector] sets.
+// couldBeStarved reports whether this process, at real-time priority, could starve the listening process of CPU time.
+// That is the case if the listening process exists and has no higher priority than a protected process; see
+// [Protector].
 func (l *listener) couldBeStarved() bool {
 	if l.pid == 0 {
 		l.pid = pidBehind(l.socket)

@@ -44,7 +44,10 @@ func TestAlertAgentFailureIsLogged(t *testing.T) {
 	r := New([]string{"PATH=/bin:/usr/bin"}, clock.Runtime(), slog.New(slog.NewTextHandler(log, nil)))
 	r.user = func() (*syscall.Credential, error) { return nil, nil }
 	out := filepath.Join(t.TempDir(), "out")
-	a := lrmd.Alert{ID: "mail", Path: script(t, `echo "$CRM_alert_kind" >"$to"; exit 3`), Env: map[string]string{"CRM_alert_kind": "node", "to": out}, Timeout: time.Minute}
+	a := lrmd.Alert{
+		ID: "mail", Path: script(t, `echo "$CRM_alert_kind" >"$to"; exit 3`),
+		Env: map[string]string{"CRM_alert_kind": "node", "to": out}, Timeout: time.Minute,
+	}
 	if err := r.Start(a); err != nil {
 		t.Fatal(err)
 	}

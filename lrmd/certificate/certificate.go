@@ -39,11 +39,11 @@ const (
 	// Waived means that the configuration does not require proof, as with requires=quorum
 	// or on-fail=ignore.
 	Waived Kind = "waived"
-	// Unpromoted means that the node's history shows no promoted instance. It justifies
-	// only promotions.
+	// Unpromoted means that the node's history shows no promoted instance. This kind of evidence permits a promotion on
+	// another node, but not a start, because an unpromoted instance might be running.
 	Unpromoted Kind = "unpromoted"
 	// MayRun means that the resource might be running on the node. This kind never permits a start or a promotion.
-	// Its evidence is the operation that might have left the resource running.
+	// [Ground.Evidence] names the operation that might have left the resource running.
 	MayRun Kind = "may-run"
 )
 

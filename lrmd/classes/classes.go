@@ -39,7 +39,7 @@ func New(cfg Config) *Table {
 		Clock: cfg.Clock, Log: cfg.Log, StateDir: filepath.Join(paths.RunDir(), "lrmd", "systemd"), Env: base,
 	})
 	var machine *systemd.Class
-	if paths.Root == "" || paths.Root == "/" { // The machine's units are unrelated to the agents of a relocated node.
+	if paths.Root == "" || paths.Root == "/" { // A node with its own root must not use the host's systemd units.
 		scripts, machine = unitScripts{Scripts: scripts, units: units}, units
 	}
 	ocfDirs, heartbeatDir := ocf.Dirs(paths.Root, cfg.getenv("OCF_RA_PATH")), paths.Abs("/etc/ha.d/resource.d")

@@ -34,7 +34,9 @@ func TestConnectionAttemptFailsWhenGuestStops(t *testing.T) {
 		if len(monitors) == 0 {
 			t.Fatal("unexpected connection attempt")
 		}
-		class.Run(t.Context(), agents.Request{Provider: "mine", Type: "vm", Instance: monitors[0], Action: "monitor", Interval: time.Second, Timeout: time.Minute})
+		class.Run(t.Context(), agents.Request{
+			Provider: "mine", Type: "vm", Instance: monitors[0], Action: "monitor", Interval: time.Second, Timeout: time.Minute,
+		})
 		monitors = monitors[1:]
 		return nil, os.ErrDeadlineExceeded
 	}
@@ -50,7 +52,10 @@ func TestBundleMountsAuthkeyAndPrograms(t *testing.T) {
 	const options = " -e PCMK_remote_port=3121 -v /etc/pacemaker/authkey:/etc/pacemaker/authkey -v /own:/b"
 	class, key := newGuestHost(t, "docker", `[ "$OCF_RESKEY_run_opts" = "`+options+` -v /lent:/a:ro" ]`)
 	class.bundleMounts = func() [][2]string { return [][2]string{{"/lent", "/a"}, {"/lent", "/b"}} }
-	start := agents.Request{Provider: "mine", Type: "docker", Instance: "box", Action: "start", Timeout: time.Minute, Params: map[string]string{"run_opts": options}}
+	start := agents.Request{
+		Provider: "mine", Type: "docker", Instance: "box", Action: "start", Timeout: time.Minute,
+		Params: map[string]string{"run_opts": options},
+	}
 	if res := class.Run(t.Context(), start); res.Exit != agents.NotInstalled {
 		t.Errorf("starting the container without a key returned %+v", res)
 	}

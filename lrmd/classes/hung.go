@@ -72,8 +72,8 @@ func (f *agentFiles) await(ctx context.Context, req agents.Request) *agents.Resu
 	case <-done:
 		return nil
 	case <-ctx.Done():
-		// Do not count this read as hung. Many monitors can be canceled at once, and counting
-		// their reads could exceed maxHungReads.
+		// The operation was canceled, so its read of the agent file is not recorded as hung. Many monitors can be
+		// canceled at once, and recording their reads could exceed maxHungReads.
 		return &agents.Result{Exit: agents.GenericError, Status: agents.StatusCancelled}
 	case <-timer.C():
 	}
@@ -135,8 +135,8 @@ func (c scriptClass) Run(ctx context.Context, req agents.Request) agents.Result 
 	if failure := c.files.await(ctx, req); failure != nil {
 		return *failure
 	}
-	// Deduct the time that it took to read the agent's file from the operation's timeout. The deduction is rounded
-	// down to whole seconds, so the agent normally gets exactly the configured timeout.
+	// Deduct the time that it took to read the agent's file from the operation's timeout. The time is rounded down to
+	// whole seconds, so normally nothing is deducted.
 	if waited := (c.files.clock.Now() - began).Truncate(time.Second); waited > 0 && req.Timeout > 0 {
 		req.Timeout = max(req.Timeout-waited, time.Second)
 	}

@@ -45,10 +45,10 @@ type Devices struct {
 	Client *Client
 	Clock  clock.Clock
 	Log    *slog.Logger
-	// The Own field is a fallback that runs fence agents in this process. The fallback is used if the executor
-	// does not respond, or if the executor is from a release that cannot run fence agents. Such an executor can
-	// still be running after an upgrade, until the node is restarted. Without the fallback, the cluster could
-	// neither fence nodes nor recover resources in these situations.
+	// The Own field is a fallback that runs fence agents in this process. The fallback is used if the executor does not
+	// respond, or if the executor is from a release that cannot run fence agents. After an upgrade, such an old
+	// executor can keep running until the node is restarted. Without the fallback, the cluster could neither fence
+	// nodes nor recover resources in these situations.
 	//
 	// A fence agent that the fallback runs has only the privileges of this process. These privileges are
 	// sufficient for fence devices that are reached over the network.
@@ -195,9 +195,9 @@ func (d *Devices) waitForExecutor(ctx context.Context) error {
 	}
 }
 
-// trackDowntime records whether the executor answered, and returns how long the executor has been unresponsive.
-// The downtime is accumulated across recent calls. If each call started counting from zero, each step of a fencing
-// operation would wait for the whole executorTimeout again.
+// trackDowntime records whether the executor answered, and returns how long the executor has been unresponsive. The
+// downtime is measured from the first of the recent unanswered calls. Otherwise each step of a fencing operation would
+// wait for the whole executorTimeout again.
 func (d *Devices) trackDowntime(answered bool) time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -242,9 +242,9 @@ func bootDeadline(ctx context.Context) *durationpb.Duration {
 }
 
 // Vouch reports the node's health to the executor. It returns the name of the program that monitors the node's SBD
-// disks, or "" if there is no such program. If the executor is from a release that does not support health
-// reports, Vouch returns [errors.ErrUnsupported]. The executor does not accept a report that arrives after the
-// deadline of ctx as proof that the node is healthy.
+// disks, or "" if there is no such program. If the executor is from a release that does not support health reports,
+// Vouch returns [errors.ErrUnsupported]. If the report arrives after the deadline of ctx, the executor does not accept
+// it as proof that the node is healthy.
 func (c *Client) Vouch(ctx context.Context, s lrmd.Standing) (string, error) {
 	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{
 		Sound: s.Sound, Left: s.Left, Detached: s.Detached, Slot: s.Slot, Deadline: bootDeadline(ctx),

@@ -41,10 +41,10 @@ func relaySlowly(from net.Listener, to string, delay *atomic.Int64) {
 	forward(out, in, delay)
 }
 
-// This test checks that the executor does not accept a late health report as proof that the node is healthy. After
-// a stall, the executor can read a report whose deadline has passed before gRPC signals that the call was
-// canceled. If the executor trusted the late report, a node that has lost its SBD disks would keep feeding its
-// watchdog. That node could then still be running when the sender of a poison pill considers the node fenced.
+// This test checks that the executor does not accept a late health report as proof that the node is healthy. After a
+// stall, the executor can read an expired report before gRPC signals that the call was canceled. If the executor
+// trusted the late report, a node that has lost its SBD disks would keep feeding its watchdog. The sender of a poison
+// pill would then consider the node fenced while the node is still running.
 func TestLateHealthReportIsNotTrusted(t *testing.T) {
 	dir, reports := t.TempDir(), make(chan lrmd.Standing, 1)
 	direct, slow := filepath.Join(dir, "direct"), filepath.Join(dir, "slow")

@@ -45,8 +45,8 @@ const (
 
 // An Origin describes what an agent process was started for.
 type Origin struct {
-	// The Run field identifies the unfinished run of an operation that started the process.
-	// The field is 0 if the executor has already tried to kill the process and failed.
+	// The Run field identifies the execution of the operation that started the process and has not finished yet. The
+	// field is 0 if the executor has already tried to kill the process and failed.
 	Run queue.Run `json:"-"`
 	// Changes lists the resources that the process may change. It is empty for a monitor.
 	Changes []string `json:"changes,omitempty"`
@@ -64,8 +64,9 @@ type State struct {
 	// is still running.
 	Kernel string
 	queue.Saved
-	// The Running field lists the agent processes that may still be running. A process that has no entry in
-	// Origins may stay listed after its operation has ended, until the journal is rewritten.
+	// The Running field lists the agent processes that may still be running. The list can include a process whose
+	// operation has ended, if the process has no entry in Origins. Such a process stays listed until the journal is
+	// rewritten.
 	Running []agents.Process
 	// The Origins field describes the processes in Running. Older releases recorded no origins.
 	Origins map[agents.Process]Origin
@@ -73,18 +74,18 @@ type State struct {
 	// used only if the disk had no room for the full records of these operations. The next executor uses the list
 	// only to find the operations' agent processes.
 	Unfinished []queue.Pending
-	// The Gap flag is set if the journal has an unreadable line. An incomplete last line does not set the flag. An
-	// unreadable line might have recorded the start of any resource. If the flag is set, the Strays field
-	// therefore lists every resource in the journal as possibly running.
+	// The Gap flag is set if the journal has an unreadable line. An incomplete last line does not set the flag. If the
+	// flag is set, the Strays field lists every resource in the journal as possibly running, because the unreadable
+	// line might have recorded the start of any of them.
 	Gap bool
 }
 
 // Trusted returns the saved state that a new executor can rely on. The whole state is trusted only if the previous
 // executor crashed, the machine has not rebooted, and no record is missing.
 //
-// From a version 1 journal, Trusted takes only the last call ID and the names of the resources that might be
-// running. Nothing else can be trusted, because version 1 does not record whether the executor crashed. Nor does
-// it record which resources the cluster has stopped tracking.
+// From a version 1 journal, Trusted takes only the last call ID and the names of the resources that might be running.
+// Nothing else can be trusted, because version 1 does not record whether the executor crashed. Version 1 also does not
+// record which resources the cluster has stopped tracking.
 func (s State) Trusted(kernel string) queue.Saved {
 	switch {
 	case s.Kernel != kernel:
@@ -129,8 +130,8 @@ func Read(r io.Reader) (State, error) {
 		if json.Unmarshal(line, &rec) == nil {
 			st.apply(rec)
 		} else if err == nil {
-			// Treat the unreadable line as a missing record, unless it is the last line and has no newline. In
-			// that case the executor died while it was writing the record, and never acted on the record.
+			// Treat the unreadable line as a missing record. The exception is a last line without a newline, which is
+			// harmless: the executor died while it was writing that record, and so never acted on it.
 			st.skipUnreadableLine()
 		}
 		if errors.Is(err, io.EOF) {
@@ -182,8 +183,8 @@ func (j *Journal) Rewrite(s State) error {
 	return fmt.Errorf("journal: %w", err)
 }
 
-// reduced returns a smaller state for use when the journal is short of space. It keeps only the
-// agents that the next executor must kill, and the resources that may be active or must stay
+// reduced returns a smaller state for use when the journal is short of space. It drops the operation results. It keeps
+// the agents that the next executor must kill, the resources that may be active, and the resources that must stay
 // blocked.
 func (s State) reduced() State {
 	for _, p := range s.Once {

@@ -96,8 +96,8 @@ func (r *replay) apply(rec record) {
 	}
 }
 
-// skipUnreadableLine records that the journal has an unreadable line. That line might have contained a new call
-// ID, so the method increments the last call ID to prevent the lost ID from being reused.
+// skipUnreadableLine records that the journal has an unreadable line. That line might have contained a new call ID. The
+// method increments the last call ID, so that the lost ID is not reused.
 func (r *replay) skipUnreadableLine() {
 	r.gap = true
 	if r.lastCall < math.MaxInt {
@@ -187,17 +187,17 @@ func (s State) records() []record {
 		recs = append(recs, record{Result: &res, Call: res.CallID})
 	}
 	for _, p := range s.Running {
-		// If it is unknown which operation started the process, the record gets run number 0. No later record ends
-		// run 0, so a replay treats the process as still running.
+		// If the operation that started the process is unknown, leave the record's Run field 0. No later record marks
+		// run number 0 as ended, so a replay of the journal treats the process as still running.
 		rec := record{Process: &p}
 		if o, ok := s.Origins[p]; ok {
 			rec.Run, rec.Origin = o.Run, &o
 		}
 		recs = append(recs, rec)
 	}
-	// Write the list of active resources last. When the journal is replayed, the list then overrides any outdated
-	// state that was derived from the operation results. The drawback is that the list is lost first if the disk
-	// fills up during the write.
+	// Write the list of active resources last. When the journal is replayed, the list then overrides any outdated state
+	// that was derived from the operation results. The drawback is that this list is the first thing to be lost if the
+	// disk fills up during the write.
 	for _, i := range s.Instances {
 		recs = append(recs, record{Instances: []lrmd.Instance{i}})
 	}

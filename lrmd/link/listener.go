@@ -51,15 +51,15 @@ type DoorConfig struct {
 type Door struct {
 	cfg      DoorConfig
 	logLimit rate.Sometimes
-	// The field named published is a copy of the server's state, which the State method can read without locking
-	// mu. If State locked mu, it could deadlock: the Released callback runs with mu held, and might wait for a
+	// The field named published is a copy of the server's state, which the State method can read without locking mu.
+	// Locking mu in State could cause a deadlock, because the Released callback runs with mu held and might wait for a
 	// goroutine that is calling State.
 	published atomic.Pointer[state]
 
 	mu              sync.Mutex
 	hold            Hold       // guarded by mu
 	claimedAt       time.Time  // when the holder began to send its claim, if that is known; guarded by mu
-	grantedOn       uint64     // the number of the connection of the last granted claim or session; guarded by mu
+	grantedOn       uint64     // sequence number of the connection that last claimed or attached; guarded by mu
 	accepted        uint64     // how many connections have been accepted; guarded by mu
 	session         *Session   // guarded by mu
 	closing         bool       // guarded by mu

@@ -20,9 +20,8 @@ const (
 	// reply.
 	handshakeTimeout  = 5 * time.Second
 	keepAliveInterval = time.Second
-	// keepAliveTimeout is how long the peer may be silent before the session ends. The end
-	// of a session is not yet a resource failure, because the cluster node tries to start
-	// a new session.
+	// keepAliveTimeout is how long the peer may be silent before the session ends. When a session ends, the connection
+	// resource does not fail at once, because the cluster node first tries to start a new session.
 	keepAliveTimeout = 5 * time.Second
 )
 

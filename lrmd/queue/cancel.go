@@ -40,9 +40,9 @@ func (c *Core) find(k Key) *entry {
 	return nil
 }
 
-// cancel cancels e. If e is running, the agent is killed and the cancellation completes
-// when the run ends. Either way, e is removed from the saved state at once, so that a
-// crash cannot make the next executor resume a canceled monitor.
+// cancel cancels e. If e is running, the agent is killed and the cancellation completes when the run ends. In every
+// case, e is removed from the saved state at once. Otherwise, after a crash, the next executor could resume the
+// canceled monitor.
 func (c *Core) cancel(now time.Duration, e *entry) {
 	c.emit(Save{Change{Dropped: true, CallID: e.call}})
 	if e.recurs() {
@@ -78,18 +78,17 @@ func canceledResult(op lrmd.Op, call int, r lrmd.Result) lrmd.Result {
 	return r
 }
 
-// finalCanceledResult returns the final result for a canceled entry. The result keeps
-// the last reported exit code, so that a failed monitor does not appear successful when it
-// is canceled.
+// finalCanceledResult returns the final result for a canceled entry. The result keeps the last reported exit code.
+// Otherwise the cancellation of a failing monitor would look like a success.
 func (e *entry) finalCanceledResult(r lrmd.Result) lrmd.Result {
 	r = canceledResult(e.op, e.call, r)
 	r.ExitCode = e.last.exit
 	return r
 }
 
-// Forget deletes a resource's history and cancels its recurring and queued operations, except stops and demotions.
-// An empty name selects all resources. A one-shot operation that is already running continues, and its result is
-// reported and added to the history. If the resource might be active, it is listed in the Strays field of
+// Forget deletes a resource's history and cancels its recurring and queued operations, except stops, demotions and
+// notifications. An empty name selects all resources. A one-shot operation that is already running continues, and its
+// result is reported and added to the history. If the resource might be active, it is listed in the Strays field of
 // [lrmd.Snapshot].
 func (c *Core) Forget(now time.Duration, name string) []Output {
 	names := []string{name}
@@ -126,9 +125,8 @@ func (c *Core) forget(now time.Duration, name string) {
 	}
 	list := slices.Clone(r.queue)
 	if r.busy != nil {
-		// Discard the result of a running operation only if the operation is recurring. A
-		// one-shot operation finishes after the Forget call, so its result is new and must
-		// be kept.
+		// Discard the result of a running operation only if the operation is recurring. A running one-shot operation
+		// will finish after the history has been deleted, so its result is new information and must be kept.
 		r.busy.forgotten = r.busy.recurs()
 		if r.busy.recurs() && !r.busy.cancelled {
 			list = append(list, r.busy)
@@ -139,10 +137,10 @@ func (c *Core) forget(now time.Duration, name string) {
 			list = append(list, e)
 		}
 	}
-	// Do not cancel a queued stop or demotion, because it might be a retry. If the previous executor exited during
-	// such an operation, the agent kept running, and the controller retries the request to learn the agent's
-	// result. If the retry were canceled, a failure of that agent would never be reported. Do not cancel a
-	// notification either, because no later transition would repeat it.
+	// Do not cancel a queued stop or demotion, because it might be a retry. The agent of such an operation keeps
+	// running when an executor exits, and the controller then retries the request to learn the agent's result.
+	// Canceling the retry would hide a failure of that agent. Do not cancel a notification either, because no later
+	// transition would repeat it.
 	list = slices.DeleteFunc(list, func(e *entry) bool {
 		return !e.recurs() && (e.op.Action == "stop" || e.op.Action == "demote" || e.op.Action == "notify")
 	})

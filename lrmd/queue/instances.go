@@ -15,11 +15,10 @@ import (
 // uncheckedReason is the prefix of the exit reason for a probe that could not check an active resource.
 const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
 
-// minSecondRun is the minimum timeout for the second run of an operation that is repeated with
-// different parameters. If the operation's configured timeout is shorter, that timeout is the
-// minimum instead. The two runs together can thus exceed the configured timeout by up to
-// minSecondRun. The DC allows only cluster-delay of extra time, so minSecondRun is well below
-// the default cluster-delay.
+// minSecondRun is the minimum timeout for the second run of an operation that is repeated with different parameters. If
+// the operation's configured timeout is shorter, that timeout is the minimum instead. The two runs together can thus
+// exceed the configured timeout by up to minSecondRun. The DC waits only for cluster-delay beyond the configured
+// timeout, so minSecondRun is well below the default cluster-delay.
 const minSecondRun = 20 * time.Second
 
 // The instances method returns the resources that might be active. It also looks at the Results and Strays fields,
@@ -39,8 +38,9 @@ func (s Saved) instances() lrmd.Instances {
 // known to have been active on this node, checkProbe turns these results into a failure. The scheduler then stops
 // the resource before it starts another copy.
 //
-// The result is left unchanged if an administrator has cleaned up an earlier failed probe or stop of the resource.
-// This lets the administrator clear the failure if the resource's software has really been removed.
+// The probe's result is left unchanged if an administrator has cleaned up an earlier failed probe or stop of the
+// resource. Without this exception, the failure could never be cleared after the resource's software has been
+// uninstalled.
 func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	i := c.instances.For(res.Op)
 	if res.Op.Action == "monitor" && isUnchecked(res) && i.Known() && !c.isFailureCleanedUp(res.Op.Resource) {
@@ -50,10 +50,9 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// isFailureCleanedUp reports whether an administrator has run a cleanup after a probe or stop
-// of the resource failed. A cleanup is recognized by the erased history, not by the arrival of
-// a new probe. The scheduler also sends a new probe when a failure expires, even though no
-// administrator has checked the node.
+// isFailureCleanedUp reports whether an administrator has run a cleanup after a probe or stop of the resource failed.
+// The method recognizes a cleanup by the erased history. A new probe is not proof of a cleanup, because the scheduler
+// also sends one when a failure expires.
 func (c *Core) isFailureCleanedUp(resource string) bool {
 	probe, hasProbe := c.history[Key{Resource: resource, Action: "monitor"}]
 	wasBelieved := hasProbe && isUnchecked(probe)
@@ -63,9 +62,9 @@ func (c *Core) isFailureCleanedUp(resource string) bool {
 // degradedStopReason is the exit reason of a stop whose agent exited with the "degraded" code and gave no reason.
 const degradedStopReason = "the agent reports that the resource is degraded, and therefore still active"
 
-// resolveDegraded translates the exit code "active but degraded" for all actions except monitors. The code becomes
-// a failure for a stop, and a success for any other action. Actions other than monitors can return this code
-// because agents often end an action by returning the result of their own monitor function.
+// resolveDegraded translates the exit code "active but degraded" for all actions except monitors. The code becomes a
+// failure for a stop, and a success for any other action. Any action can return this code, because an agent often ends
+// an action by returning the result of its own monitor function.
 func resolveDegraded(res lrmd.Result) lrmd.Result {
 	switch {
 	case res.ExitCode != outcome.Degraded || res.Op.Action == "monitor":
@@ -85,11 +84,10 @@ func isUnchecked(res lrmd.Result) bool {
 
 // needsSecondProbe reports whether a probe must run a second time with other parameters. There are two cases.
 //
-// In the first case, the resource's configuration has changed. The probe therefore used an agent or parameters
-// that differ from the ones recorded for the active resource. If such a probe reports "stopped" or "unpromoted",
-// it might have overlooked the running service or the service's promoted role. The probe is then repeated with the
-// recorded agent and parameters. The controller can also ask for the probe to be repeated; see
-// [lrmd.Op.PreferringRecordedParams].
+// In the first case, the configuration of an active resource has changed. The probe therefore did not use the agent and
+// parameters that are recorded for the resource. If such a probe reports "stopped" or "unpromoted", it might have
+// overlooked the running service or the service's promoted role. The probe is then repeated with the recorded agent and
+// parameters. The controller can also ask for the probe to be repeated; see [lrmd.Op.PreferringRecordedParams].
 //
 // In the second case, the probe used the recorded parameters and found an unpromoted instance, but an earlier
 // reload has failed. The probe is then repeated with the parameters of that reload.
@@ -118,10 +116,10 @@ func needsComparison(probe lrmd.Op, res lrmd.Result) bool {
 	return probe.PrefersRecordedParams() && res.ShowsActive() && res.ExitCode != outcome.FailedPromoted
 }
 
-// noteProbedParams saves a probe's parameters in the Probed field of the resource's [lrmd.Instance]. It saves them
-// only if the service might be using either the probe's parameters or the previously recorded parameters. Both are
-// possible if the cluster was not managing the service for a while, because an administrator might have restarted
-// the service during that time. A later stop must then run once with each set of parameters.
+// noteProbedParams saves a probe's parameters in the Probed field of the resource's [lrmd.Instance]. It saves them only
+// if it is unclear whether the service is using the probe's parameters or the previously recorded ones. That is unclear
+// if the service was unmanaged for a while, because an administrator might have restarted it during that time. A later
+// stop must then run once with each set of parameters.
 func (c *Core) noteProbedParams(res lrmd.Result) {
 	if i := c.instances[res.Op.Resource]; needsComparison(res.Op, res) {
 		i.Probed = lrmd.InstanceParams(res.Op.Params)
@@ -134,9 +132,9 @@ func (c *Core) noteProbedParams(res lrmd.Result) {
 // found a healthy service, the result gets the resource's recorded parameters instead of the probe's parameters.
 // Any other result is returned unchanged.
 //
-// The scheduler restarts a resource if the parameters in a result differ from the configuration. Reporting the
-// recorded parameters thus ensures that a necessary restart takes place, even if the controller loses its
-// in-memory state.
+// The scheduler restarts a resource if the parameters in a result differ from the configuration. If the configuration
+// has changed, reporting the recorded parameters therefore causes the necessary restart. This works even if the
+// controller loses its in-memory state.
 func (c *Core) withKeptParams(res lrmd.Result) lrmd.Result {
 	if i := c.instances.For(res.Op); i.IsKeptBy(res) && res.ExitCode != outcome.FailedPromoted {
 		res.Op = i.Apply(res.Op)
@@ -180,9 +178,9 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 // chooseResult returns the result to report for an operation, given the result of its last run.
 //
 // If the first run of a stop succeeds and the second run fails, the stop is reported as successful. Only the exit
-// reason mentions the failure. The reason is that the second run often uses the parameters of a failed reload. A
-// reload usually fails because its parameters are wrong, and a stop with the same parameters then fails too. A
-// mistake in a parameter must not cause the node to be fenced.
+// reason mentions the failure. The failure is tolerated because the second run often uses the parameters of a failed
+// reload. Those parameters are usually wrong, so the stop fails with them too. A mistake in a parameter must not cause
+// the node to be fenced.
 func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
 	case e.firstRun == nil:
@@ -208,10 +206,9 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 // and restarts the resource. The first result is reported instead if the second run found the
 // resource stopped.
 //
-// The first result is also reported if the second run failed and an administrator has already
-// cleaned up an earlier failed probe or stop. The repeated failure suggests that the old
-// parameters are wrong. The administrator must be able to recover by correcting the parameters
-// and running a cleanup.
+// There is one more exception: the second run has failed, and an administrator has already cleaned up an earlier failed
+// probe or stop. The first result is then reported too. The repeated failure suggests that the old parameters are
+// wrong. The administrator must be able to recover by correcting the parameters and running a cleanup.
 //
 // If the first run found an unpromoted instance of a promotable clone, [Core.chooseRole]
 // decides. In that case the second run might have used the parameters of a failed reload

@@ -195,8 +195,8 @@ func TestProbeCanKeepRecordedParameters(t *testing.T) {
 			t.Errorf("%s: the instances are %+v", name, s.Instances)
 		}
 	}
-	// The probe's result must carry the old parameters too, because that result is the only
-	// source of the parameters for a restarted controller.
+	// The probe's result must carry the old parameters too, because a restarted controller can learn them only from
+	// that result.
 	if results := c.Snapshot().Results; len(results) != 1 || results[0].Op.Params["device"] != "old" {
 		t.Errorf("the results are %+v", results)
 	}

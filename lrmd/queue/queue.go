@@ -108,9 +108,9 @@ func New(cfg Config) *Core {
 // Submit accepts an operation and returns its call ID. A retried request returns the original
 // call ID and runs nothing.
 //
-// A recurring operation replaces any existing operation with the same key, and the old
-// operation is reported as canceled. The new operation skips its start delay, unless the old
-// operation was still waiting for its own start delay.
+// A recurring operation replaces any existing operation with the same key, and the old operation is reported as
+// canceled. The new operation normally skips its start delay. It is delayed only if the old operation was still waiting
+// for its own start delay.
 func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if err := check(op); err != nil {
 		return 0, nil, err
@@ -143,9 +143,9 @@ func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 }
 
 // handleRetry handles a retried request. If the operation has finished, its result is reported again, because the
-// caller might have missed the first report. The result is not reported again if later operations have superseded
-// it. For example, if a start request is retried after a promotion has run, reporting the start again would hide
-// the result of the promotion.
+// caller might have missed the first report. The result is not reported again if later operations have superseded it.
+// For example, suppose that a start request is retried after a promotion has run. A second report of the start would
+// hide the result of the promotion.
 func (c *Core) handleRetry(op lrmd.Op, call int) {
 	if last, ok := c.history[KeyOf(op)]; ok && last.CallID == call {
 		if op.Interval > 0 || !c.isSuperseded(op.Resource, call) {
@@ -231,7 +231,7 @@ func (c *Core) replace(now time.Duration, e *entry, op lrmd.Op) {
 	case e.phase == queued:
 	case e.phase == delayed && op.StartDelay > 0:
 		c.disarm(e)
-		c.arm(e, min(e.due, now+op.StartDelay)) // Repeated requests must not postpone the first run forever.
+		c.arm(e, min(e.due, now+op.StartDelay)) // Otherwise repeated requests could delay the operation forever.
 	default:
 		c.disarm(e)
 		c.enqueue(now, e)
@@ -288,8 +288,8 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	res.Op, res.CallID, res.Queued = c.opToRun(e), e.call, e.waited
 	c.observeRole(res)
 	if c.needsSecondProbe(e, res) || c.needsSecondStop(e, res) || c.needsSecondDemotion(e, res) {
-		// Start the second run at once, in the concurrency slot that the first one has just freed, so
-		// that both finish within the operation's timeout.
+		// The operation must run a second time. Start it at once, in the concurrency slot that the first run has just
+		// freed, so that both runs finish within the operation's timeout.
 		e.firstRun = &res
 		c.noteProbedParams(res)
 		r.queue = slices.Insert(r.queue, 0, e)
@@ -373,9 +373,9 @@ func (c *Core) lane(e *entry) *lane {
 func (c *Core) enqueue(now time.Duration, e *entry) {
 	r := c.resource(e.op.Resource)
 	at := len(r.queue)
-	// Let a one-shot operation overtake the queued monitors of its resource, if those monitors have already
-	// reported a result. A queued monitor can wait for a long time when hung monitors of other resources occupy
-	// all concurrency slots.
+	// Let a one-shot operation overtake the queued monitors of its resource, if those monitors have already reported a
+	// result. Otherwise the operation could wait for a long time, because hung monitors of other resources can occupy
+	// all concurrency slots for monitors.
 	for !e.recurs() && at > 0 && r.queue[at-1].reported {
 		at--
 	}

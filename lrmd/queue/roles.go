@@ -38,8 +38,8 @@ func (c *Core) observeRole(res lrmd.Result) {
 // argument is the result of that run. The second argument is the result of the second run, which checked the role
 // again with different parameters.
 //
-// If the second run failed and the instance might be in the promoted role, chooseRole returns a generic error. It
-// must not pass on the second run's actual exit code or status. Depending on those values, the scheduler could
+// If the second run failed and the instance might be in the promoted role, chooseRole returns a generic error. The
+// second run's actual exit code and status must not reach the scheduler. Some of those values would make the scheduler
 // consider the instance stopped, stop the whole clone, or repeat the probe with the old parameters.
 func (c *Core) chooseRole(probe, check lrmd.Result) lrmd.Result {
 	check.Op.Timeout = probe.Op.Timeout
@@ -71,9 +71,9 @@ func (c *Core) needsSecondDemotion(e *entry, res lrmd.Result) bool {
 
 // chooseDemotion returns the result of a demotion that has run twice.
 //
-// If the first run succeeded, a failure of the second run appears only in the exit reason, because the cause is
-// often just a wrong parameter. If the first run returned "not running", the instance might still be in the
-// promoted role, so a failure of the second run makes the demotion fail.
+// If the first run succeeded, the demotion succeeds. A failure of the second run then appears only in the exit reason,
+// because its cause is often just a wrong parameter. If the first run returned "not running", the instance might still
+// be promoted. In that case the demotion fails if the second run fails.
 func chooseDemotion(first, second lrmd.Result) lrmd.Result {
 	res := first
 	res.Ended, res.Ran = second.Ended, first.Ran+second.Ran

@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that a running resource is never reported as stopped because a parameter
-// was mistyped. The agent rejects each probe that has the mistyped parameter. The test repeats
-// a cleanup and a probe several times, with no stop in between. That sequence is possible in
-// maintenance mode, where the cluster does not stop a resource after a failed probe.
+// This test checks that a mistyped parameter never causes a running resource to be reported as stopped. The agent
+// rejects each probe that has the mistyped parameter. The test repeats a cleanup and a probe several times, with no
+// stop in between. That sequence is possible in maintenance mode, where the cluster does not stop a resource after a
+// failed probe.
 func TestRejectedProbeIsRetriedWithOldParameters(t *testing.T) {
 	for _, rejected := range []lrmd.ExitCode{2, 5} {
 		c := New(DefaultConfig(1))
@@ -63,10 +63,10 @@ func TestProbeCanPreferRecordedParameters(t *testing.T) {
 	}
 }
 
-// This test checks when a stop runs twice after the resource's parameters have changed. A probe first runs with
-// the new parameters and then with the old parameters. If both runs find the service running, the service could be
-// using either set, so the stop must run once with each set. If only the run with the new parameters finds the
-// service running, the stop must run only once.
+// This test checks when a stop runs twice after the resource's parameters have changed. A probe first runs with the new
+// parameters and then with the old parameters. If both runs find the service running, the service could be using either
+// set, so the stop must run once with each set. If the service is found only with the new parameters, the stop must run
+// only once.
 func TestStopRunsWithBothOldAndNewParameters(t *testing.T) {
 	for second, isRepeated := range map[lrmd.ExitCode]bool{0: true, 7: false} {
 		c := New(DefaultConfig(1))

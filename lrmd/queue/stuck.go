@@ -95,9 +95,9 @@ func (c *Core) expire(now time.Duration, e *entry) {
 	})
 }
 
-// Unsettled returns the resources that might still be changed by an agent that the previous executor left running.
-// The caller uses this list if it finds such an agent but cannot tell which operation started it. The caller must
-// then assume that the agent can change any resource in the list.
+// Unsettled returns the resources that a leftover agent of the previous executor might still change. The caller uses
+// this list if it finds such an agent but cannot tell which operation started it. The caller must then assume that the
+// agent can change any resource in the list.
 func (s Saved) Unsettled() []string {
 	names := slices.Concat(s.Blocked, s.Strays)
 	for _, p := range s.Once {

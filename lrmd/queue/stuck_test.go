@@ -36,9 +36,9 @@ func TestStopWaitsForUnkillableAgent(t *testing.T) {
 	}
 }
 
-// This test checks that a cleanup does not remove a blocked resource from the result of [Saved.Unsettled]. The
-// next executor needs that result if it finds an unkillable agent but cannot tell which operation started the
-// agent. In that case the executor blocks all resources that Unsettled returns.
+// This test checks that a cleanup does not remove a blocked resource from the result of [Saved.Unsettled]. The next
+// executor might find an unkillable agent without knowing which operation started the agent. That executor then blocks
+// all resources that Unsettled returns.
 func TestCleanupDoesNotUnblockResource(t *testing.T) {
 	c := New(DefaultConfig(2))
 	submit(t, c, operation("start", ""))

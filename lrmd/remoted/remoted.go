@@ -125,9 +125,8 @@ func (m *machine) onStream(s link.Service, stream net.Conn) {
 // cluster node next attaches. The probes are needed because an administrator may start or
 // stop resources before then.
 //
-// The executor still remembers which resources might be running. The cluster needs that information if this node
-// was fenced from its storage. The node must not be unfenced while resources from before the fencing are still
-// running.
+// The executor still remembers which resources might be running. The cluster needs that information if this node was
+// fenced from its storage, because the node must not be unfenced until those resources have stopped.
 func (m *machine) clearHistory(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, closeGrace)
 	defer cancel()
@@ -137,8 +136,8 @@ func (m *machine) clearHistory(ctx context.Context) {
 }
 
 // runAttached runs an operation. If the operation is recurring, runAttached first waits until a cluster node is
-// attached to this remote node. Some monitors, such as those of databases, query the CIB through the attached
-// cluster node. Without the wait, they would fail needlessly while the connection moves to another cluster node.
+// attached to this remote node. Some monitors, such as those of databases, query the CIB through the attached cluster
+// node. Without the wait, those monitors would fail needlessly while the connection moves to another cluster node.
 //
 // It takes several seconds to notice that the attached cluster node has died, and a monitor can fail during that
 // time. After a failed monitor, runAttached therefore checks whether the cluster node responds. If there is no

@@ -38,10 +38,9 @@ const (
 	deviceHeadStart = 10 * time.Millisecond
 	// maxLogDelay is how long a reset waits for its log message to be written.
 	maxLogDelay = 100 * time.Millisecond
-	// maxOverdue limits how far in the past a recorded deadline can be. An older deadline is
-	// probably stale and is ignored. A stale deadline can be left behind if an executor from
-	// an older release has run since it was recorded, because older releases feed and disarm
-	// the watchdog without updating deadlineFile.
+	// maxOverdue limits how far in the past a recorded deadline can be. An older deadline is probably stale and is
+	// ignored. Older releases feed and disarm the watchdog without updating deadlineFile. The file is therefore stale
+	// if an executor of such a release has run since the deadline was recorded.
 	maxOverdue = time.Minute
 )
 
@@ -78,10 +77,10 @@ func (g *Guard) recordedDeadline() (due time.Duration, c claims) {
 	return due, c
 }
 
-// AwaitReset resets the machine at the watchdog's deadline, if an executor has exited and left the watchdog armed.
-// It returns immediately if the watchdog is not armed. If an executor feeds or disarms the watchdog before the
-// deadline, AwaitReset returns without resetting the machine. It uses only the Guard's Paths, Clock, Log and End
-// fields.
+// AwaitReset enforces the watchdog's deadline after an executor has exited and left the watchdog armed. It waits for
+// the deadline and then resets the machine. It returns immediately if the watchdog is not armed. If an executor feeds
+// or disarms the watchdog before the deadline, AwaitReset returns without resetting the machine. It uses only the
+// Guard's Paths, Clock, Log and End fields.
 func (g *Guard) AwaitReset() error {
 	const poll = 50 * time.Millisecond
 	due, _ := g.recordedDeadline()
@@ -168,9 +167,9 @@ func (g *Guard) limitPowerOffLocked(now time.Duration) {
 	g.powerOffLimit = g.Clock.AfterFunc(left, func() { _ = g.End(sbd.Reset) })
 }
 
-// closeWatchdog closes the watchdog device if it is armed, and makes sure that the device still fires at the
-// current deadline. The device has to enforce that deadline, because there might never be another executor to
-// enforce it.
+// closeWatchdog closes the watchdog device if it is armed, and makes sure that the device still fires at the current
+// deadline. Only the device can enforce that deadline, because this executor is exiting and another one might never
+// start.
 func (g *Guard) closeWatchdog() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -20,10 +20,9 @@ import (
 // the peer or the peer's CIB daemon is down. The departing node therefore also frees its slots when its SBD
 // watcher stops. A peer that tries to send a poison pill then finds no slot for the node, and the fencing fails.
 
-// detachedFile exists if this node's resources were still running when the node last left the
-// cluster. It tells the executor to free the node's SBD slots at shutdown. A flag in memory
-// would not be enough: the executor might restart first and claim new slots, and those slots
-// must be freed too.
+// detachedFile exists if this node's resources were still running when the node last left the cluster. It tells the
+// executor to free the node's SBD slots at shutdown. A flag in memory is not enough, because the executor might restart
+// before the shutdown. The new executor claims new slots, and must free those too.
 const detachedFile = "/run/quorate-sbd-detached"
 
 // leaveLocked records that the cluster no longer relies on this node's SBD watcher. The argument is true if the node

@@ -36,7 +36,7 @@ func (w *Watchdog) checkDriverLocked(arming bool) error {
 		return nil
 	default:
 		if _, err := w.ioctl(unix.WDIOC_SETOPTIONS, disableCard); errors.Is(err, unix.EBUSY) {
-			return nil // The driver was loaded with nowayout=1, so closing does not stop it either.
+			return nil // The driver has nowayout=1, so even closing the device does not stop the countdown.
 		}
 		err = errStopsOnClose
 	}

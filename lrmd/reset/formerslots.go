@@ -71,10 +71,10 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 	}
 }
 
-// recordSlots records the SBD slots that this node monitors. Call it only after the controller
-// has confirmed the slot name, because recording a wrong name is harmful. For example, suppose
-// that node1 is configured with node2's slot name by mistake and records that name. Once the
-// mistake is corrected, node1 would free node2's slots as if they were its own old slots.
+// recordSlots records the SBD slots that this node monitors. Call it only after the controller has confirmed the slot
+// name, because recording a wrong name is harmful. For example, suppose that node1 is configured with node2's slot name
+// by mistake and records that name. Once the mistake is corrected, node1 would take node2's slots for its own old
+// slots, and would free them.
 func (g *Guard) recordSlots() {
 	g.slotsMu.Lock()
 	defer g.slotsMu.Unlock()

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that a poison pill does not count as delivered if it is sent to a slot that the node has
-// stopped monitoring. The node leaves the cluster and starts again with different SBD settings. A peer that still
-// uses the earlier settings then tries to fence the node, and the attempt must fail.
+// This test sends a poison pill to a slot that the target node has stopped monitoring. The pill must not count as
+// delivered. The node leaves the cluster and starts again with different SBD settings. A peer that still uses the
+// earlier settings then tries to fence the node, and the attempt must fail.
 func TestPoisonPillIsNotDeliveredToFormerSlot(t *testing.T) {
 	for name, change := range map[string]func(*machine) sbd.Variables{
 		"new name": func(m *machine) sbd.Variables { return sbd.Variables{"SBD_DEVICE": m.disk(), "SBD_OPTS": "-n renamed"} },

@@ -33,10 +33,10 @@ const (
 	// in the disks' headers are added to this value. The value matches the default of the sbd daemon, and allows
 	// for a slow iSCSI login.
 	diskStartTimeout = 2 * time.Minute
-	// maxRequestWait is how long a request from the controller may be held up by a slow
-	// watchdog driver. After that time, the controller no longer waits for the answer. A late
-	// feed request or a late health report is therefore refused. There are two exceptions: a
-	// request to disarm the watchdog, and a report that the node has left the cluster.
+	// maxRequestWait is how long a slow watchdog driver may hold up a request from the controller. After that time, the
+	// controller has stopped waiting for the answer. The executor therefore refuses late health reports and late
+	// requests to feed the watchdog. Two kinds of request are accepted even when late: a request to disarm the
+	// watchdog, and a report that the node has left the cluster.
 	maxRequestWait = time.Second
 )
 
@@ -47,14 +47,13 @@ type savedState struct {
 	Settings sbd.Settings
 	Timeouts sbd.Timeouts
 	ByQuorum time.Duration // watchdog timeout requested by the controller
-	// The Unchecked field lists the disks on which the SBD watcher has not yet read an empty slot for this node. A
-	// poison pill on such a disk might be left over from before this boot.
+	// The Unchecked field lists the disks on which the SBD watcher has not yet seen this node's slot empty. A poison
+	// pill on such a disk might be left over from before this boot.
 	Unchecked []string `json:",omitempty"`
 }
 
-// A refusal records that the watchdog device rejected a timeout while the controller and the
-// SBD watcher were sharing the device. It holds the timeout that the controller requested and
-// the resulting error.
+// A refusal records that the watchdog device has rejected a timeout. It applies only while the controller and the SBD
+// watcher share the device. It holds the timeout that the controller requested and the resulting error.
 type refusal struct {
 	timeout time.Duration
 	err     error
@@ -109,10 +108,9 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	was := g.claims[controllerUser]
 	err := g.feedLocked(controllerUser, timeout, arrived)
 	if err != nil && timeout != was.timeout {
-		// The controller's attempt to change its timeout has failed. Remove the controller's
-		// deadline, so that the SBD watcher can still use the watchdog. In contrast, the
-		// deadline is kept if a feed with an unchanged timeout fails, because the other nodes
-		// already rely on that deadline.
+		// The controller's attempt to change its timeout has failed. Remove the controller's deadline, so that the SBD
+		// watcher can still use the watchdog. If a feed fails with an unchanged timeout, the controller's deadline must
+		// stay, because the other nodes already rely on it.
 		g.claims[controllerUser] = claim{}
 	}
 	if errors.Is(err, syscall.EBUSY) && g.isSBDRunning() {
@@ -134,10 +132,9 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 // the watchdog driver. That wait must not postpone a reset, because the other nodes do not
 // allow extra time for a slow driver.
 //
-// If the request waited too long, the current time is returned instead. The deadline might
-// have been renewed during the wait, and counting from the old arrival time would move the
-// deadline backward. The caller must not treat such a late request as proof that the node is
-// healthy.
+// If the request waited for longer than maxRequestWait, the method returns the current time instead of the arrival
+// time. The watchdog's deadline might have been renewed during the wait, and the old arrival time would move that
+// deadline backward. The caller must not treat such a late request as proof that the node is healthy.
 func (g *Guard) lockForRequest() (arrived time.Duration, isLate bool) {
 	arrived = g.Clock.Now()
 	g.mu.Lock()
@@ -147,9 +144,8 @@ func (g *Guard) lockForRequest() (arrived time.Duration, isLate bool) {
 	return arrived, false
 }
 
-// feedLocked renews the deadline of one of the watchdog's two users, the controller and the
-// SBD watcher. It then feeds the watchdog device, unless that would postpone the reset beyond
-// the other user's deadline.
+// feedLocked renews the deadline of one of the watchdog's two users, the controller and the SBD watcher. It then feeds
+// the watchdog device. The feed is skipped if it would postpone the reset beyond the other user's deadline.
 func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 	defer g.recordDeadlineLocked()
 	g.claims[who] = claim{timeout, now + timeout}
@@ -168,9 +164,9 @@ func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 	return err
 }
 
-// feedDeviceLocked feeds the watchdog device. If the device fails while it is armed, a timer in the executor acts
-// as the watchdog until the watchdog is disarmed. The timer is needed because the other nodes still expect this
-// node to reset when the watchdog is no longer fed.
+// feedDeviceLocked feeds the watchdog device. If the device fails while it is armed, a timer in the executor acts as
+// the watchdog until the watchdog is disarmed. The timer is needed because the other nodes do not know of the failure
+// yet, and still expect this node to reset if the feeding stops.
 func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 	g.name, err = g.Watchdog(timeout)
 	switch {
@@ -216,9 +212,9 @@ func (g *Guard) applyReport(s lrmd.Standing) (watcher string, err error) {
 	}
 	feedErr := g.applyLocked(arrived, s.Sound && !isLate)
 	if feedErr != nil && !s.Left && g.Clock.Now() > g.lastDeadline {
-		// The watchdog has been failing for longer than its timeout, so report that no SBD watcher can be relied
-		// on. Do not return the error, because the controller ignores any answer that comes with an error.
-		// [Guard.step] logs the error instead.
+		// The watchdog has been failing for longer than its timeout, so tell the controller that this node has no
+		// reliable SBD watcher. Do not return the error, because the controller ignores any answer that comes with an
+		// error. [Guard.step] logs the error instead.
 		return "", nil
 	}
 	return g.watcherOfLocked(s.Slot), errors.Join(err, feedErr)
@@ -299,7 +295,7 @@ func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(st
 	if err != nil || len(s.Devices) == 0 {
 		return func() {}, err
 	}
-	g.vacateIfDetached(ctx, s) // An executor that crashed has not done so, and a pill in an old slot would be ignored.
+	g.vacateIfDetached(ctx, s) // A crashed executor has not freed its slots, so a pill there would go unread.
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	turns, tick := disks.Poll(running, g.Clock, s.Devices, s.Node), g.Clock.NewTimer(sbd.Tick)
 	var wg sync.WaitGroup
@@ -328,9 +324,9 @@ func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(st
 	return stop, nil
 }
 
-// createWatcher creates the SBD watcher from the variables in v. If the executor has restarted and
-// the cluster still relies on the previous watcher, the new watcher uses the previous watcher's
-// saved settings instead.
+// createWatcher creates the SBD watcher from the variables in v. There is one exception. After a restart of the
+// executor, the cluster may still rely on the previous watcher. The new watcher then uses the previous watcher's saved
+// settings instead of v.
 func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -361,9 +357,9 @@ func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 		g.watcher.Resume(d.Timeouts)
 		g.watcher.SetUnchecked(d.Unchecked)
 		g.unchecked = d.Unchecked
-		// Restore the timeouts, but do not compute new deadlines from them, because a restart of the executor must
-		// not postpone a reset. If the previous executor did not record a deadline, that deadline stays zero and
-		// counts as expired.
+		// Restore the watchdog timeouts, but keep the recorded deadlines. Computing new deadlines would let a restart
+		// of the executor postpone a reset. If the previous executor did not record a deadline, that deadline stays
+		// zero and counts as expired.
 		g.claims[sbdUser].timeout = d.Timeouts.Watchdog
 		if g.deadline == 0 {
 			g.claims[controllerUser].timeout = d.ByQuorum

@@ -39,7 +39,8 @@ func onMachine(t *testing.T, test func(m *machine)) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &machine{t: t, tree: paths.Tree{Root: t.TempDir()}, boot: clock.Runtime()}
 		m.timer = time.AfterFunc(time.Hour, func() { m.ended.CompareAndSwap(nil, "watchdog") })
-		m.must(os.Mkdir(m.tree.Abs("/run"), 0o700), os.WriteFile(m.disk(), make([]byte, 1<<20), 0o600), disks.Create(m.disk(), sbd.DefaultTimeouts(), false), m.start())
+		m.must(os.Mkdir(m.tree.Abs("/run"), 0o700), os.WriteFile(m.disk(), make([]byte, 1<<20), 0o600),
+			disks.Create(m.disk(), sbd.DefaultTimeouts(), false), m.start())
 		defer func() { m.stop() }()
 		test(m)
 	})

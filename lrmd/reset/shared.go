@@ -25,8 +25,8 @@ type claims [2]claim
 // be disarmed. It also reports whether the device may be fed now. Feeding is not allowed if it
 // would postpone the reset beyond the deadline of either the controller or the SBD watcher.
 //
-// If both the controller and the SBD watcher use the watchdog, the result is one second less
-// than the shorter of their timeouts. That margin is needed because they feed the watchdog at
+// If both the controller and the SBD watcher use the watchdog, the result is one second less than the shorter of their
+// timeouts. The margin of one second is needed because the controller and the SBD watcher renew their deadlines at
 // different times.
 func (c claims) timeoutToFeed(now time.Duration) (time.Duration, bool) {
 	a, b := c[controllerUser].timeout, c[sbdUser].timeout

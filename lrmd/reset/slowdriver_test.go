@@ -45,10 +45,10 @@ func (c *steppedClock) advance(d time.Duration) {
 	c.now += d
 }
 
-// This test checks that a slow watchdog driver does not postpone the reset. The controller sends two requests to
-// feed the watchdog, and the second arrives while the first is blocked in the driver. The other nodes assume that
-// the watchdog timeout begins when the controller sends a request. The time that either request spends waiting for
-// the driver therefore must not be added to the deadline.
+// This test checks that a slow watchdog driver does not postpone the reset. The controller sends two requests to feed
+// the watchdog, and the second arrives while the first is blocked in the driver. The other nodes assume that the
+// watchdog timeout begins when the controller sends a request. Waiting for the driver therefore must not move the
+// deadline of either request.
 func TestSlowDriverDoesNotPostponeReset(t *testing.T) {
 	const timeout = 10 * time.Second
 	for delay, wantFeeds := range map[time.Duration]int{500 * time.Millisecond: 2, 4 * time.Second: 1} {

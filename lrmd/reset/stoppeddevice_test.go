@@ -31,10 +31,9 @@ func startPCIWatchdogGuest(t *testing.T, steps string) (read func(string) string
 	return read
 }
 
-// This test checks that the executor resets a node that is cut off from the cluster just after
-// its watchdog has failed. The node has announced in the CIB that it will reset itself if it
-// is cut off. The network fails before the node can withdraw that announcement, so its peers
-// still expect a reset.
+// This test cuts a node off from the cluster just after the node's watchdog has failed. The executor must reset the
+// node. The node has announced in the CIB that it will reset itself if it is cut off. The network fails before the node
+// can withdraw that announcement, so its peers still expect a reset.
 func TestExecutorResetsIsolatedNodeAfterWatchdogFailure(t *testing.T) {
 	const remove = "cd /sys/bus/pci/drivers/i6300*; echo 0000* >unbind"
 	for title, steps := range map[string]string{

@@ -12,11 +12,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks that a new SBD watcher does not prevent a pending watchdog reset. The
-// controller stops feeding the watchdog, so the other nodes expect this node to reset. The
-// executor then restarts and creates a new SBD watcher, because it has no earlier watcher to
-// resume. The test covers two reasons for that: SBD has only just been configured, or the
-// earlier watcher was told that the node had left the cluster.
+// This test checks that a new SBD watcher does not prevent a pending watchdog reset. The controller stops feeding the
+// watchdog, so the other nodes expect this node to reset. The executor then restarts and creates a new SBD watcher,
+// because it has no earlier watcher to resume. The test covers two reasons why there is no earlier watcher: SBD has
+// only just been configured, or the earlier watcher was told that the node had left the cluster.
 func TestNewSBDWatcherDoesNotCancelPendingReset(t *testing.T) {
 	for name, hadDisks := range map[string]bool{"watcher was released": true, "SBD is new": false} {
 		t.Run(name, func(t *testing.T) {

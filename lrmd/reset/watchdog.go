@@ -46,9 +46,9 @@ type Watchdog struct {
 	// watchdog device or the constant [Software], and defaults to /dev/watchdog.
 	Root, Device string
 	Clock        clock.Clock
-	// The Record field is the path of a file in which the path of the armed watchdog device is saved. A restarted
-	// executor feeds that device, even if the configuration has changed. Otherwise the armed device would reset
-	// the machine. The file must not survive a reboot. If the field is empty, no file is written.
+	// The Record field is the path of a file that names the armed watchdog device. A restarted executor keeps feeding
+	// the named device even if another device has been configured, because an armed device that is not fed resets the
+	// machine. The file must not survive a reboot. If the field is empty, no file is written.
 	Record string
 
 	mu      sync.Mutex
@@ -56,9 +56,9 @@ type Watchdog struct {
 	timeout time.Duration // guarded by mu; timeout set on the open device
 	kept    bool          // guarded by mu; systemd's store holds the open device
 	timer   clock.Timer   // guarded by mu
-	// The reliedOn field is set if the cluster was already counting on SBD to fence this node
-	// when the executor started. In that case the executor accepts even an unreliable watchdog
-	// driver, because rejecting the driver would leave the SBD watcher without any watchdog.
+	// The reliedOn field is set if the cluster already relied on SBD to fence this node when the executor started. The
+	// executor then accepts even an unreliable watchdog driver, because the alternative is to leave the SBD watcher
+	// without any watchdog.
 	reliedOn bool
 
 	fakeIoctl func(f *os.File, request uint, value int) (int, error) // replaces the driver in tests
@@ -178,10 +178,9 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		if err := w.setTimeoutLocked(path, timeout); err != nil {
 			return errors.Join(err, w.disarmLocked())
 		}
-		// Enable the device explicitly. Opening a device normally arms it, but this executor
-		// might have inherited an open device that the previous executor disabled just before
-		// it crashed. An error can be ignored, because disabling uses the same ioctl: a driver
-		// that does not support the ioctl cannot have been disabled with it.
+		// Enable the device explicitly. Opening a device normally arms it, but this executor might have inherited an
+		// open device that the previous executor disabled just before it crashed. An error can be ignored. The same
+		// ioctl enables and disables the device, so a device whose driver lacks the ioctl was never disabled.
 		_, _ = w.ioctl(unix.WDIOC_SETOPTIONS, enableCard)
 		w.timeout = timeout
 		if w.armedDevice() != path {
@@ -225,8 +224,9 @@ func (w *Watchdog) disarmLocked() error {
 	return errors.Join(err, w.closeLocked())
 }
 
-// closeLocked removes the device from systemd's file descriptor store and closes the device. If the removal fails,
-// the device is left open, because it could not be reopened while systemd holds a descriptor for it.
+// closeLocked removes the device from systemd's file descriptor store and closes the device. If the removal fails, the
+// device is left open. Closing it would lock this executor out, because the device cannot be reopened while systemd
+// holds a descriptor for it.
 func (w *Watchdog) closeLocked() error {
 	w.timeout = 0
 	if w.kept {

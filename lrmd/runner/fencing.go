@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 )
 
-// fencingMark is an environment entry that is set for a fence agent when the controller runs the agent to operate
-// a fence device. The entry is not set when a fence agent runs as a resource operation, such as a monitor.
+// fencingMark is an environment entry that marks a fence agent as running on the controller's request. The entry is not
+// set when a fence agent runs as a resource operation, such as a monitor.
 const fencingMark = "QUORATE_FENCING=1"
 
 // FenceEnv returns the environment entries for a fence agent that runs on behalf of the controller. The entries

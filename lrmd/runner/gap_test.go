@@ -38,8 +38,8 @@ func (f *fullFile) Clear() error {
 	return os.Truncate(f.path, 0)
 }
 
-// This test checks that a new executor kills an agent that a crashed executor left running, even if the agent was
-// never recorded in the journal because the file system was full.
+// This test checks that a new executor kills a leftover agent of a crashed executor, even if the agent is missing from
+// the journal. The agent was never recorded because the file system was full.
 func TestLeftoverAgentIsKilledDespiteIncompleteJournal(t *testing.T) {
 	for name, full := range map[string]bool{"control": false, "full file system": true} {
 		t.Run(name, func(t *testing.T) {

@@ -43,9 +43,9 @@ func (e *Executor) inheritedRuns(resource string) []remnant {
 	return slices.DeleteFunc(e.lingering.of(resource), func(r remnant) bool { return !outlastsExecutor(r.action) || r.hasAgentEnded() })
 }
 
-// isHandedOver reports whether this executor has to take over an operation that an earlier executor started for
-// the resource. That is the case if the operation's agent is still running, or if the agent has exited and its
-// parent process has saved the result.
+// isHandedOver reports whether the resource has an operation from an earlier executor that this executor must take
+// over. That is the case if the operation's agent is still running, or if the agent has exited and its parent process
+// has saved the result.
 func (e *Executor) isHandedOver(resource string) bool {
 	if len(e.inheritedRuns(resource)) > 0 {
 		return true
@@ -54,8 +54,8 @@ func (e *Executor) isHandedOver(resource string) bool {
 	return err == nil
 }
 
-// endInheritedRuns ensures that req does not run at the same time as an agent that an earlier executor started for
-// the same resource. It reports whether all such agents have exited.
+// endInheritedRuns prevents req from running concurrently with an earlier executor's agent for the same resource. It
+// reports whether all such agents have exited.
 //
 // If req is a monitor, a notification or a repetition of the earlier action, endInheritedRuns waits for the
 // earlier agent. Any other request shows that the cluster has abandoned the earlier action, so the earlier agent
@@ -85,19 +85,19 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	}
 	e.dropSavedOutcome(req)
 	runAgain := func() agents.Result {
-		// The earlier executor's agent ran under a subreaper process, which might be about to
-		// exit. Wait briefly for that exit. Otherwise the subreaper would count as a leftover
-		// process, and the agent would needlessly run one more time.
+		// The earlier executor's agent ran under a subreaper process, which might be about to exit. Wait briefly for
+		// that exit. Otherwise the subreaper would look like a leftover process of a failed operation, and this
+		// executor would needlessly run the agent one more time.
 		e.awaitRemnants(ctx, inherited, exitGrace)
 		return e.runConclusively(ctx, c, req)
 	}
 	if req.Action != "stop" && req.Action != "demote" || !e.isHandedOver(req.Instance) {
 		return runAgain()
 	}
-	// The saved result might be out of date. While no executor was running, leftover processes
-	// of an earlier operation could have changed the resource and then exited. The action that
-	// started those processes is unknown, so assume the worst case. That is a promotion, whose
-	// leftover processes can invalidate both "stopped" and "unpromoted".
+	// The saved result might be out of date. While no executor was running, leftover processes of an earlier operation
+	// could have changed the resource and then exited. The action that started those processes is unknown, so assume
+	// the worst case. The worst case is a promotion, because its leftover processes can invalidate both the result
+	// "stopped" and the result "unpromoted".
 	saved := c.Run(ctx, req)
 	if !canOverturn("promote", req, saved) {
 		return saved
@@ -105,9 +105,9 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	return resultOfTwoRuns(req, saved, runAgain())
 }
 
-// dropSavedOutcome deletes the saved result of an earlier executor's operation on the
-// resource, if req shows that the controller will not repeat that operation. The result is
-// kept if req is one of the following:
+// dropSavedOutcome deletes the saved result of an operation that an earlier executor started for the resource. It does
+// so if req shows that the controller will not repeat that operation. The result is kept if req is one of the
+// following:
 //   - A recurring operation.
 //   - A notification. The controller sends notifications before it repeats the operation.
 //   - A stop, promotion or demotion. Package exec then decides whether the saved result

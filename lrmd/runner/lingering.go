@@ -67,10 +67,10 @@ func (e *Executor) adoptSubreapers() {
 	e.endFailedMigrations(e.lingering.all())
 }
 
-// endFailedMigrations kills the leftover processes of failed or interrupted migrations. Call it before the
-// migration's failure is reported. For other actions, leftover processes are not killed until the cluster stops
-// the resource. For a migration, that would be too late: the processes could complete the migration after the
-// target node has already stopped or probed the resource.
+// endFailedMigrations kills the leftover processes of failed or interrupted migrations. Call it before the migration's
+// failure is reported. For other actions, leftover processes are not killed until the cluster stops the resource. A
+// migration's leftover processes cannot wait that long, because they could complete the migration after the target node
+// has already stopped or probed the resource.
 func (e *Executor) endFailedMigrations(remnants []remnant) {
 	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return r.action != "migrate_to" })
 	e.killRemnants(remnants)
@@ -96,7 +96,7 @@ func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 		// This is the second run of a stop or demotion, so save its result in a separate file. If this executor
 		// exits, the next executor still waits for the agent, but never reports the result of this run.
 		s.Handover += "-optional"
-		_ = os.Remove(s.Handover) // The file exists only if an earlier run has outlasted its executor.
+		_ = os.Remove(s.Handover) // Remove any result that was saved for an earlier executor.
 	}
 	return s
 }
@@ -144,7 +144,7 @@ func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req age
 // resultOfTwoRuns returns the result of an operation whose agent has run twice. That is normally the second result.
 func resultOfTwoRuns(req agents.Request, first, second agents.Result) agents.Result {
 	if req.Action == "stop" && first.Exit != agents.OK && second.Exit == agents.OK {
-		return first // The failed run may have removed the files by which the second run would find the service.
+		return first // The failed stop may have deleted files that the second stop needs to find the service.
 	}
 	return second
 }
@@ -160,7 +160,7 @@ func canOverturn(failedAction string, req agents.Request, res agents.Result) boo
 		return req.Action == "stop" || mayPromote && (req.Action == "demote" || req.Probe())
 	case agents.NotRunning:
 		return req.Probe() || req.Action == "stop" || req.Action == "demote"
-	case agents.NotInstalled, agents.InvalidParam: // The scheduler can read these as "stopped", except for a demotion.
+	case agents.NotInstalled, agents.InvalidParam: // For a probe or a stop, these can mean "stopped".
 		return req.Probe() || req.Action == "stop"
 	default:
 		return false

@@ -34,10 +34,10 @@ func kernelBoot() string {
 // The argument identifies the executor process (see Boot in [lrmd.Snapshot]).
 func (e *Executor) envMark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 
-// markOfNode returns an environment entry that is set for the child processes of every executor that uses the
-// journal directory dir. The entry makes it possible to find those processes even if the journal is empty because
-// the file system was full. The entry includes the directory's device and inode numbers, because an executor in a
-// container might use the same path for a different directory.
+// markOfNode returns an environment entry that is set for the child processes of every executor that uses the journal
+// directory dir. The entry makes it possible to find those processes even if the journal is empty because the file
+// system was full. The path alone does not identify the directory, because an executor in a container might use the
+// same path for a different directory. The entry therefore also has the directory's device and inode numbers.
 func markOfNode(dir string) string {
 	var st syscall.Stat_t
 	_ = syscall.Stat(dir, &st) // This should not fail, because the journal has just been opened in this directory.
@@ -48,8 +48,8 @@ func markOfNode(dir string) string {
 // not yet recorded in the journal. It does not kill services that the agents started. It also spares the agents of
 // stops, promotions and demotions that this executor takes over; see [Executor.isHandedOver].
 //
-// The agents are killed in parallel, because each unkillable agent causes a wait, and these waits must not add up.
-// The controller cannot feed the watchdog until the executor has finished starting.
+// The agents are killed in parallel, so that the waits for several unkillable agents do not add up. Startup must be
+// quick, because the controller cannot feed the watchdog until the executor has started.
 func (e *Executor) killLeftOvers(old journal.State) {
 	if old.Boot == "" {
 		return
@@ -70,11 +70,10 @@ func (e *Executor) killLeftOvers(old journal.State) {
 		if known && slices.ContainsFunc(origin.Changes, e.isHandedOver) {
 			continue
 		}
-		// An agent usually dies of SIGPIPE when the executor crashes, but the agent's children
-		// could still complete the operation. Kill the children only if the journal shows that
-		// the operation is unfinished, because the children of a finished start might be the
-		// service itself. If the journal has lost a record, it cannot show that reliably, so
-		// no children are killed.
+		// An agent usually dies of SIGPIPE when the executor crashes, but the agent's children could still complete the
+		// operation. Kill the children only if the journal shows that the operation is unfinished, because the children
+		// of a finished start might be the service itself. If the journal has lost a record, an operation can wrongly
+		// appear unfinished, so no children are killed.
 		interrupted := origin.Run != 0 && len(origin.Changes) > 0 && !old.Gap
 		kills.Go(func() {
 			if exec.KillLeftOver(p) || interrupted && exec.KillOrphans(p, mark) {
@@ -114,8 +113,8 @@ func findAgents(old journal.State, mark string) map[agents.Process]journal.Origi
 }
 
 // originOf uses a process's arguments and environment to determine which resources the process might change. The
-// boolean result is true only if the process is a fence agent that is fencing a node, or is the agent of one of
-// the given operations.
+// boolean result is true in two cases: the process is a fence agent that is fencing a node, or the process is the agent
+// of one of the given operations.
 func originOf(ops []queue.Pending, args, env []string) (origin journal.Origin, ok bool) {
 	if isFencing(args, env) {
 		return origin, true

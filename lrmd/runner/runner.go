@@ -252,9 +252,9 @@ func (e *Executor) state() journal.State {
 	return s
 }
 
-// afterJournalWrite is called after each write to the journal. It rewrites the journal if
-// the write failed or the file is large. The executor keeps working even if the journal
-// cannot be written, because an unrecorded operation is better than a refused one.
+// afterJournalWrite is called after each write to the journal. It rewrites the journal if the write failed or the file
+// is large. The executor keeps working even if the journal cannot be written. It is better to run an operation without
+// a journal record than to refuse the operation.
 func (e *Executor) afterJournalWrite(err error) {
 	if err != nil || e.journal.Grown() {
 		e.rewrite()

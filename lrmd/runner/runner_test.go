@@ -145,7 +145,10 @@ func TestCleanShutdownEndsOperationsAndClearsHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 		d.Answer("monitor", agents.Result{})
-		for _, op := range []lrmd.Op{conformance.Op("c", "monitor", time.Hour), conformance.Op("a", "start", 0), conformance.Op("b", "start", 0), conformance.Op("b", "promote", 0)} {
+		for _, op := range []lrmd.Op{
+			conformance.Op("c", "monitor", time.Hour), conformance.Op("a", "start", 0),
+			conformance.Op("b", "start", 0), conformance.Op("b", "promote", 0),
+		} {
 			if _, err := e.Execute(t.Context(), op); err != nil {
 				t.Fatal(err)
 			}

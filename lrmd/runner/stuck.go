@@ -20,8 +20,8 @@ type agentProcess struct {
 	changes []string       // the resources that are blocked if the agent survives SIGKILL
 }
 
-// changedBy returns the resources that an operation might change. These must be the same resources that
-// [queue.Core.Abandon] blocks if the operation's agent cannot be killed.
+// changedBy returns the resources that an operation might change. The result must match the resources that
+// [queue.Core.Abandon] blocks when the operation's agent cannot be killed.
 func changedBy(op lrmd.Op) []string {
 	if op.Action == "monitor" {
 		return nil

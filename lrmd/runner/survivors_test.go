@@ -106,9 +106,8 @@ timeout 100 sh -c 'echo "$1 $$" >"$OCF_RESKEY_fifo"; exec sleep 100' sh $$ >/dev
 while :; do sleep 0.05; done
 `
 
-// This test checks that after a crash, the next executor kills the commands that an agent has started, even if
-// they run in other process groups. The test simulates the crash by starting the next executor on a copy of the
-// journal.
+// This test checks that a new executor kills the commands of a crashed executor's agent, even if those commands run in
+// other process groups. The test simulates the crash by starting the next executor on a copy of the journal.
 func TestCommandsStartedByAgentAreKilledAfterExecutorCrashes(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "Group", groupingAgent)
@@ -133,8 +132,8 @@ func TestCommandsStartedByAgentAreKilledAfterExecutorCrashes(t *testing.T) {
 	}
 	next := cfg
 	next.Dir = copyJournal(t, cfg.Dir, func(line string) string { return line })
-	// Make the agent exit normally. If it died from a signal, the old executor would kill the agent's
-	// command, and the new executor would not be tested.
+	// Make the agent exit normally. If the agent died from a signal, the old executor would kill the agent's command,
+	// and leave nothing for the new executor to kill.
 	_ = syscall.Kill(pids[0], syscall.SIGUSR1)
 	if _, err := w.Next(t.Context()); err != nil {
 		t.Fatal(err)

@@ -123,9 +123,9 @@ func installAgent(t *testing.T, dir, name, script string) {
 	}
 }
 
-// This test checks which resources are blocked by agents that cannot be killed. The agent of a start action must
-// block only the resource that it was starting. The agent of a monitor must not block any resource. The test
-// checks both after each of two restarts of the executor.
+// This test checks which resources are blocked by agents that cannot be killed. The agent of a start action must block
+// only the resource that it was starting. The agent of a monitor must not block any resource. The test restarts the
+// executor twice, and checks both rules after each restart.
 func TestUnkillableAgentDoesNotBlockOtherResources(t *testing.T) {
 	if !inMountNamespace(t) {
 		return

@@ -102,8 +102,8 @@ func (s *service) Reset(context.Context, *lrmdv1.ResetRequest) (*lrmdv1.ResetRes
 }
 
 // isLate reports whether a request has been canceled or has missed its deadline. A late request must not feed the
-// watchdog, because that would postpone a reset that the other nodes are waiting for. Checking ctx is not enough,
-// because gRPC does not start the server-side timeout until the server reads the request.
+// watchdog, because that would postpone a reset that the other nodes are waiting for. Checking ctx is not enough. gRPC
+// starts the server-side timeout only when the server reads the request, so ctx does not reflect an earlier delay.
 func isLate(ctx context.Context, deadline *durationpb.Duration) bool {
 	return ctx.Err() != nil || deadline != nil && clock.Boottime().Now() > deadline.AsDuration()
 }
@@ -121,9 +121,9 @@ func (s *service) Feed(ctx context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.Fe
 
 // Vouch passes the controller's report on the node's health to the SBD disk watcher.
 //
-// A report that has missed its deadline is refused, because the node might have left the cluster after the report
-// was sent. The exception is a report that says that the node has left the cluster. A late report of that kind is
-// still passed on, but with its Sound field set to false.
+// A report that has missed its deadline is refused, because the node might have left the cluster after the report was
+// sent. However, a late report is still passed on if it says that the node has left the cluster. Its Sound field is
+// then set to false.
 func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.VouchResponse, error) {
 	if s.power.Vouch == nil {
 		return &lrmdv1.VouchResponse{}, nil

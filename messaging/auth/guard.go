@@ -119,7 +119,7 @@ type slot struct {
 }
 
 // slotFor returns the entry of the session's cipher cache that belongs to the given cluster key. If the key has no
-// entry yet, the method reuses an entry whose key is no longer accepted.
+// entry yet, the method reuses the entry of a key that the Guard no longer accepts.
 func (s *session) slotFor(cluster uint64, keys []Key) *slot {
 	var free *slot
 	for i := range s.slots {
@@ -405,8 +405,8 @@ func (g *Guard) unseal(dst []byte, p *peer, s *session, h header, packet []byte,
 // which is the upper 32 bits of the packet counter. A session's first packet may have any
 // epoch. Later packets must have the current epoch or the next epoch.
 //
-// A forged packet can make this method derive a key, because the packet cannot be
-// authenticated without the key. Key derivation is therefore rate limited.
+// Key derivation is rate limited, because even a forged packet can trigger it. The key has to be derived before the
+// packet can be authenticated.
 func (g *Guard) cipherFor(p *peer, s *session, h header, now time.Duration) (cipher.AEAD, Reason) {
 	epoch := uint32(h.counter >> 32)
 	if s.win.top == 0 { // no packet of this session has been opened yet

@@ -61,7 +61,7 @@ type request struct {
 // Join makes the caller a member of a group.
 func (b *Bus) Join(ctx context.Context, name string) (messaging.Group, error) {
 	sctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, cancel) // ctx can cancel the stream only until the daemon first responds
+	stop := context.AfterFunc(ctx, cancel) // ctx applies to the stream only until the daemon's first response
 	g := &group{
 		bus:     b,
 		cancel:  cancel,

@@ -36,9 +36,9 @@ const (
 type Packer struct {
 	format    byte
 	threshold int
-	// The pack function compresses src and appends the result to dst. It returns false if the
-	// result does not fit into the spare capacity of dst. The caller keeps that capacity below
-	// len(src), so a result that fits is always shorter than the input.
+	// The pack function compresses src and appends the result to dst. It returns false if the result does not fit into
+	// the spare capacity of dst. The caller provides less spare capacity than len(src), so a successful result is
+	// always shorter than the input.
 	pack func(dst, src []byte) (out []byte, ok bool)
 }
 

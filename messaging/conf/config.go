@@ -26,9 +26,9 @@ const (
 	// DefaultToken is the token timeout for up to two nodes. DefaultTokenCoefficient is added for each further
 	// node.
 	//
-	// In corosync, the two defaults are 3000 ms and 650 ms. Those values were chosen when the token timeout was
-	// corosync's only way to detect a failure. Quorate also detects failures by monitoring its links, so Quorate's
-	// defaults can be lower.
+	// In corosync, the two defaults are 3000 ms and 650 ms. Corosync's values date from a time when the token timeout
+	// was its only way to detect a failure. Quorate can use lower defaults, because it also detects failures by
+	// monitoring its links.
 	DefaultToken            = 800 * time.Millisecond
 	DefaultTokenCoefficient = 100 * time.Millisecond
 )

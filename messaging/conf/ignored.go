@@ -3,8 +3,8 @@
 
 package conf
 
-// These maps list settings that Quorate ignores with a warning, because an administrator might
-// rely on them. Other ignored keys have no visible effect and cause no warning.
+// These maps list the settings that cause a warning because Quorate ignores them, although an administrator might
+// expect them to work. Quorate ignores some other keys silently, because those keys have no visible effect.
 var (
 	ignoredSections = map[string]string{
 		"nozzle":            "Quorate does not provide a network device on top of the ring",

@@ -228,9 +228,9 @@ func (c *Config) DeviceVotes() uint32 {
 // ExpectedVotes returns quorum.expected_votes if that key is set. Otherwise it returns the sum of the votes of all
 // nodes and of the quorum device.
 //
-// Corosync behaves differently if device.votes is set: it omits the device's votes from the sum until all nodes
-// have been seen. With that smaller sum, both halves of a split cluster can be quorate. Quorate therefore always
-// includes the device's votes.
+// Corosync behaves differently if device.votes is set. It then leaves the device's votes out of the expected votes
+// until all nodes have been seen. With those lower expected votes, both halves of a split cluster can be quorate.
+// Quorate therefore always includes the device's votes.
 func (c *Config) ExpectedVotes() uint32 {
 	if c.Quorum.ExpectedVotes.Set && c.Quorum.ExpectedVotes.Value > 0 {
 		return uint32(c.Quorum.ExpectedVotes.Value)

@@ -10,10 +10,9 @@ import (
 
 const ownLine = "a comment needs a line of its own"
 
-// typoHint returns a hint if a value contains likely typos, such as characters inserted by an
-// editor or syntax from another file format. The value is deliberately left uncorrected. If
-// Quorate read a value differently than corosync does, a node's name could change when the
-// cluster is upgraded.
+// typoHint returns a hint if a value contains likely typos, such as characters inserted by an editor or syntax from
+// another file format. The value is deliberately left uncorrected. Quorate must read each value exactly as corosync
+// does. Otherwise a node's name, for example, could change when the cluster switches from corosync to Quorate.
 func typoHint(value string) string {
 	for i := 1; i < len(value); i++ {
 		if value[i] == '#' && (value[i-1] == ' ' || value[i-1] == '\t') {

@@ -49,9 +49,9 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 	return out
 }
 
-// deviceID returns a hash that identifies the quorum device, which is an arbitration server or
-// a quorum disk. The hash includes the device's settings that determine its number of votes,
-// but not the nodelist. The result is never 0, even if no device is configured.
+// deviceID returns a hash that identifies the quorum device, which is an arbitration server or a quorum disk. The hash
+// covers the settings that determine how many votes the device has. It does not cover the nodelist. The result is never
+// 0, even if no device is configured.
 //
 // The hash function must stay the same across releases, because nodes save the result and send
 // it to each other.
@@ -64,7 +64,7 @@ func (c *Config) deviceID() uint64 {
 		_, _ = fmt.Fprintf(h, "disk %s %d", d.Disk.Path, d.Votes.Or(0))
 	}
 	if d := &c.Quorum.Device; d.Model != "" && d.Votes.Set && d.Votes.Value == 0 {
-		_, _ = fmt.Fprint(h, " without votes") // The 0 above also stands for the default.
+		_, _ = fmt.Fprint(h, " without votes") // Distinguish "votes: 0" from the default, which is hashed as 0 too.
 	}
 	return max(h.Sum64(), 1)
 }
@@ -86,10 +86,10 @@ func (c *Config) isLastManStanding() bool {
 
 // waitsForAll reports whether wait_for_all is set or implied by another option.
 //
-// In Quorate, unlike in corosync, last_man_standing implies wait_for_all. The reason is that last_man_standing
-// lowers the expected votes, which lets a small partition stay quorate. A node that restarts does not know that
-// the expected votes were lowered. Without wait_for_all, several restarted nodes could form a second quorate
-// partition.
+// In Quorate, unlike in corosync, last_man_standing implies wait_for_all. The reason is that last_man_standing lowers
+// the expected votes, which lets a small partition stay quorate. A node that restarts does not know that the expected
+// votes were lowered. Without wait_for_all, several restarted nodes could reach the original quorum among themselves,
+// while the small partition is still quorate.
 func (c *Config) waitsForAll() bool {
 	if c.Quorum.WaitForAll.Set {
 		return c.Quorum.WaitForAll.Value == 1

@@ -29,9 +29,9 @@ type Deliver struct {
 	Event  messaging.Event
 }
 
-// A Synced action reports that the sync messages of all ring members have been delivered. The Extras field holds
-// the opaque data from those messages. If the synchronization changes the membership of any group, the events for
-// those changes follow the Synced action.
+// A Synced action reports that the sync messages of all ring members have been delivered. The Extras field holds the
+// opaque data from those messages. The synchronization can change the membership of groups. The events for those
+// changes come after the Synced action.
 type Synced struct {
 	Ring    messaging.RingID
 	Members []messaging.NodeID
@@ -198,8 +198,8 @@ func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra 
 // The Word method builds this node's sync message for the current synchronization round. The extra parameter is
 // opaque data to include in the message.
 //
-// [Core.Regular] already returns a sync message when the round starts. A caller that delays sending that message
-// should call the Word method to build an up-to-date replacement.
+// [Core.Regular] already returns a sync message when the round starts. If the caller delays that message, the message
+// can become outdated. The caller should then call Word to build a replacement.
 func (c *Core) Word(extra []byte) *Submit {
 	return &Submit{Body: encodeSync(c.ring, extra, c.locals(c.self)), Sync: true}
 }
@@ -241,10 +241,10 @@ func (c *Core) Deliver(from messaging.NodeID, body []byte) []Action {
 	return c.process(nil, from, m)
 }
 
-// deliverDuringSync handles a message that arrives during a synchronization round. Any message
-// other than a sync message is a protocol violation. A correct node sends other messages only
-// after it has delivered the last sync message of the round. The total order then guarantees
-// that every receiver also delivers that sync message first, which ends the receiver's round.
+// deliverDuringSync handles a message that arrives during a synchronization round. Any message other than a sync
+// message is a protocol violation. A correct node sends other messages only after it has received the last sync message
+// of the round. Because of the total order, every other node also receives that sync message first, and so has ended
+// its own round.
 func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []Action {
 	if !slices.Contains(c.nodes, from) || c.refused[from] {
 		return nil

@@ -62,7 +62,10 @@ func (w *ringModel) newNode(id messaging.NodeID, fail func(string, ...any)) *wno
 	if old := w.nodes[id]; old != nil {
 		next = old.next + 1000
 	}
-	return &wnode{id: id, core: New(id), next: next, seen: map[uint64][]string{}, spans: map[uint64][]string{}, joined: map[uint64]bool{}, last: map[uint64][]messaging.MemberID{}, fail: fail}
+	return &wnode{
+		id: id, core: New(id), next: next, seen: map[uint64][]string{}, spans: map[uint64][]string{},
+		joined: map[uint64]bool{}, last: map[uint64][]messaging.MemberID{}, fail: fail,
+	}
 }
 
 func (n *wnode) run(as []Action) {
@@ -150,11 +153,10 @@ func (w *ringModel) changeRings(parts [][]messaging.NodeID, cut func(lo, hi int)
 				}
 				continue
 			}
-			// Simulate a lost message. The nodes in ids move to the new ring together, and a
-			// message is lost only if all of them lack it. So choose a message that none of
-			// them has sent or received. Each node then delivers, in this order: the messages
-			// before the lost message, the transitional configuration, and the later messages
-			// whose sender is in ids.
+			// Simulate a lost message. The nodes in ids move to the new ring together, and a message is lost only if
+			// all of them lack it. Therefore choose a message that none of those nodes has sent or received. Each node
+			// then delivers, in this order: the messages before the lost message, the transitional configuration, and
+			// the later messages whose sender is in ids.
 			gaps := []int{len(old.log)}
 			lo := 0
 			for _, id := range ids {
@@ -283,8 +285,8 @@ func split(t *rapid.T, ids []messaging.NodeID) [][]messaging.NodeID {
 // compareIntervals checks virtual synchrony: if two clients saw the same two consecutive
 // views, they must have seen the same messages between those views.
 //
-// The first view of a pair counts as the same if its ring and members match. Its Joined and
-// Left lists are ignored, because the two sides of a merge get different lists.
+// Two clients have seen the same first view if its ring and members match. The Joined and Left lists of the first view
+// are ignored, because the two sides of a merge get different lists.
 //
 // The second view counts as the same only if its Joined and Left lists match too. For example,
 // two nodes can separate and merge again before a synchronization round ends. Both nodes then

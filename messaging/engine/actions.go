@@ -122,10 +122,10 @@ func (e *Engine) onConfChange(c *totem.ConfChange) {
 	e.holdSync(c)
 }
 
-// The send method queues a ring packet for one node, or for all nodes if the destination is 0. A packet for all
-// nodes goes to the multicast group, if there is one. In addition, a unicast copy goes to each live node that
-// multicast does not reach. A node that is down gets no copy, and is sent only handshake packets (hellos) and
-// heartbeats until it answers.
+// The send method queues a ring packet for one node, or for all nodes if the destination is 0. A packet for all nodes
+// goes to the multicast group, if there is one. In addition, a unicast copy goes to each live node that multicast does
+// not reach. A node that is down gets no copy. Until it answers, that node receives only handshake packets (hellos) and
+// heartbeats.
 func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	sealed := e.seal(kind, to, packet)
 	if sealed == nil {

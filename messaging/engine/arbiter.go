@@ -65,8 +65,9 @@ func (e *Engine) stallLimit() time.Duration {
 // withdrawIfStalled makes this node give up quorum if a hung disk write has blocked the node for too long (see
 // stallLimit). The node also gives up the quorum device's vote.
 //
-// A node that cannot save the ring number cannot form a new ring. Without this check, the blocked node would keep
-// the quorum of its old ring indefinitely. The other nodes could then never get the device's vote.
+// A node that cannot save the ring number cannot form a new ring. Without this check, the blocked node would keep the
+// quorum of its old ring indefinitely. The blocked node would also keep the device's vote, so the other nodes could
+// never get that vote.
 func (e *Engine) withdrawIfStalled() {
 	a, now := &e.arbitration, e.cfg.Clock.Now()
 	waitsForDisk := e.ringSave.writing || e.ringSave.durable == 0
@@ -85,9 +86,9 @@ func (e *Engine) withdrawIfStalled() {
 	}
 }
 
-// reconfigureVotes applies reloaded quorum settings, and replaces, adds or removes the quorum device. This node
-// gives up the old device's vote before it stops the device, because another partition can get that vote as soon
-// as the device has stopped.
+// reconfigureVotes applies reloaded quorum settings, and replaces, adds or removes the quorum device. This node stops
+// counting the old device's vote first, and only then stops the device. The order matters because another partition can
+// get that vote as soon as the device has stopped.
 func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 	reconfigure := e.votes.Reconfigure
 	if e.reload.isAutomatic {
@@ -168,8 +169,8 @@ func (e *Engine) expectVoteWithin(limit time.Duration) {
 // During a ring change, clients keep seeing the old ring's quorum until the new ring has
 // counted its votes. The method ends that quorum immediately in two cases:
 //
-//   - The old ring needs the device's vote, either for a majority or to extend the
-//     quorum lease (see extendLease). A refusal for any ring counts.
+//   - The old ring needs the device's vote, either for a majority or to extend the quorum lease (see extendLease). In
+//     this case it does not matter which ring the refusal is for.
 //   - The new ring needs the device's vote, and the refusal is for the new ring.
 func (e *Engine) denyPreviousView(ring messaging.RingID) {
 	a := &e.arbitration
@@ -188,9 +189,9 @@ func (e *Engine) onDeviceTimeout() {
 	e.handleQuorumActions(e.votes.DeviceLost())
 }
 
-// trackDecisiveVote records whether this node would lose quorum if the quorum device's vote expired. It does
-// nothing during a ring change, because clients see the previous ring's quorum until the new ring has counted its
-// votes.
+// trackDecisiveVote records whether this node would lose quorum if the quorum device's vote expired. It does nothing
+// during a ring change. Clients see the previous ring's quorum until the new ring has counted its votes, so the
+// previous answer must stay in place.
 func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	if e.countedRing != e.ring {
 		return
@@ -203,7 +204,7 @@ func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	}
 }
 
-// hasDecisiveVoteExpired reports whether the quorum device's vote has expired while the published view needs that
+// hasDecisiveVoteExpired reports whether the quorum device's vote has expired and the published view depends on that
 // vote for quorum. The caller need not hold the engine's lock.
 func (e *Engine) hasDecisiveVoteExpired() bool {
 	arbiter := e.arbitration.decisive.Load()

@@ -169,10 +169,9 @@ const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lm
 // votes for node 1. Node 1 then loses its connection, and the server moves the vote to node 2.
 // If node 1 kept the vote, both nodes would be quorate.
 //
-// The test enables wait_for_all to show that this option alone does not prevent the split
-// brain. The option holds back only a node that has lost quorum, and node 2 might never lose
-// it. If a quorum lease is configured, node 2 postpones counting its votes until node 1's
-// lease has expired. By that time, node 2 can already have the server's vote.
+// The test enables wait_for_all to show that this option alone does not prevent the split brain. That option affects
+// only a node that has lost quorum, and node 2 might never lose quorum. With a quorum lease, node 2 postpones counting
+// its votes until node 1's lease has expired, and by then node 2 can already have the server's vote.
 func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 	withControl(t, func(t *testing.T, lease bool) {
 		options := "wait_for_all: 1\n"

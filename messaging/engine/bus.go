@@ -325,11 +325,10 @@ func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 			w.version, w.quorate = version, v.Quorate
 			return v, nil
 		}
-		// The watch can notice before the engine that the lease or the device's vote has
-		// expired. The watch then reports a loss of quorum while the engine's published view
-		// is still quorate. Poll in that state. If the lease or the vote is renewed soon, the
-		// engine's view never changes, so nothing else would tell the watch that quorum is
-		// back.
+		// The watch can notice before the engine that the lease or the device's vote has expired. The watch then
+		// reports a loss of quorum while the engine's published view is still quorate. In that situation, poll for the
+		// return of quorum. If the lease or the vote is renewed soon, the engine's view never changes, so the watch
+		// gets no notification.
 		var recheck <-chan time.Time
 		if published, _, _ := w.e.views.get(); published.Quorate && !v.Quorate {
 			recheck = w.e.cfg.Clock.NewTimer(expiryRecheck).C()

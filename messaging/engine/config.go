@@ -82,9 +82,9 @@ type Config struct {
 	// Read rereads the node's configuration for a reload. If it is nil, reloads are
 	// rejected.
 	Read func(context.Context) (*Draft, error)
-	// Stranded reports whether the machine has moved to new addresses while the daemon was running. Two conditions
-	// must hold for a true result. First, the machine has lost the addresses that the engine uses. Second, the
-	// machine has the addresses that corosync.conf currently lists. The function may be nil.
+	// Stranded reports whether the machine has moved to new addresses while the daemon was running. Two conditions must
+	// hold for a true result. First, the machine has lost the addresses that the engine uses. Second, the machine now
+	// has the addresses that corosync.conf lists. The function may be nil.
 	Stranded func(context.Context) bool
 	// ReopenLogs reopens the log files. It is nil if the daemon has no log files.
 	ReopenLogs func() error

@@ -35,9 +35,9 @@ type Arbiter interface {
 // A Poll function tells the engine whether the quorum device gives this node its vote in the given ring. The engine
 // applies the decision before the call returns.
 //
-// A call to Poll can arrive late, after the given ring has been replaced by a new ring. The engine ignores a late
-// call that grants the vote. However, a late call that withdraws the vote takes effect: this node loses quorum if
-// it was relying on the vote for the old ring.
+// A call to Poll can arrive late, after the given ring has been replaced by a new ring. The engine ignores a late call
+// that grants the vote. However, the engine honors a late call that withdraws the vote. This node then loses quorum if
+// the old ring depended on the vote.
 type Poll func(ctx context.Context, ring messaging.RingID, cast bool) error
 
 // An ArbiterView is the state of the ring and of quorum that an [Arbiter] needs.
@@ -50,8 +50,8 @@ type ArbiterView struct {
 	// WaitForAll reports whether a starting node waits for all other nodes.
 	WaitForAll bool
 	// The Stalled field tells the Arbiter to stop competing for the quorum device's vote, so that other nodes can get
-	// the vote. It is set if this node cannot form a ring, or if an administrator has unregistered the device. It
-	// stays set at least until the ring changes.
+	// the vote. The field is set if this node cannot form a ring, or if an administrator has unregistered the device.
+	// The field stays set at least until the ring changes.
 	Stalled bool
 }
 
@@ -104,9 +104,9 @@ type arbitration struct {
 	//     ring was formed.
 	stayed    []messaging.NodeID
 	installed uint64
-	// These fields detect a hung disk write that keeps this node from forming a ring. The field inRing is the last
-	// time at which the node was not blocked by a write. If that time is too long ago, the flag named stalled is
-	// set; see ArbiterView.Stalled.
+	// These fields detect that a hung disk write is keeping this node from forming a ring. The field inRing is the last
+	// time at which no write was blocking the node. The field stalled is set once the node has been blocked for too
+	// long; see ArbiterView.Stalled.
 	inRing  time.Duration
 	stalled bool
 	// The flag named unregistered is set once an administrator has removed the vote of the quorum device with
@@ -124,8 +124,8 @@ type arbitration struct {
 // holdSync delays the counting of votes in a new ring until the quorum leases of all lost members have expired. If
 // quorum depends on the quorum device, the counting also waits for the device's answer.
 //
-// The method causes the delay by holding back this node's sync message. A ring cannot count its votes until every
-// member has sent a sync message.
+// A ring cannot count its votes until every member has sent a sync message, so the method simply holds back this node's
+// sync message.
 func (e *Engine) holdSync(c *totem.ConfChange) {
 	now := e.cfg.Clock.Now()
 	a := &e.arbitration
@@ -146,10 +146,9 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	a.holding, a.stalled = true, false
 	e.notifyArbiter()
 	if alive {
-		// Extend the timeout of the quorum device, because the device is silent while it
-		// decides whether to vote for the new ring. With the usual timeout, the engine could
-		// wrongly declare the device dead. It would then stop waiting for the device's vote,
-		// both in this ring and in the next.
+		// Extend the timeout of the quorum device, because the device is silent while it decides whether to vote for
+		// the new ring. With the usual timeout, the engine could wrongly declare the device dead. The engine would then
+		// stop waiting for the device's vote, both in this ring and in the next.
 		e.expectVoteWithin(e.cfg.Device.SyncTimeout)
 	}
 	if a.needsDevice {
@@ -227,9 +226,9 @@ func (e *Engine) renewLease() {
 	}
 }
 
-// extendLease renews the quorum lease of the previous ring while a new ring is still counting its votes. This
-// keeps clients from seeing a temporary loss of quorum. The lease is renewed only if the surviving members of the
-// previous ring have enough votes for quorum.
+// extendLease renews the quorum lease of the previous ring while a new ring is still counting its votes. This keeps
+// clients from seeing a temporary loss of quorum. The lease is renewed only if the nodes that remain from the previous
+// ring have enough votes for quorum.
 func (e *Engine) extendLease() {
 	a := &e.arbitration
 	if e.countedRing == e.ring || a.tokens-a.installed < quorum.SettledTokens || !e.votes.KeepsQuorum(a.stayed) {

@@ -46,11 +46,10 @@ func TestNoSplitBrainWhenNodeAppliesChangeOfQuorumDeviceLate(t *testing.T) {
 	}
 }
 
-// This test checks that deleting the line "votes: 0" from the device section counts as a
-// change of the quorum device, because the device then gets its default of 2 votes. Node 3
-// restarts with the edited file. Nodes 1 and 2 then lose contact with both node 3 and the
-// arbitration server. At most one side may have quorum. The control case sets "votes: 2"
-// instead of deleting the line.
+// This test checks that the quorum device counts as changed if the line "votes: 0" is deleted from the device section.
+// Without that line, the device gets its default of 2 votes. Node 3 restarts with the edited file. Nodes 1 and 2 then
+// lose contact with both node 3 and the arbitration server. At most one side may have quorum. The control case sets
+// "votes: 2" instead of deleting the line.
 func TestNoSplitBrainAfterDeviceVotesChangeFromZeroToDefault(t *testing.T) {
 	withControl(t, func(t *testing.T, isOmitted bool) {
 		withVotes := func(votes string) string {

@@ -111,10 +111,10 @@ func TestNoSplitBrainAfterInterruptedReloadOfDeviceVotes(t *testing.T) {
 	})
 }
 
-// This test checks that setting the expected votes does not make a node forget that another ring member uses a
-// different arbitration server. Node 2 restarts with a new server, while node 1 keeps the old server. With both
-// nodes in the ring, the administrator sets the expected votes to their current value. The network then splits,
-// and at most one side may have quorum. The control case does not set the expected votes.
+// This test sets the expected votes while two ring members use different arbitration servers. The nodes must not forget
+// that their servers differ. Node 2 restarts with a new server, while node 1 keeps the old server. With both nodes in
+// the ring, the administrator sets the expected votes to their current value. The network then splits, and at most one
+// side may have quorum. The control case does not set the expected votes.
 func TestNoSplitBrainIfExpectedVotesAreSetBeforeSplitWithDifferentDevices(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
@@ -132,10 +132,10 @@ func TestNoSplitBrainIfExpectedVotesAreSetBeforeSplitWithDifferentDevices(t *tes
 	})
 }
 
-// This test checks that quorum.cancel_wait_for_all does not make a node forget that another ring member uses a
-// different arbitration server. Node 1 is down. Node 3 restarts with a new server, while node 2 keeps the old
-// server. The administrator sets the key on node 3 to assert that node 1 is down. The network then splits nodes 2
-// and 3, and at most one of them may have quorum. The control case does not set the key.
+// This test sets quorum.cancel_wait_for_all while two ring members use different arbitration servers. The nodes must
+// not forget that their servers differ. Node 1 is down. Node 3 restarts with a new server, while node 2 keeps the old
+// server. The administrator sets the key on node 3 to assert that node 1 is down. The network then splits nodes 2 and
+// 3, and at most one of them may have quorum. The control case does not set the key.
 func TestNoSplitBrainIfWaitForAllIsCanceledWhileDevicesDiffer(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, cancels bool) {

@@ -111,10 +111,10 @@ func watchFor(t *testing.T, l *conformance.Lab, id messaging.NodeID, size int, q
 	return &seen
 }
 
-// This test checks that the majority keeps quorum when the leader of the quorum disk is isolated. The leader is
-// the node whose partition gets the disk's vote. The test separates the leader, node 1, from nodes 2 and 3. Node 1
-// must not be quorate alone, not even in the short time before it gives up the disk's vote. Otherwise, node 1
-// would fence nodes 2 and 3, and those nodes would lose quorum and stop their resources.
+// This test checks that the majority keeps quorum when the leader of the quorum disk is isolated. The leader is the
+// node whose partition gets the disk's vote. The test separates the leader, node 1, from nodes 2 and 3. Node 1 needs a
+// short time to give up the disk's vote, but must not be quorate alone even during that time. Otherwise, node 1 would
+// fence nodes 2 and 3, and those nodes would lose quorum and stop their resources.
 func TestMajorityKeepsQuorumWhenDiskLeaderIsIsolated(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 100*time.Millisecond)

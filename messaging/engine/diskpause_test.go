@@ -33,9 +33,9 @@ func (d *stallingDisk) Read(into []byte) error {
 	return d.memoryDisk.Read(into)
 }
 
-// stallingDiskLab starts a cluster with a quorum disk, and makes node 1 the disk's leader. It
-// returns each node's stallingDisk. The checks map optionally gives a node health checks
-// (heuristics).
+// stallingDiskLab starts a cluster with a quorum disk, and makes node 1 the disk's leader. It returns each node's
+// stallingDisk. The argument "checks" holds the health checks (heuristics) of each node. A node without an entry has no
+// health checks.
 func stallingDiskLab(t *testing.T, count int, checks map[messaging.NodeID]*heuristics.Runner,
 ) (*conformance.Lab, map[messaging.NodeID]*stallingDisk) {
 	t.Helper()

@@ -160,9 +160,9 @@ func (e *Engine) checkRaisedVotes(next quorum.Config) error {
 	return e.votes.CheckExpected(want)
 }
 
-// stageDraft prepares for a reload without applying the new configuration. From then on, the engine accepts the
-// key and the addresses of both the current and the new configuration. This node can therefore still receive
-// packets from any peer that switches to the new configuration first.
+// stageDraft prepares for a reload without applying the new configuration. From then on, the engine accepts the key and
+// the addresses of both the current and the new configuration. This node can therefore still receive a peer's packets
+// if the peer switches to the new configuration before this node does.
 func (e *Engine) stageDraft(d *Draft) error {
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		if err := r.Stage(d.Wire); err != nil {

@@ -337,7 +337,9 @@ func TestMetricsDescribeNodeState(t *testing.T) {
 		m := f.GetMetric()[0]
 		got[f.GetName()] = m.GetGauge().GetValue() + m.GetCounter().GetValue()
 	}
-	for name, want := range map[string]float64{"quorate_ring_members": 2, "quorate_quorum_quorate": 1, "quorate_link_up": 1, "quorate_messaging_packets_refused_total": 0} {
+	for name, want := range map[string]float64{
+		"quorate_ring_members": 2, "quorate_quorum_quorate": 1, "quorate_link_up": 1, "quorate_messaging_packets_refused_total": 0,
+	} {
 		if v, ok := got[name]; !ok || v != want {
 			t.Errorf("%s is %v (%v), want %v", name, v, ok, want)
 		}

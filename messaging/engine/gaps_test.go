@@ -66,7 +66,8 @@ func TestLogSuggestsLongerTimeoutAfterLateToken(t *testing.T) {
 		mu.Lock()
 		defer mu.Unlock()
 		gap := worst()
-		if len(told) != 1 || gap < 1700*time.Millisecond || gap > 2500*time.Millisecond || !strings.Contains(told[0], "the token timeout is 2000 ms. Consider a token timeout of ") {
+		if len(told) != 1 || gap < 1700*time.Millisecond || gap > 2500*time.Millisecond ||
+			!strings.Contains(told[0], "the token timeout is 2000 ms. Consider a token timeout of ") {
 			t.Errorf("the longest gap is %v; logged: %q", gap, told)
 		}
 		if err := l.Nodes[1].Bus.ClearStats(t.Context(), "totem"); err != nil {

@@ -66,8 +66,8 @@ func TestNoSplitBrainAfterInterruptedClusterExpansion(t *testing.T) {
 				if err != nil {
 					return nil, err
 				}
-				// A node delivers its own approval of a reload to itself before it transmits the approval. The
-				// last node to approve is therefore the first node to commit.
+				// When a node approves a reload, the node processes its own approval first, and then transmits the
+				// approval. The last node to approve is therefore the first node to commit.
 				d.Publish = func() error {
 					if armed.Swap(false) {
 						splitInto(l.Lab, sides...)

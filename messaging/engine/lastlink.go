@@ -11,13 +11,12 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// losesLastLink reports whether the next configuration could disconnect a peer, which would
-// then be fenced. The next configuration must keep at least one good link to the peer. If no
-// link is good, traffic is sent on all links that are up, so the configuration must keep all
-// of those links.
+// losesLastLink reports whether the next configuration could disconnect a peer, which would then be fenced. The next
+// configuration must keep at least one good link to the peer. If the peer has no good link, the engine sends on all
+// links that are up. The next configuration must then keep all of those links.
 //
-// A link whose addresses change counts as kept only if it is the only link, or if all links to
-// the peer are good. Otherwise the new addresses might be on the faulty network.
+// If the configuration changes a link's addresses, the link normally counts as removed, because the new addresses might
+// be on a faulty network. The link counts as kept only if it is the only link, or if all links to the peer are good.
 func losesLastLink(peer messaging.NodeID, old, next *Config, states []link.State) bool {
 	if !slices.ContainsFunc(next.Nodes, func(n Node) bool { return n.ID == peer }) {
 		return false

@@ -23,10 +23,10 @@ const (
 // PrepareToLeave waits until this node can leave the ring without making the remaining members
 // lose quorum. It calls onWait once if it has to wait.
 //
-// Waiting is necessary only if the remaining members will need the quorum device's vote, and
-// one of them has just started and is still waiting for its first answer from the device. If
-// this node left now, that member would be inquorate until the answer arrived. The member
-// might then stop its resources, or its watchdog might expire.
+// Waiting is necessary only if two conditions hold. First, the remaining members will need the quorum device's vote.
+// Second, one of those members has just started, and has had no answer from the device yet. If this node left now, that
+// member would be inquorate until the answer arrived. The member might then stop its resources, or its watchdog might
+// expire.
 func (e *Engine) PrepareToLeave(ctx context.Context, onWait func()) {
 	for waited := time.Duration(0); waited < maxLeaveDelay; waited += leavePoll {
 		var mustWait bool

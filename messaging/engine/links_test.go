@@ -162,7 +162,9 @@ func TestLargeMessagesSurvivePathMTUChanges(t *testing.T) {
 		k := newTestGroup(t, l)
 		k.sendFor(2*time.Second, 40*time.Millisecond, 20000)
 		ring := ringOf(t, l)
-		for _, step := range []struct{ mtu, ring int }{{1500, 1412}, {1280, 1192}, {576, 488}, {577, 488}, {1499, 1404}, {9000, 8000}, {8999, 8000}, {1459, 1352}} {
+		for _, step := range []struct{ mtu, ring int }{
+			{1500, 1412}, {1280, 1192}, {576, 488}, {577, 488}, {1499, 1404}, {9000, 8000}, {8999, 8000}, {1459, 1352},
+		} {
 			k.worst = 0
 			l.Hub.SetMTU(func(src, dst netip.Addr) int {
 				if src == conformance.AddrOf(3) || dst == conformance.AddrOf(3) {

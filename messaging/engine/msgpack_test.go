@@ -21,7 +21,8 @@ func seeds(t testing.TB) (out [][]byte) {
 		&syncPayload{Info: quorum.Info{Memory: &quorum.Memory{Rule: quorum.Rule{Expected: 3, Tie: 1}, Informed: true}}},
 		&operation{Op: opPropose, Rule: &quorum.Rule{Expected: 2, Voters: map[messaging.NodeID]uint32{1: 1, 2: 1}}},
 		&operation{Op: opReload, Reload: &reload.Message{
-			Kind: reload.Vote, Round: reload.Round{Origin: 1, Count: 2, Rep: 1, Seq: 8}, Digest: []byte("digest"), Faults: []string{"line 3"}, Text: []byte("text"),
+			Kind: reload.Vote, Round: reload.Round{Origin: 1, Count: 2, Rep: 1, Seq: 8},
+			Digest: []byte("digest"), Faults: []string{"line 3"}, Text: []byte("text"),
 		}},
 	} {
 		b, err := encodeMsgpack(v)

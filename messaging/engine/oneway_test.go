@@ -66,7 +66,8 @@ func TestFailingNodeDoesNotSplitHealthyNodes(t *testing.T) {
 			l.AwaitWhole()
 			deafTo := func(from ...messaging.NodeID) {
 				l.Hub.SetDrop(func(src, dst netip.Addr) bool {
-					return dst == conformance.AddrOf(c.deaf) && slices.ContainsFunc(from, func(id messaging.NodeID) bool { return src == conformance.AddrOf(id) })
+					return dst == conformance.AddrOf(c.deaf) &&
+						slices.ContainsFunc(from, func(id messaging.NodeID) bool { return src == conformance.AddrOf(id) })
 				})
 			}
 			<-time.After(5 * time.Second)

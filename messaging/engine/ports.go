@@ -15,8 +15,8 @@ type portKeeper interface{ KeepPorts(keep bool) }
 //   - If the ports are open but silent, the peers wait for Link.NodeLimit, which depends
 //     on the token timeout.
 //
-// The peers therefore always wait for at least Link.RefusedSilence. In a cluster without
-// fencing, this node needs that time to stop its resources before the peers take them over.
+// The peers therefore always wait for at least Link.RefusedSilence. In a cluster without fencing, this node needs that
+// time to stop its resources, because the peers start the same resources once they have declared this node dead.
 func (e *Engine) keepPortsIfUseful() {
 	e.keepPorts(e.cfg.Link.NodeLimit > e.cfg.Link.RefusedSilence)
 }

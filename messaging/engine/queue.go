@@ -22,10 +22,9 @@ const (
 	eventOverhead   = 64 // bytes added to the size of each event's body
 )
 
-// These constants limit the memory that a slow reader keeps in use. A message body normally
-// points into a large receive buffer, and so keeps the whole buffer from being freed. Once a
-// queue holds longQueue events, it therefore stores copies of further bodies, unless they are
-// larger than maxCopiedBody bytes.
+// These constants limit the memory that a slow reader keeps in use. A message body normally points into a large receive
+// buffer, and so keeps the whole buffer from being freed. Once a queue holds longQueue events, each further body is
+// therefore copied out of its receive buffer. Bodies that are larger than maxCopiedBody bytes are not copied.
 const (
 	longQueue     = 1024
 	maxCopiedBody = 8 << 10

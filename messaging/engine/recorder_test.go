@@ -83,7 +83,8 @@ func TestRecordingCanBeReplayed(t *testing.T) {
 				t.Errorf("node %d: %v", id, err)
 				continue
 			}
-			if rec.Header.Node != uint32(id) || rec.Header.Why != "asked for" || !rep.Cores.Votes.Result().Quorate || rep.Cores.Links.Up(3) || len(rep.Cores.Groups.Groups()["g"]) != 1 {
+			if rec.Header.Node != uint32(id) || rec.Header.Why != "asked for" || !rep.Cores.Votes.Result().Quorate ||
+				rep.Cores.Links.Up(3) || len(rep.Cores.Groups.Groups()["g"]) != 1 {
 				t.Errorf("node %d: header %+v", id, rec.Header)
 			}
 			if !suspected || id == 2 && sent < 300 {
@@ -107,7 +108,9 @@ func TestOnlyNewestRecordingsAreKept(t *testing.T) {
 		last := ""
 		for range 12 {
 			<-time.After(time.Second)
-			if err := l.Nodes[1].Bus.SetCmap(t.Context(), messaging.CmapEntry{Key: "runtime.blackbox.dump_flight_data", Type: "str", Value: "yes"}); err != nil {
+			if err := l.Nodes[1].Bus.SetCmap(t.Context(), messaging.CmapEntry{
+				Key: "runtime.blackbox.dump_flight_data", Type: "str", Value: "yes",
+			}); err != nil {
 				t.Fatal(err)
 			}
 			now, err := os.Readlink(filepath.Join(dir, "fdata"))

@@ -59,10 +59,10 @@ func (e *Engine) onSyncAccepted(id messaging.NodeID) {
 	}
 }
 
-// isSyncEvent reports whether an event belongs to the synchronization that follows a ring
-// change. These events are valid for one ring only, so the engine drops any that are still
-// queued when it installs the next ring. Events can be left over because a single packet can
-// both finish one ring's synchronization and install the next ring.
+// isSyncEvent reports whether an event belongs to the synchronization that follows a ring change. Such an event is
+// valid for one ring only. When the engine installs the next ring, it drops any such events that are still queued.
+// Events can still be queued at that point, because a single packet can both finish one ring's synchronization and
+// install the next ring.
 func isSyncEvent(ev totem.Event) bool {
 	switch ev := ev.(type) {
 	case *totem.Submit:

@@ -105,7 +105,8 @@ func TestMemberWithInvalidSyncMessageIsExcluded(t *testing.T) {
 			t.Errorf("node 3 has %+v, %v", v, err)
 		}
 		mu.Lock()
-		if n := strings.Count(text.String(), `msg="rejected a member's sync message`); n < 2 || n > 3 || !strings.Contains(text.String(), "node=3 reason=\"cpg: malformed message") {
+		if n := strings.Count(text.String(), `msg="rejected a member's sync message`); n < 2 || n > 3 ||
+			!strings.Contains(text.String(), "node=3 reason=\"cpg: malformed message") {
 			t.Errorf("the log mentions it %d times:\n%s", n, text.String())
 		}
 		mu.Unlock()

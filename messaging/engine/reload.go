@@ -23,10 +23,10 @@ const (
 	readTimeout = 8 * time.Second
 	// roundTimeout limits the wait for the votes of all nodes.
 	roundTimeout = 2 * readTimeout
-	// Overlap is the length of a grace period that follows each reload, whether the reload succeeded or failed.
-	// During that period, a node accepts the keys and addresses of both the old and the new configuration. This
-	// lets a node rejoin if it was disconnected during the reload and therefore runs a different configuration
-	// than its peers.
+	// Overlap is the length of a grace period that follows each reload, whether the reload succeeded or failed. During
+	// that period, a node accepts the keys and addresses of both the old and the new configuration. A node that was
+	// disconnected during the reload may run a different configuration than its peers. The grace period lets that node
+	// rejoin.
 	Overlap = 10 * time.Second
 )
 
@@ -273,7 +273,8 @@ func (e *Engine) commitDraft(number uint64) {
 }
 
 // dropDraft discards the new configuration after a reload has failed. The engine still accepts the new key and
-// addresses for a while, because a node that was disconnected during the reload may have switched to them.
+// addresses for a while. A node that was disconnected during the reload may have applied the new configuration, and
+// must be able to rejoin.
 func (e *Engine) dropDraft(reasons []string) {
 	e.reload.draft = nil
 	if len(reasons) > 0 {

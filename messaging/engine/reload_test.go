@@ -76,7 +76,10 @@ type fileLab struct {
 }
 
 func newFileLab(t testing.TB, f configFile, start ...messaging.NodeID) *fileLab {
-	l := &fileLab{Lab: conformance.NewLab(t, 4), t: t, files: map[messaging.NodeID]configFile{}, gates: map[messaging.NodeID]chan any{}, bases: map[messaging.NodeID]engine.Config{}}
+	l := &fileLab{
+		Lab: conformance.NewLab(t, 4), t: t, files: map[messaging.NodeID]configFile{},
+		gates: map[messaging.NodeID]chan any{}, bases: map[messaging.NodeID]engine.Config{},
+	}
 	l.write(f, 1, 2, 3, 4)
 	l.Tune = func(c *engine.Config) {
 		self := c.Self
@@ -280,7 +283,8 @@ func TestReloadRemovesOfflineNode(t *testing.T) {
 		f.nodes = f.nodes[:2]
 		l.write(f, 1, 2, 3)
 		err := l.reload(1)
-		if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), "node 3 is a member of the ring and not in the new nodelist: stop it first") {
+		if !errors.Is(err, messaging.ErrRefused) ||
+			!strings.Contains(err.Error(), "node 3 is a member of the ring and not in the new nodelist: stop it first") {
 			t.Fatalf("a member is removed: %v", err)
 		}
 		l.awaitExpectedVotes(3, 1, 2, 3)
@@ -355,7 +359,8 @@ func TestInvalidFileAbortsReloadOnAllNodes(t *testing.T) {
 		// Give node 3 a valid file that differs from the file of the other nodes. The reload must fail with an
 		// error that shows the differences.
 		l.write(threeNodeConfig(), 3)
-		if err := l.reload(2); !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), `node 3: "[1 2 3] 1s 9 1" here, "[1 2 3] 4s 9 1" on node 2`) {
+		if err := l.reload(2); !errors.Is(err, messaging.ErrRefused) ||
+			!strings.Contains(err.Error(), `node 3: "[1 2 3] 1s 9 1" here, "[1 2 3] 4s 9 1" on node 2`) {
 			t.Error(err)
 		}
 		for id := messaging.NodeID(1); id <= 3; id++ {

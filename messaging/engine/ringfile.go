@@ -31,10 +31,9 @@ func NewRingFile(dir string, self messaging.NodeID, wall func() time.Time) *Ring
 	return &RingFile{path: filepath.Join(dir, fmt.Sprintf("ringid_%d", self)), wall: wall}
 }
 
-// Load reads the ring sequence number. If the file is missing or damaged, Load derives a
-// number from the current time instead of starting at zero, because a ring ID must never be
-// reused. This also applies to a newly installed node, which looks the same as a node whose
-// disk was replaced.
+// Load reads the ring sequence number. If the file is missing or damaged, Load derives a number from the current time
+// instead of starting at zero, because a ring ID must never be reused. A newly installed node uses the current time
+// too, because Load cannot distinguish it from a node whose disk was replaced.
 func (f *RingFile) Load() (uint64, error) {
 	b, err := os.ReadFile(f.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// This test checks that a node that has lost its saved ring number derives a new number from the clock. If the
-// node restarted from zero, it could create a ring with the same ID as the ring of the other nodes, and neither
-// side would notice that the rings differ.
+// This test checks that a node derives a new ring number from the clock if the saved number is lost. If the node
+// counted from zero again, its new ring could get the same ID as the ring of the other nodes. Neither side would then
+// notice that the rings differ.
 func TestMissingRingNumberIsDerivedFromClock(t *testing.T) {
 	at := time.Unix(1_800_000_000, 0)
 	calendar := uint64(at.Unix()) << 8

@@ -66,10 +66,10 @@ func slowPathLab(t *testing.T) (*conformance.Lab, *slowPath) {
 	return l, path
 }
 
-// This test checks that a node with a slow path to the quorum disk does not keep a healthy node from getting the
-// disk's vote. The writes of node 1 become too slow for node 1 to act as the disk's leader, and then node 3 stops.
-// Node 2 has a healthy path, so node 2 must take over as leader and have quorum. In the control case, the writes
-// of node 1 fail instead of being slow.
+// This test checks that a healthy node gets the quorum disk's vote even if another node has a slow path to the disk.
+// The writes of node 1 become too slow for node 1 to act as the disk's leader, and then node 3 stops. Node 2 has a
+// healthy path, so node 2 must take over as leader and have quorum. In the control case, the writes of node 1 fail
+// instead of being slow.
 func TestHealthyNodeReplacesSlowLeaderOfQuorumDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test simulates several minutes")

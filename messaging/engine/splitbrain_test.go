@@ -119,12 +119,11 @@ func TestTwoNodeOptionHasNoEffectWithThreeNodes(t *testing.T) {
 	})
 }
 
-// This test checks that at most one half of an evenly split cluster is quorate, even if the
-// halves disagree about which node is the tie breaker. The test first isolates node 1, which
-// is the tie breaker. Nodes 2, 3 and 4 then form a ring, and begin to make node 2 the new tie
-// breaker. Before all three nodes know of that change, the test splits the cluster into
-// halves. Node 2 is in one half. The other half consists of node 1 and a node that has missed
-// the change, so it still regards node 1 as the tie breaker.
+// This test checks that at most one half of an evenly split cluster is quorate, even if the halves disagree about which
+// node is the tie breaker. The test first isolates node 1, which is the tie breaker. Nodes 2, 3 and 4 then form a ring,
+// and begin to make node 2 the new tie breaker. Before all three nodes know of that change, the test splits the cluster
+// into halves. Node 2 is in one half. The other half consists of node 1 and a node that has missed the change. That
+// half still regards node 1 as the tie breaker.
 func TestNoSplitBrainWhenNodesDisagreeOnTieBreaker(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		var armed atomic.Pointer[conformance.Lab]
@@ -135,10 +134,9 @@ func TestNoSplitBrainWhenNodesDisagreeOnTieBreaker(t *testing.T) {
 				if a.Text != "Members[3]: 2 3 4" {
 					return
 				}
-				// Split the network now, while this node is the only one that has counted all
-				// votes. This node was the last to send its votes, and a node delivers its own
-				// messages to itself before it transmits them. The split keeps those votes
-				// from reaching the other side.
+				// Split the network now, while this node is the only one that has counted all votes. This node was the
+				// last to send its votes. It has already processed that message itself, but has not transmitted the
+				// message yet. The split keeps those votes from reaching the other side.
 				if l := armed.Swap(nil); l != nil {
 					sides := []side{{2, 3}, {1, 4}}
 					if self == 4 {

@@ -52,10 +52,10 @@ func attachSharedDisk(t *testing.T) func(*engine.Config) {
 	}
 }
 
-// This test checks that a node with a hung local disk does not keep the other nodes from getting the quorum
-// device's vote. The test makes node 1's local disk hang, and restarts either node 1 or node 3. After the restart,
-// node 1 has to save a new ring number, so node 1 blocks and cannot form a ring. Node 2 must keep quorum. Once the
-// disk recovers, node 1 must get the device's vote again.
+// This test checks that a node gives up the quorum device's vote if its local disk hangs, so that the other nodes can
+// get the vote. The test makes node 1's local disk hang, and restarts either node 1 or node 3. After the restart, node
+// 1 has to save a new ring number, so node 1 blocks and cannot form a ring. Node 2 must keep quorum. Once the disk
+// recovers, node 1 must get the device's vote again.
 func TestNodeWithHungDiskReleasesVoteOfQuorumDevice(t *testing.T) {
 	skipIfShort(t)
 	const diskDevice = "device {\nmodel: disk\ndisk {\npath: /disk\n}\n}"

@@ -189,10 +189,9 @@ var opKinds = map[uint8]serviceKind{
 	opExpected: voteChange, opVotes: voteChange, opCancelWFA: voteChange, opReload: cfgReload, opKill: cfgKill, opInfo: voteInfo,
 }
 
-// A corosyncService describes how to present Quorate's message counters as the cmap statistics
-// of one corosync service, such as cpg. Corosync has one counter for each numbered message
-// type of a service. The entry messages[n] lists the kinds of Quorate messages that count as
-// corosync's type n.
+// A corosyncService describes how to present Quorate's message counters as the cmap statistics of one corosync service,
+// such as cpg. Corosync has one counter for each numbered message type of a service. The entry messages[n] lists the
+// kinds of Quorate messages that are added to corosync's counter for type n.
 type corosyncService struct {
 	id       uint64
 	name     string

@@ -54,9 +54,9 @@ func (e *Engine) nameOf(id messaging.NodeID) string {
 	return cmp.Or(name, fmt.Sprintf("node %d", id))
 }
 
-// excludeIncompatible logs that a peer's protocol version is too old or too new, and tells the Totem state machine
-// that the peer is down. Totem passes that report on to the other nodes. Without the report, a third node that
-// supports both versions would try to bring this node and the incompatible peer into one ring.
+// excludeIncompatible logs that a peer's protocol version is too old or too new, and tells the Totem state machine that
+// the peer is down. Totem passes that report on to the other nodes. The report matters if a third node is compatible
+// with both this node and the peer. Without the report, that third node would try to bring both into one ring.
 func (e *Engine) excludeIncompatible(id messaging.NodeID) {
 	why := e.versionMismatch(id)
 	if why == "" {

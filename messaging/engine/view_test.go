@@ -25,10 +25,10 @@ type noRings struct{}
 func (noRings) Load() (uint64, error) { return 0, nil }
 func (noRings) Save(uint64) error     { return nil }
 
-// This test checks that the ring ID and the member list in a published quorum view always
-// belong to the same ring, even if a ring breaks before its votes are counted. Otherwise, two
-// isolated nodes that merge could each publish the new ring ID with their old member list.
-// Each node would then claim to be the only member of the same ring.
+// This test checks that a published quorum view never combines the ID of one ring with the member list of another. That
+// must hold even if a ring breaks before its votes are counted. Otherwise, two isolated nodes that merge could each
+// publish the new ring ID with their old member list. Each node would then claim to be the only member of the same
+// ring.
 func TestRingIDMatchesMembersInQuorumView(t *testing.T) {
 	key, err := auth.NewKey(make([]byte, 128), "view")
 	if err != nil {

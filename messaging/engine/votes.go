@@ -218,8 +218,8 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 	}
 }
 
-// warnIfAbsentNodesCountDifferently is called after a quorum setting has changed. It logs a warning
-// if any configured node is absent, because that node still uses the old setting.
+// warnIfAbsentNodesCountDifferently is called after a quorum setting has changed. It logs a warning if any configured
+// node is absent, because an absent node still counts votes with the old setting.
 func (e *Engine) warnIfAbsentNodesCountDifferently(setting string) {
 	if len(e.cfg.Nodes) > 0 && !e.hasAllNodes(e.countedSet) {
 		e.warnOfSecondQuorum(setting)
@@ -285,9 +285,8 @@ func (e *Engine) publishView() {
 	e.notifyArbiter()
 }
 
-// publishVotes updates the cmap keys below runtime.votequorum. It sets the key wait_for_all_status
-// only if wait_for_all is enabled, because clients take the key's existence to mean that the option
-// is enabled.
+// publishVotes updates the cmap keys below runtime.votequorum. It sets the key wait_for_all_status only if wait_for_all
+// is enabled, because clients assume that the option is enabled whenever the key exists.
 func (e *Engine) publishVotes(r quorum.Result) {
 	const prefix = "runtime.votequorum."
 	bit := func(on bool) uint64 {

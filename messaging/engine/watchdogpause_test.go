@@ -93,8 +93,8 @@ func (p pauseCase) check(t *testing.T) {
 	})
 }
 
-// This test checks that the ring forms again before the watchdog leases of the healthy nodes expire, even if a
-// second node fails while the first is being removed.
+// This test makes a second node fail while the ring is still removing the first failed node. The new ring must form
+// before the watchdog leases of the healthy nodes expire.
 func TestRingRecoversFromTwoFailuresBeforeWatchdogLeasesExpire(t *testing.T) {
 	for _, first := range []string{"deaf", "off"} {
 		for _, second := range []string{"deaf", "off"} {

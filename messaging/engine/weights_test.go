@@ -119,13 +119,13 @@ func TestNoSplitBrainAfterInterruptedReloadOfNodeVotes(t *testing.T) {
 	})
 }
 
-// This test checks that a restarted node does not help a new partition to get quorum while its
-// old partition still holds a quorum lease. At first, nodes 1 and 3 have quorum, and node 2 is
-// isolated. Node 3 then restarts and joins node 2. It must wait for node 1's lease to expire.
+// This test checks that a restarted node waits for the quorum lease of its old partition to expire. Until then, the
+// node must not help another partition to get quorum. At first, nodes 1 and 3 have quorum, and node 2 is isolated. Node
+// 3 then restarts and joins node 2. It must wait for node 1's lease to expire.
 //
-// A node may skip that wait if its new ring has too few votes for quorum. However, node 3 does
-// not yet know how many votes node 2 has. If node 3 underestimated them and skipped the wait,
-// nodes 1 and 2 would be quorate at the same time.
+// A node may skip that wait if its new ring has too few votes for quorum. However, node 3 does not yet know how many
+// votes node 2 has. If node 3 underestimated node 2's votes and skipped the wait, nodes 1 and 2 would be quorate at the
+// same time.
 func TestLeasePreventsTwoQuorumsWhenVotesAreUnequal(t *testing.T) {
 	withControl(t, func(t *testing.T, unequal bool) {
 		votes := []uint32{1, 1, 1}

@@ -12,11 +12,10 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// This test checks that a node loses quorum as soon as the quorum device withdraws a vote that
-// the node needs, even if the withdrawal refers to the node's previous ring. Nodes 1 and 2
-// depend on the device's vote, and node 2 leaves. Before the device learns of the new ring, it
-// withdraws its vote from the old two-node ring. A real device withdraws its vote in this way
-// when it is about to vote for another partition.
+// This test checks that a node loses quorum as soon as the quorum device withdraws a necessary vote. That must happen
+// even if the withdrawal refers to the node's previous ring. Nodes 1 and 2 depend on the device's vote, and node 2
+// leaves. Before the device learns of the new ring, it withdraws its vote from the old two-node ring. A real device
+// withdraws its vote in this way when it is about to vote for another partition.
 func TestQuorumIsLostWhenDeviceWithdrawsVoteForOldRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}

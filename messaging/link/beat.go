@@ -24,9 +24,9 @@ type Beat struct {
 	// loss or because they all fell silent at once. Quorate's second release (commit 70c3bf3)
 	// and earlier releases ignore the flag.
 	Deaf bool
-	// Seq is the heartbeat's sequence number on its link. The receiver detects packet loss
-	// from gaps in these numbers. A probe that might exceed the path MTU has a Seq of 0, so
-	// that losing the probe does not count against the link's quality.
+	// Seq is the heartbeat's sequence number on its link. The receiver detects packet loss from gaps in these numbers.
+	// A probe has a Seq of 0 if it might exceed the path MTU. The loss of such a probe therefore does not count against
+	// the link's quality.
 	Seq uint32
 	// Stamp is the sender's time in microseconds. In a reply to a probe, the Echo field repeats the
 	// probe's Stamp.

@@ -17,17 +17,17 @@ type Config struct {
 	// peer is still heard on another link.
 	Limit time.Duration
 	// NodeLimit is how long a peer must be silent on all links before it counts as dead. The value is close to the
-	// token timeout. A pause or network outage that is too short to break the ring is therefore not mistaken for a
-	// dead node.
+	// token timeout. A pause or network outage therefore makes a peer count as dead only if it is long enough to break
+	// the ring anyway.
 	NodeLimit time.Duration
 	// Refusals is the number of consecutive "port unreachable" errors after which a peer's
 	// daemon is assumed to be dead. Any packet from the peer resets the count.
 	Refusals int
-	// RefusedSilence is how long a peer must be silent before "port unreachable" errors can mark
-	// the peer as down. Such an error means that the peer's daemon is gone but its machine is up.
-	// The peer's resources are then still running, and systemd is about to restart the daemon. The
-	// value must therefore leave enough time for that restart. The required silence also prevents
-	// forged ICMP errors from marking a live peer as down.
+	// RefusedSilence is the minimum time that a peer must be silent before it is marked as down because of "port
+	// unreachable" errors. Such an error means that the peer's daemon is gone but its machine is up. The peer's
+	// resources are then still running, and systemd is about to restart the daemon. The value must therefore leave
+	// enough time for that restart. The required silence also prevents forged ICMP errors from marking a live peer as
+	// down.
 	RefusedSilence time.Duration
 	// CheckLoss enables the detection of heavy packet loss. A peer then counts as down while
 	// most of its packets are lost, even though some still arrive. While a peer is down (see
@@ -77,10 +77,9 @@ const (
 	// is clamped between minInterval and DefaultInterval.
 	intervalPercent = 12
 	minInterval     = 10 * time.Millisecond
-	// singleLinkPercent is the default heartbeat interval for nodes with a single link, as a
-	// percentage of the token timeout. The interval is capped at maxSingleLinkInterval. A longer
-	// interval would delay failure detection, because Config.NodeLimit includes one interval as a
-	// margin (see [NodeLimit]).
+	// singleLinkPercent is the default heartbeat interval for nodes with a single link, as a percentage of the token
+	// timeout. The interval is capped at maxSingleLinkInterval. The cap keeps failure detection fast, because one
+	// interval is added to Config.NodeLimit as a margin (see [NodeLimit]).
 	singleLinkPercent     = 10
 	maxSingleLinkInterval = 250 * time.Millisecond
 )
@@ -106,9 +105,9 @@ func DefaultConfig(token time.Duration) Config {
 	return c
 }
 
-// NodeLimit returns the default Config.NodeLimit for a token timeout. The result includes a margin
-// of one heartbeat interval and two ticks, because a peer's measured silence can be longer than the
-// outage that caused it:
+// NodeLimit returns the default Config.NodeLimit for a token timeout. The result includes a margin of one heartbeat
+// interval and two ticks. The margin is needed because a peer can appear silent for longer than a network outage really
+// lasts:
 //
 //   - The peer's last packet may be one interval and half a tick old when the outage begins.
 //   - After the outage, the peer is not heard until it sends its next packet.

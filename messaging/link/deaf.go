@@ -13,24 +13,23 @@ import (
 // This file handles a deaf node, which is a node that still sends packets but receives few or
 // none. A deaf node reports its condition with a flag in its heartbeats.
 
-// announceDeafness starts a short period in which heartbeats carry the [Beat.Deaf] flag
-// whenever all peers are down. The period covers several heartbeats, because a peer that has
-// only just begun to hear this node again does not trust the flag at first; see
-// believesDeafness.
+// announceDeafness starts a short period in which this node reports that it is deaf. During that period, its heartbeats
+// carry the [Beat.Deaf] flag as long as all peers are down. The period covers several heartbeats, because a peer
+// ignores the flag at first if the peer has only just begun to hear this node again. See believesDeafness.
 func (c *Core) announceDeafness() { c.deafUntil = c.now + 3*c.unusualSilence() }
 
-// isDeaf reports whether outgoing heartbeats should carry the flag [Beat.Deaf], which makes the recipient declare
-// this node down. The result is true only for a short time. If two nodes kept sending the flag to each other, each
-// would treat its peer as down forever.
+// isDeaf reports whether outgoing heartbeats should carry the flag [Beat.Deaf], which makes the recipient declare this
+// node down. The result is true only for a short time. Without that time limit, two nodes could keep sending the flag
+// to each other, and each would treat the other as down forever.
 func (c *Core) isDeaf() bool { return c.now < c.deafUntil && !slices.ContainsFunc(c.order, c.Up) }
 
 // onDeafPeer declares a peer down because its heartbeat has the [Beat.Deaf] flag. The flag
 // means that the peer receives too few packets and has left the ring, although its own packets
 // still arrive.
 //
-// Without the flag, the ring would remove the peer only after the token timeout and the
-// consensus timeout. Those timeouts would add to the time that the peer needed to notice the
-// fault, and the watchdog leases of the healthy nodes could expire in the meantime.
+// Without the flag, the ring would remove the peer only after the token timeout and the consensus timeout. That wait
+// comes on top of the time that the peer needs to notice its fault. The total could exceed the watchdog leases of the
+// healthy nodes.
 func (c *Core) onDeafPeer(id messaging.NodeID) []Action {
 	ps := c.peers[id]
 	if !ps.up {
@@ -43,8 +42,8 @@ func (c *Core) onDeafPeer(id messaging.NodeID) []Action {
 	return []Action{&PeerDown{id, "receiving too few packets, according to its heartbeats"}}
 }
 
-// longGap returns the minimum length of a process pause or network outage that could make a
-// healthy peer report that it no longer hears this node.
+// longGap returns the length from which an interruption can make a healthy peer report that it no longer hears this
+// node. An interruption is a pause of this process or a network outage.
 func (c *Core) longGap() time.Duration { return max(c.cfg.NodeLimit/2, c.maxNormalSilence()) }
 
 // tickSteadiness updates, for each peer, how long its packets have been arriving without
@@ -65,8 +64,7 @@ func (c *Core) tickSteadiness(step time.Duration) {
 // is faulty. A healthy peer also sets it after a pause of this node, or after a temporary
 // network outage. The flag is therefore trusted in only two cases:
 //
-//   - This node was running and receiving the peer's packets for the whole time in which
-//     the peer received nothing.
+//   - This node kept running and kept receiving the peer's packets throughout the peer's outage.
 //   - The last interruption ended several heartbeats ago, but the peer still reports
 //     that it does not hear this node.
 func (c *Core) believesDeafness(now time.Duration, id messaging.NodeID, b Beat) bool {

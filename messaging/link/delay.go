@@ -19,10 +19,9 @@ import (
 
 // roundTrips summarizes the recent replies to the probes on one link.
 //
-// The timers lateFor and slowLeft advance only when a reply arrives, by the time since the
-// previous reply. This limits the effect of a one-time delay, such as a process pause or a
-// burst of traffic. All the delayed replies then arrive almost at once, so they add little to
-// lateFor.
+// The timers lateFor and slowLeft advance only when a reply arrives. Each reply advances them by the time since the
+// previous reply. A one-time delay, such as a process pause or a burst of traffic, therefore has little effect: the
+// delayed replies arrive almost at once, and add little to lateFor.
 type roundTrips struct {
 	hasReply   bool
 	last       time.Duration // the latest round-trip time
@@ -40,10 +39,9 @@ func (c *Config) checksDelay() bool { return c.CheckLoss && c.MaxDelay > 0 }
 // slowDelay returns the round-trip time at which a link counts as slow. tickDelayCheck treats
 // a peer as healthy only if its round trips are shorter than this.
 //
-// The value is far below MaxDelay in order to leave a wide margin between healthy peers and
-// peers that are too slow. If this node's own network port causes the delay, all peers have
-// similar round-trip times. With a narrow margin, one peer could look too slow while another
-// looked healthy, and this node would wrongly blame the first peer.
+// The value is far below MaxDelay, so that a wide margin separates healthy peers from peers that are too slow. The
+// margin matters if this node's own network port causes the delay. All peers then have similar round-trip times, and
+// must not fall into different categories. Otherwise this node would wrongly blame the peer that is slightly slower.
 func (c *Config) slowDelay() time.Duration { return c.MaxDelay / 2 }
 
 func (c *Core) recordRoundTrip(r *roundTrips, took time.Duration) {
@@ -93,9 +91,9 @@ func (c *Core) isPrompt(id messaging.NodeID) bool {
 	return r.hasReply && r.slowLeft == 0
 }
 
-// tickDelayCheck declares slow peers down. A peer is "prompt" if its round trips are short,
-// and "late" if they have taken at least Config.MaxDelay for too long. If there is a late
-// peer, the outcome depends on how much of the cluster this node and the prompt peers make up:
+// tickDelayCheck declares slow peers down. A peer is "prompt" if its round trips are short, and "late" if they have
+// taken at least Config.MaxDelay for too long. If there is a late peer, the method counts this node and the prompt
+// peers. The outcome depends on their share of the cluster:
 //
 //   - More than half: the slow peers are declared down.
 //   - Exactly half: the slow peers are declared down only if some late peer has been slow
@@ -122,8 +120,8 @@ func (c *Core) tickDelayCheck(out []Action) []Action {
 	if mustAct := hasLate && 2*prompt > size || hasLateNewcomer && 2*prompt == size; !mustAct {
 		return out
 	}
-	// Report all slow peers together, even those whose round trips are still below MaxDelay, because they might
-	// all be behind the same slow connection.
+	// Report all slow peers together, because they might all be behind the same slow connection. Include the slow peers
+	// whose round trips are still below MaxDelay.
 	for _, id := range c.order {
 		if ps, took := c.peers[id], c.fastestLink(id).last; ps.up && took >= c.cfg.slowDelay() {
 			ps.up, ps.isLate, ps.check = false, true, lossCheck{}

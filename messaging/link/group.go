@@ -25,9 +25,9 @@ import (
 // a link.
 type SendGroup struct{ Link int }
 
-// A GroupChange action reports that multicast to a peer has stopped working on a link, or has started to work
-// again. The action is emitted only while the peer receives this node's unicast packets. No action is emitted if
-// multicast works from the start.
+// A GroupChange action reports that multicast to a peer has stopped working on a link, or has started to work again.
+// The action is emitted only while the peer receives this node's unicast packets. No action is emitted for a link on
+// which multicast has worked ever since the link came up.
 type GroupChange struct {
 	Peer    messaging.NodeID
 	Link    int

@@ -87,9 +87,9 @@ type peerState struct {
 	check lossCheck
 	// steady is how long packets from the peer have been arriving without a long gap; see [Core.believesDeafness].
 	steady time.Duration
-	// isUnproven is set if the peer was heard during a measurement of its packet loss (a loss
-	// check) but has not passed a check since. If the peer goes down in this state, a single
-	// packet does not bring it back up. The peer must first pass a loss check.
+	// isUnproven is set if the peer was heard during a loss check, but has not passed a loss check since. A loss check
+	// is a measurement of the peer's packet loss. If the peer goes down in this state, a single packet does not bring
+	// it back up. The peer must first pass a loss check.
 	isUnproven bool
 	// isLate is set while the peer is down because of Config.MaxDelay.
 	isLate bool
@@ -112,10 +112,9 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// returned is the remaining time of a grace period in which silent peers are not declared
-	// dead. The period starts when a peer that was about to time out is heard again. A network
-	// outage may just have ended, so the other peers get a little more time for their packets
-	// to arrive.
+	// returned is the remaining time of a grace period in which silent peers are not declared dead. The period starts
+	// when a peer is heard again just before it would have timed out. That suggests that a network outage has just
+	// ended, so the packets of the other peers get a little more time to arrive.
 	returned time.Duration
 	// The field named silent is the time that has passed since this node last sent a multicast heartbeat.
 	silent time.Duration
@@ -259,8 +258,8 @@ func (c *Core) newHeartbeat(id messaging.NodeID, p *path, size int) *SendBeat {
 }
 
 // hearsPeer reports whether packets from a peer are arriving on one link. The result is sent to the peer as the
-// [Beat.Hears] flag. If the peer has several links, the result becomes false well before the link is declared
-// down. This lets the peer switch to another link early.
+// [Beat.Hears] flag. If the peer has several links, the result becomes false well before the link is declared down. The
+// peer thus learns of the fault early, and can switch to another link.
 func (c *Core) hearsPeer(id messaging.NodeID, p *path) bool {
 	if len(c.peers[id].links) == 1 {
 		return p.up
@@ -348,7 +347,7 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 		out = append(out, c.newHeartbeat(id, p, size))
 	}
 	if size > checkProbeSize && p.mtu.missing > 1 {
-		out = append(out, c.newHeartbeat(id, p, checkProbeSize)) // Its reply shows whether the repeated probe was lost.
+		out = append(out, c.newHeartbeat(id, p, checkProbeSize)) // If only this probe is answered, the large one was lost.
 	}
 	return c.sendSearchProbes(id, p, step, out)
 }
@@ -381,7 +380,7 @@ func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) b
 		return other != id && c.isBeingChecked(other) && c.peerSilence(other) < c.cfg.NodeLimit
 	}
 	if slices.ContainsFunc(c.order, isInDoubt) {
-		return true // This delay ends with the check.
+		return true // Wait only until the other peer's loss check has ended.
 	}
 	if silence >= 2*c.cfg.NodeLimit-odd {
 		return false
@@ -419,8 +418,8 @@ func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 		if !p.up {
 			continue
 		}
-		// The timeout of an individual link applies only while the peer is heard on another link. The last
-		// remaining link therefore stays up until it has been silent for Config.NodeLimit.
+		// A link's own timeout (normally Config.Limit) applies only while the peer is heard on another link. The last
+		// remaining link stays up until it has been silent for the longer Config.NodeLimit.
 		heard := least < min(c.cfg.Limit, c.cfg.limit(l))
 		refused := p.refusals >= c.cfg.Refusals
 		switch {
