@@ -19,7 +19,7 @@ func TestNonStandardExitCodesBecomeGenericError(t *testing.T) {
 	}
 }
 
-func TestReadableFormatsDurations(t *testing.T) {
+func TestDurationsAreFormattedReadably(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		0: "0s", 20 * time.Second: "20s", time.Minute: "1m", 100 * time.Second: "1m40s",
 		500 * time.Millisecond: "500ms", 1500 * time.Millisecond: "1.500s",

@@ -43,7 +43,7 @@ func (p *orderedPair) setCloneMax(value string) {
 // while the instance is still running. The test removes one instance of a cloned group by
 // lowering clone-max. The group's second member is unmanaged, so the first member cannot stop.
 // In the control case, the second member is managed and nothing blocks the stop.
-func TestHistoryOfRemovedInstanceStaysWhileItsStopIsBlocked(t *testing.T) {
+func TestRemovedInstanceKeepsItsHistoryUntilStopped(t *testing.T) {
 	for name, managed := range map[string]string{"control": "true", "blocked": "false"} {
 		t.Run(name, func(t *testing.T) {
 			p := newUniqueTriple(t, pairGroup("ag", "a"))

@@ -61,9 +61,9 @@ func dummy(id string) string {
 	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="pacemaker" type="Dummy">%s</primitive>`, id, fmt.Sprintf(monitored, id))
 }
 
-// TestReplanDuringEachKindOfAction replans while an operation is running. Resource
+// TestReplanningDuringEachKindOfAction replans while an operation is running. Resource
 // "b" is ordered after resource "a", and resource "x" is unrelated to both.
-func TestReplanDuringEachKindOfAction(t *testing.T) {
+func TestReplanningDuringEachKindOfAction(t *testing.T) {
 	const after = `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`
 	const afterPromotion = `<rsc_order id="o" first="c" first-action="promote" then="b" then-action="start"/>`
 	usual := dummy("a") + dummy("b") + dummy("x")

@@ -16,7 +16,7 @@ import (
 
 // This test checks that killing a leftover agent also kills the commands that the agent runs in other process
 // groups. The agent in the test uses timeout(1), which runs a command in a new process group.
-func TestKillLeftOverKillsAllProcessGroups(t *testing.T) {
+func TestLeftoverAgentIsKilledWithAllItsProcessGroups(t *testing.T) {
 	agent := osexec.CommandContext(t.Context(), "sh", "-c", `timeout 100 sh -c 'echo $$; exec sleep 100'; :`)
 	agent.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	out, err := agent.StdoutPipe()

@@ -24,7 +24,7 @@ func TestDelaysSeparatedByCommasAreNotDroppedSilently(t *testing.T) {
 // This test checks that a device with a malformed host list cannot fence any node, even with pcmk_host_check=status. A
 // status query is not a safe substitute for the host list. Some devices control a single machine, and report that
 // machine's status no matter which node the query names.
-func TestMalformedHostListExcludesAllNodesEvenWithStatusCheck(t *testing.T) {
+func TestStatusCheckDoesNotOverrideMalformedHostList(t *testing.T) {
 	for _, check := range []string{"", "status", "static-list"} {
 		o, err := ParseOptions(map[string]string{"pcmk_host_list": "[node1]", "pcmk_host_check": check})
 		if err == nil || !o.Excludes("node3") {

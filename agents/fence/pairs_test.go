@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/agents/fence"
 )
 
-func TestNodeNameInDelayListIsNotMistakenForDuration(t *testing.T) {
+func TestDelayListAcceptsNodeNamesWithLeadingDigits(t *testing.T) {
 	for _, node := range []string{"node1", "1host", "2nd", "1srv"} {
 		o, err := fence.ParseOptions(map[string]string{"pcmk_delay_base": node + ":5s"})
 		own, _ := o.Delay("reboot", node)

@@ -82,7 +82,7 @@ func TestStopFindsUnitAfterRemovalOfAlias(t *testing.T) {
 // This test checks that a resource does not count as stopped while its main process is still running. First, a
 // monitor sees the main process. systemd then unloads the unit and discards the PID. A further monitor and a stop
 // must both fail. After the process has been terminated, a stop must succeed.
-func TestUnloadedUnitDoesNotCountAsStoppedWhileMainProcessRuns(t *testing.T) {
+func TestStopFailsUntilTheMainProcessExits(t *testing.T) {
 	dir, daemon := t.TempDir(), startDaemon(t)
 	units := map[string]unit{"web.service": {load: "loaded", active: "active", service: service{main: daemon}}}
 	runInNewProcess(t, dir, units, "monitor")
@@ -113,7 +113,7 @@ func TestStopAfterAliasHasMoved(t *testing.T) {
 // This test checks which processes a stop terminates after a failed start. The process in the PID file must be
 // terminated only if three conditions hold: the PID file is a regular file, the process was created after the
 // start action began, and the process was created before the PID file was written.
-func TestStopTerminatesDaemonOfFailedStart(t *testing.T) {
+func TestStopKillsDaemonLeftByFailedStart(t *testing.T) {
 	keep := func(string) error { return nil }
 	for name, tc := range map[string]struct {
 		isOlderThanStart bool

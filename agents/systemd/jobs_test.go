@@ -40,7 +40,7 @@ func (m *waitingSystemd) unit(ctx context.Context, name string) (unit, error) {
 	return u, err
 }
 
-func TestUnitWithQueuedStartJobIsNotReportedAsStopped(t *testing.T) {
+func TestQueuedStartJobPreventsStoppedStatus(t *testing.T) {
 	for _, tc := range []struct {
 		name, action string
 		lostStops    int

@@ -46,7 +46,7 @@ func (*failingPart) unhold(context.Context, string) error               { return
 func (*failingPart) stopJobs(context.Context, string) (jobGraph, error) { return nil, nil }
 
 // This test checks that a stop fails if the stop command of a part is killed, even by the out-of-memory killer.
-func TestStopFailsIfStopCommandOfPartIsKilled(t *testing.T) {
+func TestKilledStopCommandOfDependentUnitCountsAsFailure(t *testing.T) {
 	for name, outOfMemory := range map[string]bool{"control": false, "out of memory": true} {
 		t.Run(name, func(t *testing.T) {
 			c := New(Config{Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler), DropInDir: t.TempDir()})

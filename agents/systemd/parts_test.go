@@ -15,7 +15,7 @@ import (
 
 // This test checks that a dependent unit counts as stopping if it is deactivating or has a queued stop job. A
 // queued stop job is ignored while the cluster is shutting down.
-func TestDetectionOfStoppingDependentUnits(t *testing.T) {
+func TestDeactivatingDependentUnitsAreDetected(t *testing.T) {
 	for name, c := range map[string]struct {
 		state, job, clusterJob string
 		stopping               bool

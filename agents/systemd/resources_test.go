@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func TestUnitWithDropInIsResourceUntilDeleted(t *testing.T) {
+func TestDropInFileMarksUnitAsClusterResource(t *testing.T) {
 	properties := map[string]any{
 		"Names":       []string{"db.service", "alias.service"},
 		"DropInPaths": []string{"/run/systemd/system/db.service.d/" + dropInName},

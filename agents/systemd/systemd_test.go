@@ -300,7 +300,7 @@ func (h *hookedSystemd) job(ctx context.Context, verb, name string) (string, err
 	return h.fake.job(ctx, verb, name)
 }
 
-func TestDropInFileIsCreatedOnStartAndRemovedOnStop(t *testing.T) {
+func TestLifecycleOfTheDropInFile(t *testing.T) {
 	f := &fake{u: unit{load: "loaded", active: "active"}, jobResult: "done"}
 	c := class(t, f)
 	path := filepath.Join(c.cfg.DropInDir, "web.service.d", "50-pacemaker.conf")

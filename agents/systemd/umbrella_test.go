@@ -62,7 +62,7 @@ func TestPartlyActiveUnitIsReportedAsFailed(t *testing.T) {
 	}
 }
 
-func TestUnitCountsAsEndedIfDependencyFails(t *testing.T) {
+func TestUnitWithFailedDependencyCountsAsExited(t *testing.T) {
 	const never, once = uint64(0), uint64(1)
 	for name, c := range map[string]struct {
 		left, checked   uint64

@@ -12,7 +12,7 @@ import (
 
 // This test checks that deleting an attribute affects only the given node. Both node1 and node2 have an nvpair
 // with the same ID. Deleting the nvpair of node2 must not remove the nvpair of node1.
-func TestDeletingAttributeKeepsOtherNodesAttributeWithSameID(t *testing.T) {
+func TestAttributeDeletionAffectsOnlyTheGivenNode(t *testing.T) {
 	for _, name := range []string{"link", "it's", `'both" kinds'`} {
 		root := document.Empty("")
 		first := Place{Scope: ScopeStatus, NodeID: "1", NodeName: "node1", Set: "net", ID: "same", Name: name}
@@ -32,7 +32,7 @@ func TestDeletingAttributeKeepsOtherNodesAttributeWithSameID(t *testing.T) {
 // This test checks that AsOlderRelease removes the node_state elements from a request to delete attributes. Older
 // releases find the nvpair to delete by its ID and name, regardless of the node. While any replica runs an older
 // release, all replicas must search in that way.
-func TestDeletionIsConvertedToFormatOfOlderRelease(t *testing.T) {
+func TestDeleteRequestIsConvertedForOlderReleases(t *testing.T) {
 	got := AsOlderRelease(cib.Request{
 		Op: cib.OpDeleteAttrs, Section: "status",
 		Data: []byte(`<status><node_state id="1"><nvpair id="a" name="x"/></node_state><node_state id="2"><nvpair id="b" name="y"/></node_state></status>`),
@@ -42,7 +42,7 @@ func TestDeletionIsConvertedToFormatOfOlderRelease(t *testing.T) {
 	}
 }
 
-func TestNeedsCreateIsFalseForExistingNode(t *testing.T) {
+func TestExistingNodeEntryIsNotCreatedAgain(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="a"/></nodes></configuration></cib>`))
 	if err != nil {
 		t.Fatal(err)

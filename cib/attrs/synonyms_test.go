@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cib/options"
 )
 
-func TestUpdateTakesOtherNameOfOptionIntoAccount(t *testing.T) {
+func TestOptionUpdateHandlesAliases(t *testing.T) {
 	root := document.Empty("pacemaker-3.9")
 	set := document.Add(document.Section(root, "crm_config"), "cluster_property_set", "id", "cib-bootstrap-options")
 	document.Add(set, "nvpair", "id", "newer", "name", "fencing-enabled", "value", "false")

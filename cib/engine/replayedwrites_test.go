@@ -41,7 +41,7 @@ func configText(root *etree.Element) string {
 // This test checks that a crash after any write leaves the same configuration on disk as in memory. The writes mix
 // text, comments and elements, and cib.xml is rewritten at random times. The CIB has no schema, so the writes can also
 // add further status sections to the root element.
-func TestStoredConfigurationEqualsAcknowledgedOne(t *testing.T) {
+func TestConfigurationOnDiskMatchesAcknowledgedWrites(t *testing.T) {
 	t.Run("control", func(t *testing.T) { checkRandomWritesAreStored(t, "notes") })
 	t.Run("extra status sections", func(t *testing.T) { checkRandomWritesAreStored(t, "status") })
 }

@@ -216,7 +216,7 @@ func TestUndoFailsIfPositionInGroupIsAmbiguous(t *testing.T) {
 // This test checks that an undo does not bring back a deleted resource. A change moves a
 // resource into a group, and a later change deletes the resource. Undoing the move must then
 // fail with a conflict.
-func TestUndoOfMoveFailsIfResourceWasDeleted(t *testing.T) {
+func TestUndoingAMoveDoesNotRestoreDeletedResource(t *testing.T) {
 	group := func(members string) string { return `<group id="g">` + members + `</group>` }
 	before, after := parse(t, db+group(ip)), parse(t, group(ip+db))
 	for now, want := range map[string]error{ip + db: nil, ip: ErrConflict, ip + web: ErrConflict} {
@@ -255,7 +255,7 @@ func TestUndoOfRenameFailsIfResourceWasDeleted(t *testing.T) {
 	}
 }
 
-func TestUndoDoesNotMistakeTagForDeletedResourceWithSameID(t *testing.T) {
+func TestUndoDistinguishesTagsFromResources(t *testing.T) {
 	now := parse(t, ip)
 	document.Add(document.Add(document.Child(now, "configuration"), "tags"), "tag", "id", "new")
 	renamed := strings.Replace(db, `"db"`, `"new"`, 1)

@@ -39,7 +39,7 @@ func checkUndoIsRefused(t *testing.T, now, before, after string) {
 	}
 }
 
-func TestUndoOfRenameFailsIfAnyResourceWasRenamedAgain(t *testing.T) {
+func TestUndoFailsAfterASecondRename(t *testing.T) {
 	for kind, format := range renamedObjects {
 		t.Run(kind, func(t *testing.T) {
 			checkUndoIsRefused(t, fmt.Sprintf(format, "c"), fmt.Sprintf(format, "a"), fmt.Sprintf(format, "b"))
@@ -47,7 +47,7 @@ func TestUndoOfRenameFailsIfAnyResourceWasRenamedAgain(t *testing.T) {
 	}
 }
 
-func TestUndoOfRenameFailsIfAnyResourceWasDeleted(t *testing.T) {
+func TestUndoingARenameFailsForAnyDeletedObject(t *testing.T) {
 	for kind, format := range renamedObjects {
 		t.Run(kind, func(t *testing.T) {
 			checkUndoIsRefused(t, `<resources/><constraints/>`, fmt.Sprintf(format, "a"), fmt.Sprintf(format, "b"))
@@ -58,7 +58,7 @@ func TestUndoOfRenameFailsIfAnyResourceWasDeleted(t *testing.T) {
 // This test checks that undoing the rename of a remote node's connection resource fails if the
 // resource has since been deleted. The nodes section still has an entry with the same ID as
 // the resource. Undo must not mistake that entry for the resource.
-func TestUndoDoesNotMistakeNodeEntryForDeletedResourceWithSameID(t *testing.T) {
+func TestUndoDistinguishesNodeEntriesFromResources(t *testing.T) {
 	const remote = `<resources><primitive id="%s" class="ocf" provider="pacemaker" type="remote"/></resources>`
 	for name, nodes := range map[string]string{"control": `<nodes/>`, "entry": `<nodes><node id="b" uname="b" type="remote"/></nodes>`} {
 		t.Run(name, func(t *testing.T) {

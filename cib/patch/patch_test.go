@@ -270,7 +270,7 @@ func BenchmarkMakeOneChangeIn1MB(b *testing.B) {
 	}
 }
 
-func TestApplyAroundSkipsHiddenChildrenWhenCountingPositions(t *testing.T) {
+func TestPatchPositionsDoNotCountHiddenChildren(t *testing.T) {
 	for position, want := range map[int]string{0: "hxahb", 1: "hahxb", 2: "hahbx", -1: "hahbx"} {
 		root, unseen := document.New("g"), map[etree.Token]bool{}
 		for _, tag := range "hahb" {
@@ -291,7 +291,7 @@ func TestApplyAroundSkipsHiddenChildrenWhenCountingPositions(t *testing.T) {
 	}
 }
 
-func TestPatchsetCannotPlaceGroupMemberNextToHiddenMember(t *testing.T) {
+func TestPatchsetCannotInsertNextToHiddenMember(t *testing.T) {
 	for position, want := range map[int]error{0: nil, 1: ErrMismatch, 2: ErrMismatch, 3: nil, -1: nil} {
 		root := document.New("group")
 		document.Add(root, "primitive", "id", "a")

@@ -16,7 +16,7 @@ import (
 //
 // An order is written as a string such as "aUbAB". The letters a and b stand for the two
 // faults, A and B for their repairs, and U for the update of the attribute.
-func TestOwnAttributeSurvivesAnyTwoFaults(t *testing.T) {
+func TestTransientAttributeSurvivesAnyTwoFaults(t *testing.T) {
 	type fault struct {
 		kind string
 		node int

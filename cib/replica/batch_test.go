@@ -64,7 +64,7 @@ func TestConcurrentAttributeUpdatesAreBatched(t *testing.T) {
 
 // This test checks that each attribute update is applied exactly once if a node that runs the first Quorate
 // release joins while the updates are in flight.
-func TestUpdatesAreNotDuplicatedWhenOlderReleaseJoins(t *testing.T) {
+func TestUpdatesApplyOnceWhenAnOlderNodeJoins(t *testing.T) {
 	r := newGroupOfThree(t)
 	for i := range uint64(10) {
 		r.setAttr(1, 1+i, cib.AttrUpdate{Name: "count", Value: "value++"})
@@ -159,7 +159,7 @@ func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 // This test checks that an attribute update does not add validate-with to the document while the group uses
 // protocol version 1. The first Quorate release changes nothing but the attribute, and newer releases must do the
 // same in a cluster that includes the first release.
-func TestAttributeUpdateDoesNotAddValidateWithUnderOldProtocol(t *testing.T) {
+func TestOldProtocolDoesNotAddSchemaName(t *testing.T) {
 	root := document.Empty("")
 	document.Unset(root, "validate-with")
 	r := newTestGroup(t)

@@ -227,7 +227,7 @@ func TestOnlyMajorityAcknowledgesWritesAfterSplit(t *testing.T) {
 
 // This test checks what the group adopts when a node joins with a newer configuration. The group must adopt the
 // joining node's configuration, but keep its own status section and attributes.
-func TestGroupAdoptsNewerConfigurationOfJoiningNodeButKeepsStatus(t *testing.T) {
+func TestReplicasAdoptNewerConfigurationFromNewMember(t *testing.T) {
 	r := newTestGroup(t)
 	r.add(1, document.Empty(""))
 	r.add(2, document.Empty(""))

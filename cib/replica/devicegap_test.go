@@ -146,7 +146,7 @@ func TestTicketSurvivesHarmlessQuorumChanges(t *testing.T) {
 // boots and receives the ticket from node 1, but has no quorum until it connects to the quorum device. Node 2 must
 // keep the ticket if node 1 stays quorate until then. It must drop the ticket if node 1 fails or loses quorum
 // first.
-func TestJoiningNodeKeepsTicketIfPeerStaysQuorate(t *testing.T) {
+func TestNewMemberKeepsTicketFromQuoratePeer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fault   func(w *simCluster, first *node)
 		dropped bool

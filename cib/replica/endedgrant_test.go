@@ -69,7 +69,7 @@ func (w *simCluster) cleanUpTicket(n *node) {
 //  3. On nodes 2 and 3, cibd restarts with an empty status section, acknowledges the
 //     deletion of the ticket, and dies again.
 //  4. cibd starts on all three nodes together. Node 1 must drop the ticket.
-func TestSnapshotDoesNotRestoreTicketAfterMissedTerm(t *testing.T) {
+func TestOldSnapshotDoesNotRestoreDeletedTicket(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	holder, others := w.nodes[0], w.nodes[1:]

@@ -26,7 +26,7 @@ func isGranted(c *Core) bool {
 	return document.Get(document.ByID(c.Root(), "", "main"), "granted") == "true"
 }
 
-func TestMergeKeepsTicketRevocationsAndNodeAttributes(t *testing.T) {
+func TestRevocationsAndAttributesSurviveAMerge(t *testing.T) {
 	r := newGroupOfThree(t)
 	all, larger, smaller := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
 	r.ticket(1, true)

@@ -35,7 +35,7 @@ func TestMergeRaisesEpochAboveDiscardedConfiguration(t *testing.T) {
 // revoked. Node 3's replica joins and hangs, which stalls the synchronization. A request on node 2 to grant the
 // ticket is queued, and its client gives up. A client on node 1 then revokes the ticket. When the synchronization
 // restarts, node 2 must not send the abandoned request again.
-func TestTimedOutGrantRequestDoesNotUndoTicketRevocation(t *testing.T) {
+func TestTimedOutRequestDoesNotGrantRevokedTicket(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	revoker, granter, hanging := w.nodes[0], w.nodes[1], w.nodes[2]

@@ -51,7 +51,7 @@ func (w *simCluster) injectRareFault(round int) {
 // usual faults, replicas hang, messagingd restarts, one disk is lost, and controllers make
 // writes of their own. The test ignores runs in which a group accepted writes without a
 // majority, because it is a known limitation that such writes can be lost.
-func TestWritesSurviveHungReplicasReconnectionsAndLossOfOneDisk(t *testing.T) {
+func TestAcknowledgedWritesSurviveMixedFaults(t *testing.T) {
 	checked, runs := 0, 0
 	for _, size := range []int{3, 4, 5} {
 		for seed := range uint64(30) {

@@ -31,7 +31,7 @@ func (w *simCluster) setTransientAttr(n *node, name, value string) {
 // gains quorum while only node 1 runs cibd. On node 1, the administrator takes all nodes out
 // of standby with "cibadmin --delete-all --force --xpath //nvpair[@name='standby']". If the
 // command succeeds, node 2 must not be in standby after the merge.
-func TestAcknowledgedXPathDeletionOnOutdatedReplicaSurvivesMerge(t *testing.T) {
+func TestAcknowledgedXPathDeletionSurvivesMerge(t *testing.T) {
 	withControl(t, "a transient attribute matches too", func(t *testing.T, transient bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true

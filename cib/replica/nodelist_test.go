@@ -74,7 +74,7 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 // return and receive the write. Node 3 then misses further writes, and is started with a node
 // list that contains only node 3. When all three nodes merge, the writes that node 3 missed
 // must survive.
-func TestOutdatedNodeLosesMergeAfterRunningAsOneNodeCluster(t *testing.T) {
+func TestShrinkingTheNodeListDoesNotHelpOutdatedNode(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }
 	w.crash(w.nodes[1])
@@ -134,7 +134,7 @@ func TestAcknowledgedWriteSurvivesWithoutNodeList(t *testing.T) {
 	}
 }
 
-func TestMissingVotesCountAsAbsentNodes(t *testing.T) {
+func TestAbsentNodesAreInferredFromExpectedVotes(t *testing.T) {
 	two := []messaging.Node{{ID: 1, Votes: 1, Member: true}, {ID: 2, Votes: 1, Member: true}}
 	for name, tc := range map[string]struct {
 		view messaging.QuorumView

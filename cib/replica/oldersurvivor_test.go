@@ -37,7 +37,7 @@ func (w *simCluster) upgradeWithQuorum(n *node) {
 // This test checks that a write that was acknowledged with quorum survives a merge with an older release. Node 2
 // runs an older release and accepts three writes without quorum, so its document has the higher version. Node 1 is
 // upgraded and acknowledges one write with quorum. Node 1's document must win the merge.
-func TestQuorateWriteSurvivesMergeWithOlderRelease(t *testing.T) {
+func TestWriteMadeWithQuorumSurvivesMixedVersionMerge(t *testing.T) {
 	w, survivor, absent := newOlderPair(t)
 	w.isolate(absent)
 	w.drain()
@@ -55,7 +55,7 @@ func TestQuorateWriteSurvivesMergeWithOlderRelease(t *testing.T) {
 // This test checks that quorum alone does not let an outdated document win a merge against an older release. Node
 // 1 is down while node 2, which runs an older release, acknowledges writes. Node 2 then fails. Node 1 is upgraded
 // and gains quorum, but receives no configuration changes. Node 2's writes must survive when node 2 returns.
-func TestOutdatedNodeLosesMergeAgainstOlderRelease(t *testing.T) {
+func TestOutdatedNodeLosesMixedVersionMerge(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.crash(outdated)
 	w.drain()
@@ -116,7 +116,7 @@ func TestWriteDuringDowngradeIsNotLost(t *testing.T) {
 // This test checks that an acknowledged write survives when all nodes are upgraded while the cluster is stopped.
 // Node 3 has missed the write. It starts first after the upgrade and accepts three writes without quorum, so its
 // document has the highest version. That document must still lose the merge.
-func TestWriteSurvivesOfflineUpgradeEvenIfOutdatedNodeStartsFirst(t *testing.T) {
+func TestAcknowledgedWriteSurvivesOfflineUpgrade(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true
 	outdated := w.nodes[2]

@@ -183,7 +183,7 @@ func TestMajorityWritesSurvivePartialDowngrade(t *testing.T) {
 	}
 }
 
-func TestMergeWithOlderReleaseBacksUpConfiguration(t *testing.T) {
+func TestMixedVersionMergeBacksUpDiscardedWrites(t *testing.T) {
 	w := newPartlyUpgradedCluster(t)
 	w.powerOff()
 	w.releases = withoutTerms

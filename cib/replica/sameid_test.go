@@ -38,7 +38,7 @@ func TestAttributesWithSameDefaultIDKeepSeparateValues(t *testing.T) {
 
 // If two attributes have the same default ID, an older release overwrites one with the other. While such a release
 // is in the group, all replicas must do the same, or their documents would differ.
-func TestAttributesWithSameIDOverwriteEachOtherIfOlderReleaseIsPresent(t *testing.T) {
+func TestAttributeIDsCollideInMixedVersionCluster(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true
 	n := w.nodes[0]

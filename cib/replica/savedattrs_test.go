@@ -8,7 +8,7 @@ import "testing"
 // A restarted cibd must restore its own node's attributes from its snapshot, even if it is not allowed to restore the
 // rest of the status section. Otherwise the node's resources would be demoted for lack of a promotion score, or
 // stopped for lack of pingd.
-func TestOwnAttributesSurviveLossOfStatusSection(t *testing.T) {
+func TestLocalAttributesSurviveLossOfStatusSection(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, n, other *node){
 		"the other node is lost during the restart": func(w *simCluster, n, other *node) {
 			restart := w.killKeepingSnapshot(n)

@@ -9,7 +9,7 @@ import "testing"
 // is isolated while node 1 sets and deletes attributes. The partitions merge while the cibd processes of nodes 1
 // and 2 are restarting, so the merge chooses node 3's status section. If node 1 did not restore its attributes,
 // its resources would be demoted or stopped.
-func TestOwnAttributesSurviveMergeWithOutdatedStatusSection(t *testing.T) {
+func TestLocalAttributesAreRestoredAfterAMerge(t *testing.T) {
 	withControl(t, "node 2 returns first", func(t *testing.T, late bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true

@@ -14,7 +14,7 @@ import (
 // membership change. Nodes 1 and 2 report both events. Only then does node 3 report the loss of quorum, after
 // which it hangs. Nodes 1 and 2 acknowledge a write. After a power failure, node 3 starts first and accepts writes
 // without quorum.
-func TestWriteSurvivesLateReportOfQuorumLoss(t *testing.T) {
+func TestAcknowledgedWriteSurvivesDelayedQuorumLossReport(t *testing.T) {
 	withControl(t, "late report", func(t *testing.T, late bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true
@@ -64,7 +64,7 @@ func TestWriteSurvivesLateReportOfQuorumLoss(t *testing.T) {
 // isolated and makes the change without quorum. Meanwhile nodes 1 and 2 establish a later major term, but write
 // nothing. Node 3 then gains quorum without a majority. A client repeats the request, which now changes nothing,
 // and node 3 acknowledges it. Finally, all nodes restart and merge.
-func TestWriteAcknowledgedWithoutMajoritySurvivesMerge(t *testing.T) {
+func TestAcknowledgedMinorityWriteSurvivesMerge(t *testing.T) {
 	write := cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(`<primitive id="again" class="lsb" type="x"/>`)}
 	retry := write
 	retry.ID = "request"

@@ -13,7 +13,7 @@ import (
 // failing. Node 3 is switched off, and node 2's disk fails. Nodes 4 and 5 are added, and node 5 receives a write.
 // The cluster is shut down, node 2's disk is repaired, and node 5's disk is wiped. Nodes 2, 3 and 5, none of which
 // has the write, then start several times without receiving any writes. Finally, all nodes merge.
-func TestNoWriteIsLostWhenClusterWithoutNodeListGrows(t *testing.T) {
+func TestWritesSurviveClusterGrowthWithoutNodeList(t *testing.T) {
 	withControl(t, "no node list", func(t *testing.T, noList bool) {
 		w := newSimCluster(t, 1, 5)
 		w.quiet, w.noNodeList = true, noList
@@ -84,7 +84,7 @@ func TestWriteSurvivesCrashBeforeFirstTermIsStored(t *testing.T) {
 // Node 1, which lacks that write, then starts and gains quorum. In one case it starts together with node 3, whose
 // disk has been wiped. In the other case it is the only node in the node list. Node 1 receives no writes. The
 // acknowledged write must survive when all nodes merge.
-func TestOutdatedNodeLosesMergeEvenIfItProposedLaterTerm(t *testing.T) {
+func TestProposedTermDoesNotDecideAMerge(t *testing.T) {
 	all := []int{1, 2, 3}
 	for name, startOutdated := range map[string]func(w *simCluster){
 		"with a replaced node": func(w *simCluster) {

@@ -87,7 +87,7 @@ func TestSynchronizationStallsIfChosenDocumentIsUnparsable(t *testing.T) {
 	w.check(1, false)
 }
 
-func TestWriteThatWouldCorruptXMLIsNotSentToOlderRelease(t *testing.T) {
+func TestOlderReleaseNeverReceivesMalformedXML(t *testing.T) {
 	w := newRunningCluster(t, 2, withoutTerms)
 	n := w.nodes[0]
 	for user, want := range map[string]bool{"alice": true, "alice\x1b": false} {

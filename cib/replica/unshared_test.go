@@ -55,7 +55,7 @@ func TestNodeThatNeverHadQuorumLosesMerge(t *testing.T) {
 	}
 }
 
-func TestSpecialCasesLetInquorateNodeWinMerge(t *testing.T) {
+func TestInquorateNodeWinsMergeInSpecialCases(t *testing.T) {
 	// Each function prepares a cluster in which node 1 then makes a write without quorum. Such a write normally loses a
 	// merge, but in each of these clusters node 1's document must win.
 	for name, prepare := range map[string]func(*testing.T) *simCluster{

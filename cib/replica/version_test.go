@@ -110,7 +110,7 @@ func TestIncompatibleNewNodesCannotEvictRunningMembers(t *testing.T) {
 	}
 }
 
-func TestHungMemberThatRunsOlderReleaseIsNotExcluded(t *testing.T) {
+func TestHungMemberOnOlderReleaseIsNotExcluded(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	upgraded, hanging, joining := w.nodes[0], w.nodes[1], w.nodes[2]
 	w.quiet = true

@@ -70,7 +70,7 @@ func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 // and 2 acknowledge it. Node 3 is off and misses both requests. After a power failure, node 3's replica starts
 // first, and receives a write that changes nothing. That write fails, and must not make node 3's document win the
 // merge.
-func TestFailedWriteAtStartupDoesNotMakeOutdatedNodeWinMerge(t *testing.T) {
+func TestFailedWriteDoesNotDecideAMerge(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true

@@ -11,7 +11,7 @@ import (
 
 // This test checks that erasing the CIB on a node that has never had quorum does not make that node win a merge.
 // The risk exists because erasing a CIB increments admin_epoch.
-func TestCIBErasedWithoutQuorumLosesMerge(t *testing.T) {
+func TestErasedCIBOfInquorateNodeLosesMerge(t *testing.T) {
 	inherited := record{ID: "cluster", Term: term{Major: 1}, Inherited: cib.Version{Epoch: 9}}
 	created := record{ID: "cluster", Term: term{Major: 1}, Written: stamp{Term: term{Major: 1}, Index: 1}}
 	for title, c := range map[string]struct {

@@ -68,7 +68,7 @@ func TestUnknownOrDisabledSchemaIsNotUpgraded(t *testing.T) {
 	}
 }
 
-func TestUpgradeDoesNotMistakeNodeOrTicketForTargetOfIDRef(t *testing.T) {
+func TestUpgradeResolvesAmbiguousIDRefs(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0">
 <configuration><crm_config/><nodes><node id="east" uname="east"/></nodes><resources>
 <master id="m"><primitive id="a" class="lsb" type="x"><meta_attributes id="east"/></primitive></master>

@@ -58,7 +58,7 @@ func TestMoveKeepsBanOfRenamedResource(t *testing.T) {
 // This test checks that crm_resource still finds and removes a ban after the banned resource
 // has been renamed, grouped or cloned. Each of these edits makes the ban refer to a different
 // resource ID.
-func TestClearRemovesBanAfterResourceIsRenamedGroupedOrCloned(t *testing.T) {
+func TestBanCanBeClearedAfterResourceIsRestructured(t *testing.T) {
 	const ban = "crm_resource -r db --ban -N node1"
 	for name, lines := range map[string][]string{
 		"control": {ban, "crm_resource -r db --clear"},
@@ -79,7 +79,7 @@ func TestClearRemovesBanAfterResourceIsRenamedGroupedOrCloned(t *testing.T) {
 // This test checks that crm_resource deletes a meta attribute even if another client moves the
 // resource into a group while the command runs. In the control case, the other client moves a
 // different resource.
-func TestMetaAttributeIsDeletedEvenIfResourceIsGroupedConcurrently(t *testing.T) {
+func TestMetaAttributeIsDeletedDespiteConcurrentGrouping(t *testing.T) {
 	for name, member := range map[string]string{"control": "web", "grouped": "db"} {
 		t.Run(name, func(t *testing.T) {
 			store := storeWith(t, twoResources)
@@ -103,7 +103,7 @@ func TestMetaAttributeIsDeletedEvenIfResourceIsGroupedConcurrently(t *testing.T)
 // CIB is outdated. The option has two names, stonith-enabled and fencing-enabled. The outdated
 // copy either lacks the option, or stores it under a different name than the cluster's CIB
 // does. In the control cases, both CIBs use the same name.
-func TestOptionIsDeletedEvenIfOutdatedCIBUsesItsOtherName(t *testing.T) {
+func TestOptionIsDeletedDespiteOutdatedLocalCIB(t *testing.T) {
 	config := func(name, value string) string {
 		return `<configuration><crm_config><cluster_property_set id="o"><nvpair id="f" name="` + name + `" value="` + value +
 			`"/></cluster_property_set></crm_config></configuration>`
@@ -131,7 +131,7 @@ func TestOptionIsDeletedEvenIfOutdatedCIBUsesItsOtherName(t *testing.T) {
 // This test checks that putting two resources into a group keeps a constraint between them if
 // the constraint contradicts the group. In the control case, the group makes the constraint
 // redundant, so the constraint must be deleted.
-func TestCreatingGroupKeepsConstraintThatContradictsIt(t *testing.T) {
+func TestContradictoryConstraintSurvivesGroupCreation(t *testing.T) {
 	for name, constraint := range map[string]string{
 		"control":         "order kept Mandatory: db web",
 		"opposite order":  "order kept Mandatory: web db",
@@ -197,7 +197,7 @@ func TestMoveKeepsBanOnNodeWithSimilarName(t *testing.T) {
 // This test checks that --clear removes a ban after the resource has been put into a group. It
 // also checks that --move replaces the constraint of an earlier move after the resource has
 // been renamed.
-func TestClearAndMoveRemoveOldConstraintAfterGroupingOrRename(t *testing.T) {
+func TestOldMoveConstraintsAreRemovedAfterRestructuring(t *testing.T) {
 	const ban, move = "crm_resource -r db --ban -N node1", "crm_resource -r db --move -N node1"
 	for name, lines := range map[string][]string{
 		"control":           {ban, "crm configure group g db web", "crm_resource -r db --clear -N node1"},
@@ -215,7 +215,7 @@ func TestClearAndMoveRemoveOldConstraintAfterGroupingOrRename(t *testing.T) {
 
 // This test checks that putting two resources into a group does not delete a negative
 // colocation between them, if the colocation is written as a resource set.
-func TestCreatingGroupKeepsNegativeColocationWithResourceSet(t *testing.T) {
+func TestNegativeColocationSetSurvivesGroupCreation(t *testing.T) {
 	const set = `<resource_ref id="db"/><resource_ref id="web"/></resource_set></rsc_colocation>`
 	for name, constraint := range map[string]string{
 		"control":          `<rsc_colocation id="kept" score="-INFINITY"><resource_set id="s">` + set,

@@ -36,7 +36,7 @@ func (n *cmanNode) runAlone() {
 // when the node joins. The administrator runs the conversion with "--apply" on all three
 // stopped nodes, briefly starts node 3 alone, and then runs the conversion on all nodes again.
 // Nodes 1 and 2 then start and accept a write. That write must survive when node 3 joins.
-func TestNodeThatRanAloneBetweenConversionsDoesNotUndoClusterWrites(t *testing.T) {
+func TestTwiceConvertedNodeDoesNotUndoClusterWrites(t *testing.T) {
 	for name, wasStarted := range map[string]bool{"control": false, "one node was started in between": true} {
 		t.Run(name, func(t *testing.T) {
 			nodes := newCmanNodes(t)
@@ -80,7 +80,7 @@ crm yes
 // This test checks that a node does not undo the cluster's writes when it joins, even if the
 // conversion was run twice on that node. In this test, the heartbeat cluster already has a
 // CIB, which the conversion reuses.
-func TestRepeatedConversionOfExistingCIBDoesNotUndoLaterWrites(t *testing.T) {
+func TestReconvertingAnExistingCIBLosesNoWrites(t *testing.T) {
 	for name, repeated := range map[string]bool{"control": false, "applied twice on one node": true} {
 		t.Run(name, func(t *testing.T) {
 			nodes := newCmanNodes(t)

@@ -66,7 +66,7 @@ func TestMaskedSecretIsRestoredOnlyFromMatchingSetting(t *testing.T) {
 	}
 }
 
-func TestLoadUsesInputOrderForSetsOfOptions(t *testing.T) {
+func TestLoadPreservesTheOrderOfOptionSets(t *testing.T) {
 	const x, y, z = "rsc_defaults x: priority=1\n", "rsc_defaults y: priority=2\n", "rsc_defaults z: priority=3\n"
 	for _, c := range []struct{ method, file, want, says string }{
 		{"update", z + y + x, z + y + x, "changed: z x"},
@@ -90,7 +90,7 @@ func TestLoadUsesInputOrderForSetsOfOptions(t *testing.T) {
 	}
 }
 
-func TestSetWarnsThatValueIsOverridden(t *testing.T) {
+func TestSetCommandWarnsAboutOverriddenValue(t *testing.T) {
 	d := running(t, "rsc_defaults x: priority=1\nrsc_defaults y: priority=2\n")
 	d.configure("set x.priority 3")
 	if !strings.Contains(d.out.String(), "the set y takes precedence") {

@@ -29,7 +29,7 @@ func (w triggerWriter) Write(p []byte) (int, error) {
 // This test checks that "move --once" removes only its own, unmodified constraints. While the move is in progress,
 // a second administrator either adds a new constraint or changes the constraint that the move created. The second
 // administrator's constraint must still exist after the move has finished.
-func TestOnceOptionDoesNotRemoveOtherClientsConstraints(t *testing.T) {
+func TestTemporaryMoveKeepsConstraintsOfOtherClients(t *testing.T) {
 	for _, tc := range []struct {
 		other []string
 		want  string
@@ -61,7 +61,7 @@ func TestOnceOptionDoesNotRemoveOtherClientsConstraints(t *testing.T) {
 
 // This test checks which constraints the --once option removes after each form of "move" and "ban". The option may
 // remove a constraint only if the command could have written that constraint.
-func TestMoveAndBanIdentifyOwnConstraints(t *testing.T) {
+func TestTemporaryMoveRemovesOnlyItsOwnConstraints(t *testing.T) {
 	prefer, banA, banB := "cli-prefer-web", "cli-ban-web-on-a", "cli-ban-web-on-b"
 	for m, want := range map[move][]string{
 		{"move", "web", "a", false}: {prefer},

@@ -113,7 +113,7 @@ func TestAttributeSetWithRuleDoesNotReceiveNewValues(t *testing.T) {
 	}
 }
 
-func TestElementOptionDeletesXMLAttribute(t *testing.T) {
+func TestXMLAttributeIsDeletedWithElementFlag(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r db -d description --element")
 	if v, has := document.Lookup(document.ByID(b.root(), "primitive", "db"), "description"); has {
@@ -181,7 +181,7 @@ func TestInstanceNumberIsOptionalForUniqueClone(t *testing.T) {
 // This test checks the constraint that --ban creates when it is combined with --promoted and --lifetime. The
 // constraint contains a rule, and that rule must have role=Promoted. If the rule had no role, the ban would stop
 // the promoted instance instead of demoting it.
-func TestTemporaryBanOfPromotedRoleStoresRoleInRule(t *testing.T) {
+func TestTemporaryBanAppliesOnlyToPromotedRole(t *testing.T) {
 	b := newRunningFixture(t)
 	b.must("-r stores -B -N beta --promoted --lifetime=PT1H")
 	loc := document.ByID(b.root(), "rsc_location", "cli-ban-stores-on-beta")

@@ -70,7 +70,7 @@ func TestGuardedPatchsetFailsIfMembersHaveChanged(t *testing.T) {
 // This test checks that a patchset that moves or renames a resource is rejected if the
 // resource has changed since the patchset was created. Applying the patchset would overwrite
 // that change.
-func TestPatchsetThatMovesResourceFailsIfResourceHasChanged(t *testing.T) {
+func TestPatchsetCannotMoveAChangedResource(t *testing.T) {
 	const service = `<primitive id="s" class="ocf" type="x"/>`
 	with := func(outside, inside string) *etree.Element {
 		return mustParse(t, `<cib>`+outside+`<group id="g"><primitive id="a"/>`+inside+`</group></cib>`)

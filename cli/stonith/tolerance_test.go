@@ -13,7 +13,7 @@ import (
 // This test checks that --tolerance ignores a fencing event whose timestamp is in the future.
 // The timestamps come from the DC's clock, which might be ahead of the client's clock. An old
 // event could then look recent, and the tool would skip a necessary fencing.
-func TestToleranceIgnoresFencingDatedInTheFuture(t *testing.T) {
+func TestToleranceOptionIgnoresFutureTimestamps(t *testing.T) {
 	for title, skew := range map[string]time.Duration{"control": 0, "fault": time.Hour} {
 		t.Run(title, func(t *testing.T) {
 			stamp := time.Now().Add(skew - 10*time.Minute)
@@ -29,7 +29,7 @@ func TestToleranceIgnoresFencingDatedInTheFuture(t *testing.T) {
 // This test checks that "--fence" with --tolerance powers a node off again if the node was
 // rebooted after the last power-off. The reboot switched the machine back on, so the earlier
 // power-off must not count, however recent it is.
-func TestToleranceIgnoresPowerOffIfNodeWasRebootedSince(t *testing.T) {
+func TestToleranceOptionIgnoresPowerOffBeforeAReboot(t *testing.T) {
 	for title, action := range map[string]string{"control": "on", "fault": "reboot"} {
 		t.Run(title, func(t *testing.T) {
 			c := &fakeController{}

@@ -70,7 +70,7 @@ func TestEditedValueTakesEffect(t *testing.T) {
 // This test checks that adding a monitor to a resource does not disable the monitor of the resource's template.
 // The scheduler ignores the template's monitors as soon as the resource defines a monitor of its own. The form
 // must therefore preserve the template's monitor explicitly.
-func TestInheritedMonitorIsKeptWhenMonitorIsAdded(t *testing.T) {
+func TestAddingAMonitorKeepsTheInheritedMonitor(t *testing.T) {
 	web := editWeb(t, `<template id="base" class="ocf" provider="pacemaker" type="Dummy">`+
 		`<operations><op id="base-monitor" name="monitor" interval="10s"/></operations></template>`+
 		`<primitive id="web" template="base"/>`, url.Values{"op::name": {"monitor"}, "op::interval": {"60s"}})

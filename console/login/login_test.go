@@ -73,7 +73,7 @@ func TestLoginGivesAccessToAllowedDaemonSockets(t *testing.T) {
 	}
 }
 
-func TestLoginHelperHandsOutSocketsOnlyAfterValidLogin(t *testing.T) {
+func TestLoginHelperRequiresValidCredentials(t *testing.T) {
 	socket := startHelper(t)
 	for _, bad := range [][2]string{
 		{"anna", "wrong"}, {"anna", ""}, {"anna", "right\x00x"},

@@ -52,7 +52,7 @@ func TestResourcesStartDespiteNodeWithoutController(t *testing.T) {
 // running if the fence device only blocks the machine's access to shared devices, or if the device falsely reports
 // success. This test uses a false report. The fenced node must stop its resources and leave the cluster. The other
 // nodes then start those resources.
-func TestFencedNodeStopsResourcesIfStillRunning(t *testing.T) {
+func TestFencedButRunningNodeStopsItsResources(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedCluster(t, 2300+seed, fencedConfig())
 		c.devicesLie = true
@@ -85,7 +85,7 @@ func TestNodeWithoutControllerIsFencedAtStartup(t *testing.T) {
 
 // This test checks that a fenced node resets its own machine if it cannot stop a resource. The fence device
 // falsely reports success, so the node keeps running and tries to stop r0. The stop either fails or hangs.
-func TestFencedNodeResetsMachineIfStopFails(t *testing.T) {
+func TestFencedNodeResetsItselfAfterFailedStop(t *testing.T) {
 	for seed := range uint64(4) {
 		c := formedCluster(t, 2420+seed, fencedConfig())
 		c.devicesLie = true

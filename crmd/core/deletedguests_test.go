@@ -23,7 +23,7 @@ func (c *cluster) restartStacks(nodes ...*simNode) {
 }
 
 // The simulation's checker reports an error if r1 starts on another node while r1 is still running in the guest.
-func TestDeletingGuestInMaintenanceCausesNoDuplicateStart(t *testing.T) {
+func TestGuestDeletionInMaintenanceCausesNoDuplicateStart(t *testing.T) {
 	for name, upkeep := range map[string]func(c *cluster, guest *simNode){
 		"nothing else happens": func(*cluster, *simNode) {},
 		"all stacks restart":   func(c *cluster, _ *simNode) { c.restartStacks(c.nodes...) },

@@ -34,7 +34,7 @@ func (c *cluster) powerCycleClusterNodes() {
 	c.runFor(time.Minute)
 }
 
-func TestDeletingRemoteNodeInMaintenanceCausesNoDuplicateStart(t *testing.T) {
+func TestRemoteNodeDeletionInMaintenanceIsSafe(t *testing.T) {
 	for name, steps := range map[string]func(c *cluster){
 		"cold start": func(c *cluster) {
 			c.deleteAndSettle(farConnection)

@@ -47,7 +47,7 @@ func TestRecoveryWaitsUntilDeletedUnprobedGuestStops(t *testing.T) {
 	}
 }
 
-func TestDeletingUnprobedResourceStopsService(t *testing.T) {
+func TestUnprobedResourceIsStoppedWhenDeleted(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node1", "r1")).bootAndSettle()
 	on := c.runningOn("r0")
 	c.schedulerDelay = 500 * time.Millisecond

@@ -74,7 +74,7 @@ func TestWatchdogStaysArmedIfAbsentPeerCanGainQuorum(t *testing.T) {
 	}
 }
 
-func TestSBDWatcherKeepsRunningIfAbsentPeerCanGainQuorum(t *testing.T) {
+func TestSBDWatcherRunsWhilePeerCouldGainQuorum(t *testing.T) {
 	for flag, released := range map[string]bool{"Quorate": false, "WaitForAll": true} {
 		t.Run("flag "+flag, func(t *testing.T) {
 			c := newDevicePair(t, sbdPairConfig(), flag)

@@ -38,7 +38,7 @@ func (c *cluster) wantWatchdog(uuid string, timeout time.Duration, note string) 
 	}
 }
 
-func TestCleanShutdownClearsWatchdogRecord(t *testing.T) {
+func TestCleanShutdownRecordsWatchdogAsDisarmed(t *testing.T) {
 	// This test checks that the CIB shows a node's watchdog as disarmed after the node has shut down cleanly. Each
 	// iteration shuts down a different node, so one iteration shuts down the DC. In that case, the next DC must
 	// clear the former DC's watchdog record.

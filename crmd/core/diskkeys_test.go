@@ -55,7 +55,7 @@ func TestFencingFailsAfterSCSIKeyChange(t *testing.T) {
 	}
 }
 
-func TestHashedSCSIKeysMakeFencingWorkAfterNodesAreReordered(t *testing.T) {
+func TestHashedSCSIKeysTolerateReorderedNodelist(t *testing.T) {
 	c, n := reservationCluster(t)
 	before := c.unfencings(n)
 	c.placeNode3At(2)

@@ -13,7 +13,7 @@ import (
 // This test checks that a new DC is elected promptly after a crash of the DC, even if no other member voted in the last
 // election. In that election, the votes of the two other members are lost, and a timeout decides the election with only
 // the DC's vote. The DC then crashes, and the two other members must vote again.
-func TestNewDCIsElectedPromptlyIfOnlyVoterCrashes(t *testing.T) {
+func TestElectionIsFastAfterTheOnlyVoterCrashes(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	old := c.dc()
 	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool { return m.Vote != nil && from != old }

@@ -14,7 +14,7 @@ import (
 // executor's journal lists no resources. The executor of Quorate's second release (70c3bf3) leaves such an empty
 // journal when it stops. The service r0 keeps running on node1 during the restart. The simulation fails the test
 // if r0 is started on a second node.
-func TestRunningServiceIsFoundAfterRestartWithEmptyExecutorJournal(t *testing.T) {
+func TestRunningServiceIsFoundDespiteEmptyJournal(t *testing.T) {
 	for name, probes := range map[string]string{"probes enabled": "true", "probes disabled": "false"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-func TestNoNodeWithdrawsIfAllCIBDaemonsFail(t *testing.T) {
+func TestNoNodeLeavesIfAllCIBDaemonsFail(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		c := formedCluster(t, 42, config)
 		for _, n := range c.nodes {
@@ -76,7 +76,7 @@ func TestRecoveredNodeCanBecomeDCAfterOutage(t *testing.T) {
 	c.waitFor("a working DC", 30*time.Second, func() bool { return c.dc() != nil && c.dc() != broken })
 }
 
-func TestDCRoleMovesIfSchedulerIsSlowToFail(t *testing.T) {
+func TestSlowSchedulerFailuresMoveTheDCRole(t *testing.T) {
 	c := formedCluster(t, 46, fencedConfig())
 	old := c.dc()
 	for range 4 {

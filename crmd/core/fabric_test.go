@@ -82,7 +82,7 @@ func TestAutomaticUnfencingCoversEveryNode(t *testing.T) {
 	}
 }
 
-func TestRebootActionUnfencesNodeOnlyAfterRejoin(t *testing.T) {
+func TestNodeStaysFencedFromStorageUntilItRejoins(t *testing.T) {
 	c := newCluster(t, 2601, 3, fabricConfig("fence,port")).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns = nil

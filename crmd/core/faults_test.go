@@ -170,7 +170,7 @@ func (c *cluster) restartStack(i int) {
 }
 
 // An administrator starts a resource by hand while the node's stack is down.
-func TestClusterFindsManuallyStartedService(t *testing.T) {
+func TestManuallyStartedServiceIsDetected(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formedCluster(t, 970+seed, unfencedConfig())
 		n := c.nodes[seed%3]
@@ -271,7 +271,7 @@ func TestWatchdogFencingEndsWhenControllerReturns(t *testing.T) {
 	c.waitFor("rest", 5*time.Second, func() bool { return c.isIdle() && !c.isFencing() })
 }
 
-func TestRemoteStartIsRecordedBeforeExecution(t *testing.T) {
+func TestStartOnRemoteNodeIsRecordedInAdvance(t *testing.T) {
 	c, far := formedWithRemotes(t, 985, "")
 	c.writeTakes[far.far.holder] = time.Second
 	far.lrm.end("r0")

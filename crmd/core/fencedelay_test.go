@@ -13,7 +13,7 @@ import (
 
 // This test checks the evaluation of a rule that selects the delay and the timeout of a fence device. The rule
 // must be evaluated for the node that runs the device.
-func TestRulesAreEvaluatedForNodeThatRunsFenceDevice(t *testing.T) {
+func TestFenceDeviceRulesUseTheExecutingNode(t *testing.T) {
 	for ruleNode, applies := range map[string]bool{"node1": true, "node2": false} {
 		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
 		c.configure("constraints", `<constraints><rsc_location id="runner" rsc="fence" node="node1" score="INFINITY"/></constraints>`)

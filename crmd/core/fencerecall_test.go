@@ -26,7 +26,7 @@ func (c *cluster) terminate(n *simNode) {
 
 func (c *cluster) spare(n *simNode) { c.setAttr(n.name, "terminate", "false") }
 
-func TestDelayedFencingIsCanceledWhenCauseEnds(t *testing.T) {
+func TestDelayedFencingIsCanceledWhenNoLongerNeeded(t *testing.T) {
 	const disabled = `<cluster_property_set id="o"><nvpair id="o1" value="false"/></cluster_property_set>`
 	for name, tc := range map[string]struct{ cause, end func(*cluster, *simNode) }{
 		"cleanup":                {(*cluster).failStopOn, func(c *cluster, _ *simNode) { c.cleanUp(crmd.CleanupRequest{FailuresOnly: true}) }},
@@ -60,7 +60,7 @@ func TestClearingTerminateAttributeDoesNotCancelManualFencing(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-func TestNodeIsFencedIfTerminateAttributeIsClearedAndSetAgain(t *testing.T) {
+func TestTerminateAttributeCanBeClearedAndSetAgain(t *testing.T) {
 	c, n := withDelayedFencing(t)
 	c.terminate(n)
 	c.spare(n)

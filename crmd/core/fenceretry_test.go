@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestOldFencingFailuresDoNotPreventRetries(t *testing.T) {
+func TestPastFencingFailuresDoNotPreventRetries(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.setClusterOption("stonith-max-attempts", "3")
 	works := false

@@ -86,7 +86,7 @@ func TestStaleFencingRecordDoesNotApplyToSecondCrash(t *testing.T) {
 	}
 }
 
-func TestDCOfMinorityDoesNotOverwriteRecordOfCleanShutdown(t *testing.T) {
+func TestMinorityDCPreservesRecordOfCleanShutdown(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedUnderNode1(t, seed)
 		alone, stopped := c.nodes[1], c.nodes[2]

@@ -65,7 +65,7 @@ func TestNewDCWaitsWhileNotificationsDelayStopActions(t *testing.T) {
 // This test checks that a probe result of "running" does not count as a failure if the probe's transition key has
 // been lost. The executor restarts during a probe, so the controller repeats the probe. The controller then
 // restarts too, and loses the key. The resource must keep running.
-func TestRepeatedProbeOfActiveResourceDoesNotCountAsFailed(t *testing.T) {
+func TestRepeatedProbeIsNotMistakenForFailure(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")
 	n := c.nodes[2]

@@ -96,7 +96,7 @@ func TestFailedInstanceIsDemotedBeforeStop(t *testing.T) {
 	}
 }
 
-func TestResourceStoppedByFailureStaysStoppedAfterDaemonRestart(t *testing.T) {
+func TestOnFailStopPolicySurvivesDaemonRestart(t *testing.T) {
 	for name, restart := range map[string]func(c *cluster){
 		"controller": func(c *cluster) { c.killCRM(0, 100*time.Millisecond) },
 		"executor":   func(c *cluster) { c.nodes[0].lrm.restart() },

@@ -45,7 +45,7 @@ func TestRebootedNodeStartsNothingWhileFencingIsPending(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestLateFencingResultCountsIfRebootedNodeIsLostAgainWhileIdle(t *testing.T) {
+func TestLateFencingResultAppliesToIdleRebootedNode(t *testing.T) {
 	c := rebootDuringFencing(t, 2)
 	c.runFor(4 * time.Second)
 	c.crash(2)

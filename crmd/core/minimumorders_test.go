@@ -62,7 +62,7 @@ func TestMigrationWaitsForPrerequisiteWithCloneMin(t *testing.T) {
 // This test checks that an order between two clones stays interleaved when the first clone has clone-min. Each
 // instance of the application clone needs the storage instance on its own node. The storage fails to start on
 // node1, so the application must not start on node1.
-func TestOrderStaysInterleavedWithCloneMin(t *testing.T) {
+func TestCloneMinPreservesInterleaving(t *testing.T) {
 	forEachOrderForm(t, "apps", "", func(t *testing.T, order string, meta []string) {
 		l := layout{basicLayout: basicLayout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + cloneXML("apps", plainXML("clapp"), "interleave=true"),

@@ -42,7 +42,7 @@ func TestColocatedClonesStayInterleavedDespiteCloneMin(t *testing.T) {
 // This test checks that stopping all prerequisites of an asymmetrical order leaves the dependent resource running,
 // even if the prerequisites are a resource set with require-all=false. Such an order only delays the start of the
 // dependent resource.
-func TestAsymmetricalOrderWithRequireAllFalseDoesNotStopDependent(t *testing.T) {
+func TestAsymmetricalResourceSetDoesNotStopDependent(t *testing.T) {
 	for kind, all := range map[string]string{"control": "true", "require-all=false": "false"} {
 		t.Run(kind, func(t *testing.T) {
 			l := layout{basicLayout: basicLayout{
@@ -65,7 +65,7 @@ func TestAsymmetricalOrderWithRequireAllFalseDoesNotStopDependent(t *testing.T) 
 // This test checks a plain order constraint (without resource sets) that starts a resource after the promotion of
 // a clone with clone-min=2. Three instances of the clone run, and one is promoted. Either the resource must start,
 // or the scheduler must issue a warning.
-func TestResourceOrderedAfterPromotionWithCloneMinStartsOrCausesWarning(t *testing.T) {
+func TestStartAfterPromotionWithCloneMin(t *testing.T) {
 	for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
 		t.Run(kind, func(t *testing.T) {
 			l := layout{basicLayout: basicLayout{

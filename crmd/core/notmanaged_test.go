@@ -30,7 +30,7 @@ func onlyR0OnNode3(config string) string {
 	return preferNode(preferNode(config, "node3", "r0"), "node1", "r1", "r2")
 }
 
-func TestShutdownWithoutDCDoesNotStopServiceOfRemovedResource(t *testing.T) {
+func TestShutdownWithoutDCLeavesUnmanagedServiceRunning(t *testing.T) {
 	for name, cause := range map[string]func(c *cluster, n *simNode){
 		"shutdown":       (*cluster).shutDownWithoutDC,
 		"loss of quorum": func(c *cluster, n *simNode) { c.split(map[int]int{n.i: 1}) },
@@ -49,7 +49,7 @@ func TestShutdownWithoutDCDoesNotStopServiceOfRemovedResource(t *testing.T) {
 // This test checks that the watchdog does not reset a node because of a service that the cluster does not manage.
 // The resource r0 is removed from the cluster, but its service keeps running on node3. The nodes then shut down
 // one at a time. Node3 is last, so it loses quorum while the service is still running.
-func TestServiceOfRemovedResourceCausesNoWatchdogReset(t *testing.T) {
+func TestServiceOutsideClusterControlCausesNoReset(t *testing.T) {
 	c := armedCluster(t, onlyR0OnNode3(watchdogConfig()))
 	c.releaseR0()
 	c.stopNodesInTurn()

@@ -22,7 +22,7 @@ func withUnusableR0(t *testing.T, config string, exitCode int) *cluster {
 // This test checks that a node can shut down cleanly after a probe on that node has returned "invalid parameter"
 // or "not installed". The scheduler considers the resource stopped after such a result, and the node's controller
 // must consider it stopped too.
-func TestUnrunnableResourceDoesNotDisturbShutdown(t *testing.T) {
+func TestNodeShutsDownCleanlyDespiteUnusableAgent(t *testing.T) {
 	for name, exitCode := range map[string]int{"invalid parameter": 2, "not installed": 5} {
 		t.Run(name+"/watchdog", func(t *testing.T) { withUnusableR0(t, watchdogConfig(), exitCode).stopNodesInTurn() })
 		t.Run(name+"/device", func(t *testing.T) { withUnusableR0(t, fencedConfig(), exitCode).stopNodesInTurn() })
@@ -72,7 +72,7 @@ func TestNodeShutsDownCleanlyAfterCleanupOfFailedProbe(t *testing.T) {
 	}
 }
 
-func TestRemoteNodeIsNotFencedAfterCleanupOfFailedProbe(t *testing.T) {
+func TestClearedProbeFailureCausesNoRemoteFencing(t *testing.T) {
 	for name, event := range map[string]func(c *cluster, far *simNode){
 		"restart of the daemon": func(_ *cluster, far *simNode) { announceShutdown(far) },
 		"disabled connection": func(c *cluster, _ *simNode) {

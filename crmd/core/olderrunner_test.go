@@ -16,7 +16,7 @@ import (
 // on a node with an older release. Such a node reports success without checking that the target is able to reset
 // itself. Here the fence device runs on node2, which imitates an older release. The target, node3, has shut down
 // in maintenance mode, and has stopped using its watchdog and the SBD disks.
-func TestSelfFencingResultFromOlderReleaseIsNotTrusted(t *testing.T) {
+func TestSelfFencingReportedByOlderReleaseIsNotTrusted(t *testing.T) {
 	watchdog := fmt.Sprintf(head, "true", `<primitive id="fence" class="stonith" type="fence_watchdog"/>`)
 	for name, config := range map[string]string{
 		"sbd":      strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1),

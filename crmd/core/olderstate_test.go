@@ -14,7 +14,7 @@ import (
 // This test checks that an upgraded DC keeps the transient attributes that were set while the DC ran Quorate's second
 // release. A DC of that release does not update a node's boot ID in the CIB when the node reboots. An attribute that
 // was set after the reboot can therefore be mistaken for a leftover from an earlier boot.
-func TestNewDCKeepsAttributesFromOlderRelease(t *testing.T) {
+func TestAttributesSurviveUpgradeOfTheDC(t *testing.T) {
 	c, isOlder := newCluster(t, 910, 3, unfencedConfig()), true
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {
 		switch older := (wire.Speaks{Min: 1, Max: 2}); {

@@ -159,7 +159,7 @@ func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
 
 // This test checks that the order "stop vm, then start batch" also applies if vm migrates instead of stopping. The
 // resource batch must not start on node1 until vm has left node1.
-func TestOrderedStartWaitsForOutgoingMigration(t *testing.T) {
+func TestDependentWaitsUntilResourceHasMigratedAway(t *testing.T) {
 	vm := func(migrates bool) string { return plainXML("vm", fmt.Sprint("allow-migrate=", migrates)) }
 	for _, symmetrical := range []string{"false", "true"} {
 		for _, top := range []string{"vm", "vms"} {

@@ -15,7 +15,7 @@ import (
 // called the promise, tells the other nodes which watchdog timeout they may rely on. When node3 returns, its promise
 // still has the old value. Node3 must apply the new settings without being reset, and must run resources. It must not
 // keep rewriting its self-fencing attributes in the CIB.
-func TestReturningNodeAdoptsSelfFencingSettingsChangedDuringAbsence(t *testing.T) {
+func TestReturningNodeAdoptsNewWatchdogSettings(t *testing.T) {
 	for _, absence := range []string{"stopped", "crashed", "controller", "stack"} {
 		for title, tc := range map[string]struct {
 			value      string

@@ -43,7 +43,7 @@ func TestRestartedNodeKeepsWatchdogTimeoutUntilPeerReturns(t *testing.T) {
 	}
 }
 
-func TestRestartedNodeWithoutSelfFencingStartsNothingUntilPeerReturns(t *testing.T) {
+func TestNodeThatCannotSelfFenceWaitsForItsPeer(t *testing.T) {
 	for title, tc := range map[string]struct {
 		config string
 		fail   func(n *simNode)

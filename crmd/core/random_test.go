@@ -229,4 +229,4 @@ func (c *cluster) checkHistoriesMatchCIB() {
 // This test checks that a former DC completes the join protocol with the new DC. With the chosen seed, the first
 // DC hands over its role before it has finished its own join. The new DC then happens to use the same join ID as
 // that unfinished join.
-func TestFormerDCJoinsAfterEarlyHandover(t *testing.T) { randomCluster(t, 91004) }
+func TestFormerDCRejoinsDespiteReusedJoinID(t *testing.T) { randomCluster(t, 91004) }

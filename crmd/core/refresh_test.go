@@ -39,7 +39,7 @@ func TestRefreshDoesNotWaitForPendingMonitor(t *testing.T) {
 // same resource. An administrator removes r0. The DC deletes the history of r0, and ignores the CIB change that
 // this deletion causes. Soon afterward, the administrator adds r0 again and refreshes it, which deletes the
 // history a second time. The DC must not ignore the second deletion.
-func TestRefreshOfRecreatedResourceTriggersProbe(t *testing.T) {
+func TestRecreatedResourceIsProbedAfterRefresh(t *testing.T) {
 	c := formedCluster(t, 810, unfencedConfig())
 	d := c.dc()
 	d.write(0, func(o *simNode) (cib.Version, error) {

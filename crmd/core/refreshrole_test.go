@@ -12,7 +12,7 @@ import (
 // operation. The refresh erases the instance's history, and the result of the operation arrives afterward. That result
 // must not become the only record in the history. Such a record would keep the cluster from probing the instance again.
 // The record does not show the role, so the instance would count as unpromoted.
-func TestInstanceStaysPromotedIfRefreshedDuringNotifyOrReload(t *testing.T) {
+func TestPromotedRoleSurvivesRefreshDuringAnOperation(t *testing.T) {
 	setParameter := func(c *cluster, value string) {
 		c.modify("resources", `<clone id="dbs"><primitive id="db"><instance_attributes id="db-params">
 <nvpair id="db-fake" name="fake" value="`+value+`"/></instance_attributes></primitive></clone>`)

@@ -92,7 +92,7 @@ func TestDependentResourceStartsOnlyAfterRemoteNodeReconnects(t *testing.T) {
 	c.waitFor("recovery of r2", time.Minute, c.allRunning)
 }
 
-func TestDependentResourceStopsWhenHostOfUnmanagedGuestDies(t *testing.T) {
+func TestDependentStopsAfterLossOfUnmanagedGuest(t *testing.T) {
 	c := withDependentOf(t, "r1")
 	stops := c.countLogged("stopped r2")
 	if (upkeep{"inner", "is-managed", "holder dies"}).run(c); c.countLogged("stopped r2") == stops {

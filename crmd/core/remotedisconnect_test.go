@@ -138,7 +138,7 @@ func TestFailedStartOnDisconnectedNodeBlocksDependents(t *testing.T) {
 // This test checks that a restart of the remote daemon in maintenance mode causes no failures. Maintenance mode
 // begins while an operation is running on a remote or guest node, and that node's daemon then restarts. Afterward,
 // no resource on the node may count as failed.
-func TestRestartingRemoteDaemonInMaintenanceCausesNoFailures(t *testing.T) {
+func TestRemoteDaemonCanRestartDuringMaintenance(t *testing.T) {
 	for action, begin := range map[string]func(c *cluster, rsc string){
 		"stop":    func(c *cluster, rsc string) { c.setMeta(rsc, "target-role", "Stopped") },
 		"demote":  func(c *cluster, _ string) { c.movePromotedRoleAway() },

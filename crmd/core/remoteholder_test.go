@@ -44,7 +44,7 @@ func TestRemoteNodeSurvivesHostCrashWhileConnectionMigrates(t *testing.T) {
 
 // A remote node must not be fenced if its daemon stops cleanly, even while the cluster node that hosts its connection
 // is in maintenance.
-func TestStoppingRemoteDaemonCleanlyCausesNoFencing(t *testing.T) {
+func TestCleanStopOfRemoteDaemonCausesNoFencing(t *testing.T) {
 	withControl(t, "the holder is in maintenance", func(t *testing.T, maintained bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")
@@ -135,7 +135,7 @@ func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
 // still runs resources. The cluster node that hosts the connection crashes, so the resources on the old machine
 // cannot be stopped. An administrator then changes the remote node's address to that of another machine. When
 // another cluster node connects to the new address, it must refuse the new machine.
-func TestNewRemoteMachineIsRefusedWhileOldMachineIsActive(t *testing.T) {
+func TestActiveRemoteNodeCannotBeReplaced(t *testing.T) {
 	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
 		c := withAddressedRemote(t)
 		former := c.remote("far")

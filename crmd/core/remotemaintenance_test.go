@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-func TestStoppingRemoteDaemonInMaintenanceCausesNoFencing(t *testing.T) {
+func TestRemoteDaemonCanStopDuringMaintenance(t *testing.T) {
 	for _, name := range []string{"far", "inner"} {
 		for kind, set := range map[string]func(c *cluster, value string){
 			"permanent": func(c *cluster, value string) {

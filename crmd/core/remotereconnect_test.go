@@ -25,7 +25,7 @@ func (c *cluster) loseRemoteUntilFenced() (far *simNode, holder int) {
 
 // This test checks that adding reconnect_interval to a connection does not get the remote node fenced again for an
 // old failure. Before the change, the remote node has failed, has been fenced and has been reconnected.
-func TestAddingReconnectIntervalCausesNoFencing(t *testing.T) {
+func TestNewReconnectIntervalCausesNoSecondFencing(t *testing.T) {
 	moveAway := func(c *cluster, holder int) {
 		c.modify("constraints", `<rsc_location id="ban" rsc="far" node="`+c.nodes[holder].name+`" score="-INFINITY"/>`)
 	}
@@ -56,7 +56,7 @@ func TestAddingReconnectIntervalCausesNoFencing(t *testing.T) {
 // This test checks that the cluster reconnects to a fenced remote node even if the cluster's state changes before
 // reconnect_interval has elapsed. In one subtest, the cluster node that hosted the connection shuts down. In the
 // other subtest, the status section of the CIB is lost.
-func TestFencedRemoteNodeReconnectsAfterHostShutdownOrStatusLoss(t *testing.T) {
+func TestFencedRemoteNodeReconnectsDespiteClusterChanges(t *testing.T) {
 	for name, change := range map[string]func(c *cluster, holder int){
 		"the former holder shuts down": (*cluster).requestShutdown,
 		"the status section is lost":   func(c *cluster, _ int) { c.loseStatusSection() },

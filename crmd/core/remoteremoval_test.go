@@ -18,7 +18,7 @@ func (c *cluster) deleteAndSettle(xpath string) {
 }
 
 // The simulation's checker reports an error if r1 starts on another node while r1 is still running in the guest.
-func TestRemovingGuestAfterRefreshCausesNoDuplicateStart(t *testing.T) {
+func TestGuestRemovalAfterRefreshCausesNoDuplicateStart(t *testing.T) {
 	withControl(t, "the removal precedes the probes", func(t *testing.T, early bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")

@@ -12,7 +12,7 @@ import (
 // remote node. The cluster node that hosts the remote connection is isolated and loses quorum, so it stops r2 and
 // then r0. The majority partition does not see these stops, and its CIB still shows r0 as running. The majority
 // must not rely on that outdated record.
-func TestDependentResourceWaitsUntilStateOfRemoteNodeIsKnown(t *testing.T) {
+func TestDependentWaitsWhileRemoteStateIsUnknown(t *testing.T) {
 	for name, config := range map[string][]string{
 		"the holder has released the node":  nil,
 		"the holder has kept the node":      {"far stop"},

@@ -156,7 +156,7 @@ func (w *orderWatch) disturb(rng *rand.Rand, first bool) (string, func()) {
 
 // This test checks that order constraints hold if a recovery is interrupted at a random moment. It applies two or
 // three random faults or commands in quick succession, to both common and random configurations.
-func TestOrdersSurviveRandomInterruptions(t *testing.T) {
+func TestOrderConstraintsHoldDuringRandomInterruptions(t *testing.T) {
 	layouts := commonLayouts()
 	for seed := range *replanSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 // avoids a reset. The node must stop the watcher even if it cannot record this step in the CIB. The node still has
 // quorum, because the messaging daemons of the other nodes keep voting. However, the CIB daemons of the other
 // nodes have stopped, so the node's CIB write can be refused.
-func TestLastNodeStopsSBDWatcherEvenIfCIBWriteFails(t *testing.T) {
+func TestSBDWatcherStopsDespiteFailedCIBWrite(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size    int
 		refuses bool

@@ -11,7 +11,7 @@ import (
 // This test checks that reusing a resource name does not stop the service that had the name before. An
 // administrator removes r0 from the cluster but leaves its service running, and later creates a different resource
 // that is also named r0.
-func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
+func TestOldServiceKeepsRunningWhenItsNameIsReused(t *testing.T) {
 	withAndWithout(t, "restart", func(t *testing.T, restart bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
 		n := c.nodes[0]

@@ -17,7 +17,7 @@ import (
 // normally distrusts a fencing result in that situation, and repeats the fencing. Here the DC must accept the first
 // result, because a second fencing could never succeed. A second poison pill would keep the target's controller from
 // starting, but would not reset the target. A fencing fails if its target stays in the ring.
-func TestSBDFencingInTwoNodeClusterSucceedsIfTargetRebootsQuickly(t *testing.T) {
+func TestTwoNodeSBDFencingToleratesFastReboot(t *testing.T) {
 	config := withOption(sbdPairConfig(), "stonith-timeout", "150s")
 	t.Run("quorum is ignored", func(t *testing.T) {
 		c := newCluster(t, 53, 2, withOption(config, "no-quorum-policy", "ignore"))

@@ -90,7 +90,7 @@ func TestWatchdogDoesNotResetLastNodeAfterDaemonRestart(t *testing.T) {
 // This test checks that the other nodes are still allowed to run without their SBD disks after one node has
 // stopped, rebooted or crashed. If they were not, such a routine event during a disk outage would reset the other
 // nodes.
-func TestSBDDisksAreNotRequiredAfterPeerStopsOrCrashes(t *testing.T) {
+func TestSBDDisksStayOptionalAfterPeerLoss(t *testing.T) {
 	for title, event := range map[string]func(c *cluster, i int){
 		"stop":   func(c *cluster, i int) { c.stopAndPowerOff(i) },
 		"reboot": func(c *cluster, i int) { c.stopAndPowerOff(i); c.bootWithoutController(i) },

@@ -11,7 +11,7 @@ import (
 
 // This test checks that a node is still allowed to run without its SBD disks while its peers restart, stop or
 // fail.
-func TestSBDDisksAreNotRequiredWhilePeersRestartOrFail(t *testing.T) {
+func TestSBDDisksStayOptionalDuringPeerRestarts(t *testing.T) {
 	for name, event := range map[string]func(c *cluster, peer int){
 		"controller crashes": func(c *cluster, peer int) { c.killCRM(peer, 100*time.Millisecond) },
 		"power loss":         func(c *cluster, peer int) { c.crash(peer) },

@@ -68,7 +68,7 @@ func TestRecoveryAfterCrashOfRemoteNodeAndConnectionHost(t *testing.T) {
 	c.waitFor("recovery of r0", 2*time.Minute, c.runsOnce("r0"))
 }
 
-func TestRemoteNodeIsFencedOnlyWithCause(t *testing.T) {
+func TestRemoteNodeIsNotFencedNeedlessly(t *testing.T) {
 	check := func(c *cluster, most int) {
 		c.runFor(5 * time.Minute)
 		if c.fenced["far"] > most {

@@ -106,7 +106,7 @@ func TestColdStartSucceedsWithOneDeadNode(t *testing.T) {
 	})
 }
 
-func TestColdStartSucceedsIfDeadNodeRanOlderRelease(t *testing.T) {
+func TestColdStartWithDeadNodeOnOlderRelease(t *testing.T) {
 	sbdConfig := strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1)
 	for config, watcher := range map[string]string{watchdogConfig(): "", sbdConfig: "lrmd"} {
 		c := newCluster(t, 43, 3, config)
@@ -210,7 +210,7 @@ func TestLastNodeStopsSBDWatcherInMaintenanceMode(t *testing.T) {
 
 // This test checks that node3 starts no resources while the CIB wrongly says that node3 has a watchdog. Node3
 // reboots and comes back without its watchdog. It must correct the CIB before it starts any resource.
-func TestNodeStartsNothingWhileWatchdogRecordIsStale(t *testing.T) {
+func TestNodeReportsMissingWatchdogBeforeStartingResources(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.crash(2)

@@ -35,7 +35,7 @@ func omitAbsentNodes(v *messaging.QuorumView) {
 // the SBD disks. This must hold even if the quorum view lacks the target's name. Node3 shuts down in maintenance
 // mode, and records in the CIB that it has stopped watching the disks. The other nodes then go through a cold
 // start without node3.
-func TestPoisonPillFailsForDisarmedNodeWithUnknownName(t *testing.T) {
+func TestPoisonPillFailsForUnnamedDisarmedNode(t *testing.T) {
 	for name, edit := range map[string]viewEdit{"no names": omitAbsentNames, "no nodelist": omitAbsentNodes} {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, fencedConfig(), "lrmd")
@@ -53,7 +53,7 @@ func TestPoisonPillFailsForDisarmedNodeWithUnknownName(t *testing.T) {
 	}
 }
 
-func TestColdStartSucceedsIfNameOfDeadNodeIsUnknown(t *testing.T) {
+func TestColdStartWithUnnamedDeadNode(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.crash(2)
 		c.editView = omitAbsentNames
@@ -73,7 +73,7 @@ func TestSBDFencingAllowsColdStartWithoutNodelist(t *testing.T) {
 // This test checks that, after a split of a two_node cluster, neither node is allowed to run without its SBD
 // disks. Each node still has quorum, and might send a poison pill to its peer. The cluster has no nodelist, so the
 // quorum view does not even show that the peer is missing.
-func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
+func TestSplitWithoutNodelistMakesSBDDisksMandatory(t *testing.T) {
 	c := newCluster(t, 54, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode = true
 	c.editView = omitAbsentNodes
@@ -92,7 +92,7 @@ func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 // This test checks that the watchdog resets an isolated node if a resource might be migrating to that node. Node3
 // is isolated, and its controller then restarts. The cluster has no nodelist, so the new controller sees no other
 // nodes in the quorum view. The other nodes still exist, however, and rely on the reset of node3.
-func TestPossibleMigrationTargetIsResetWithoutNodelist(t *testing.T) {
+func TestWatchdogResetsIsolatedNodeWithoutNodelist(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	c.editView = omitAbsentNodes
 	c.split(map[int]int{2: 1})

@@ -22,7 +22,7 @@ func (n *simNode) shutDownCutOff() {
 // This test checks that the cluster does not stop a prerequisite too early after a failed demotion. The order
 // constraint is "start r2, then promote dbs". The demotion of the promoted instance of dbs fails, so the instance
 // counts as promoted until it has stopped. The cluster must therefore stop the instance before it stops r2.
-func TestStopOrderHoldsAfterFailedDemotion(t *testing.T) {
+func TestPrerequisiteStopsLastAfterFailedDemotion(t *testing.T) {
 	for name, shutDown := range map[string]func(*simNode){"with a DC": (*simNode).shutDown, "without a DC": (*simNode).shutDownCutOff} {
 		t.Run(name, func(t *testing.T) {
 			config := strings.Replace(withPromotable(fencedConfig(), ""), `<constraints/>`, `<constraints>

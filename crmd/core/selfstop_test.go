@@ -60,7 +60,7 @@ func TestFencedNodePassesParametersToStopActionAfterRefresh(t *testing.T) {
 	}
 }
 
-func TestFencedHostDrainsGuestBeforeStoppingContainer(t *testing.T) {
+func TestFencedHostStopsGuestResourcesFirst(t *testing.T) {
 	for name, fails := range map[string]bool{"stop succeeds": false, "stop fails": true} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := formedWithRemotes(t, 1, "")

@@ -10,7 +10,7 @@ import (
 
 // This test checks that clone-min also applies to order constraints that use resource sets. The option specifies
 // how many instances of a clone must run before the resources that are ordered after the clone may start.
-func TestCloneMinAppliesToOrderedSets(t *testing.T) {
+func TestCloneMinAppliesToResourceSets(t *testing.T) {
 	for name, order := range map[string]string{
 		"control": orderXML("stores", "app"),
 		"one set": `<rsc_order id="order"><resource_set id="both">

@@ -90,7 +90,7 @@ func (c *cluster) adoptCIB(n, from *simNode) {
 // This test checks that a DC does not rely on an old fencing after the DC's machine has been paused. The DC fences
 // a node and is then paused. During the pause, the fenced node boots, takes over r0 and is lost again. When the DC
 // resumes, it must fence that node again, even if the DC never saw a loss of quorum.
-func TestPausedDCIgnoresOutdatedFencing(t *testing.T) {
+func TestResumedDCIgnoresStaleFencingResult(t *testing.T) {
 	for name, seesLoss := range map[string]bool{"control": true, "quorum is never seen to be lost": false} {
 		t.Run(name, func(t *testing.T) {
 			c, dc, witness, host := idleDCCluster(t)
@@ -131,7 +131,7 @@ func TestPausedDCIgnoresOutdatedFencing(t *testing.T) {
 // Node5 is fenced by a slow fence device and reboots. During that time, the controller of node2 hangs. The
 // controller then reads all its queued messages at once, and node2 becomes the DC before the device reports its
 // result. Node5 is then lost again, and must be fenced a second time.
-func TestDCWithMessageBacklogIgnoresOldFencing(t *testing.T) {
+func TestBackloggedDCIgnoresStaleFencingResult(t *testing.T) {
 	for name, hangs := range map[string]time.Duration{"control": 0, "next DC hangs": 15 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 5, fencedConfig())
@@ -172,7 +172,7 @@ func TestDCWithMessageBacklogIgnoresOldFencing(t *testing.T) {
 // fencing, and is isolated while it waits for a slow fence device. Meanwhile, the fencing target boots, takes over
 // r0 and is lost again. The device reports its result after the DC has regained quorum. The DC must fence the
 // target again.
-func TestDCIgnoresOldFencingAfterRegainingQuorum(t *testing.T) {
+func TestStaleFencingResultIsIgnoredAfterQuorumReturns(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)

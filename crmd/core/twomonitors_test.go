@@ -186,7 +186,7 @@ func TestPreviouslyBlockedResourceIsRestartedAfterNewFailure(t *testing.T) {
 // This test checks that a monitor's failure is handled according to the monitor's current on-fail policy. An
 // administrator changes the policy of monitor A from ignore to fence. Monitor A then fails once and succeeds
 // again, and monitor B fails during the fencing delay. Node1 must be fenced.
-func TestFailedMonitorIsHandledByCurrentPolicy(t *testing.T) {
+func TestMonitorFailureUsesCurrentOnFailPolicy(t *testing.T) {
 	for name, policy := range map[string]string{"control": "restart", "scenario": "ignore"} {
 		withTwoMonitors(t, name, policy, "restart", func(t *testing.T, c *twoMonitors) {
 			c.modify("resources", `<primitive id="fence"><instance_attributes id="fi">

@@ -54,7 +54,7 @@ func TestColdStartDoesNotUnfenceNodeWithStaleResource(t *testing.T) {
 	c.wantRuns(stale, "")
 }
 
-func TestActiveNodeIsUnfencedAfterAllNodesJoin(t *testing.T) {
+func TestUnfencingProceedsOnceAllNodesHaveJoined(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[2]
 	c.prefer(n)

@@ -61,7 +61,7 @@ func TestOutdatedUnfencingByFormerDCDoesNotCount(t *testing.T) {
 // This test checks that the unfencing of a lost node is not retried. A fence agent hangs while it is unfencing a
 // node, and the node then crashes. The fencing of the node has to wait for the hung agent, but must not be delayed
 // by further attempts to unfence the node.
-func TestUnfencingOfLostNodeIsNotRetriedOnOtherNodes(t *testing.T) {
+func TestUnfencingOfALostNodeIsNotRetried(t *testing.T) {
 	c := newCluster(t, 2, 5, withStorageFencing(fencedConfig())).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%5]
 	c.deadDevice, c.fenceRuns = "fence", nil

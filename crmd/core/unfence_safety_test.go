@@ -110,7 +110,7 @@ func TestNoSelfUnfencingAfterTwoNodeSplit(t *testing.T) {
 
 // This test checks that node1 of a two-node cluster can be unfenced while node2 is absent, provided that node2 was
 // fenced, has shut down or was confirmed to be down.
-func TestLoneNodeOfTwoIsUnfencedIfPeerIsKnownToBeDown(t *testing.T) {
+func TestLoneNodeIsUnfencedIfPeerIsConfirmedDown(t *testing.T) {
 	for name, remove := range map[string]func(*cluster){
 		"peer is lost": func(c *cluster) { c.crash(1) },
 		"peer is lost as the device changes": func(c *cluster) {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestWatchdogFencesRebootedNodeWithoutController(t *testing.T) {
+func TestWatchdogFencingWorksIfTargetRebootsWithoutController(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	c.prefer(n)

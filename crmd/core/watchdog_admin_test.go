@@ -17,7 +17,7 @@ import (
 // This test checks that the watchdog protects a resource that was left running during a restart of the cluster
 // stack. Node3 restarts its stack in maintenance mode and leaves r0 running. Node3 is then isolated, either before
 // or after it has probed r0. The simulation fails the test if r0 runs on two nodes.
-func TestWatchdogProtectsUnprobedResourceAfterStackRestart(t *testing.T) {
+func TestWatchdogCoversUnprobedResourceAfterStackRestart(t *testing.T) {
 	for _, everyStack := range []bool{false, true} {
 		for _, probed := range []bool{true, false} {
 			t.Run(fmt.Sprint("all stacks ", everyStack, " probed ", probed), func(t *testing.T) {

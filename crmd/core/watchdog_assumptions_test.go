@@ -38,7 +38,7 @@ func TestMissingWatchdogIsRememberedAfterStatusLoss(t *testing.T) {
 // no-quorum-policy=freeze. If starts were allowed, a failing resource could move back and forth between two nodes
 // of the minority. Each of the two nodes would feed its watchdog whenever it was idle, so neither node would be
 // reset.
-func TestWatchdogFencingForbidsStartsInMinorityPartition(t *testing.T) {
+func TestMinorityStartsNothingWithWatchdogFencing(t *testing.T) {
 	config := withOption(withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"), "no-quorum-policy", "freeze")
 	config = strings.Replace(config, `<operations><op id="r0m"`, `<meta_attributes id="m"><nvpair id="m1" name="migration-threshold" value="1"/>
 <nvpair id="m2" name="failure-timeout" value="15s"/></meta_attributes><operations><op id="r0m"`, 1)

@@ -12,7 +12,7 @@ import (
 // must not disarm its watchdog while the other nodes still expect the watchdog to reset it.
 // Each subtest uses a different way to keep the scheduler from stopping r0. The simulation
 // fails the test if r0 runs on two nodes.
-func TestLastNodeDoesNotDisarmWatchdogThatPeersStillRelyOn(t *testing.T) {
+func TestLastNodeKeepsWatchdogArmedForRunningResource(t *testing.T) {
 	option := func(name, value string) func(*cluster) {
 		return func(c *cluster) { c.dc().changeOption(name, value) }
 	}
@@ -66,7 +66,7 @@ func TestLastNodeDoesNotDisarmWatchdogThatPeersStillRelyOn(t *testing.T) {
 // scheduler ignores such an attribute, and the controller must do the same. The test isolates an idle node, which must
 // not be reset. If the controller considered r0 unmanaged, it would suspect that someone had started r0 on the idle
 // node by hand, and would let the watchdog reset that node.
-func TestIdleNodeSurvivesIsolationIfIsManagedHasNoValue(t *testing.T) {
+func TestEmptyIsManagedAttributeCausesNoWatchdogReset(t *testing.T) {
 	for name, value := range map[string]string{"control": ` value="true"`, "no value": ""} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, watchdogConfig())

@@ -13,7 +13,7 @@ import (
 // This test checks that the surviving nodes keep feeding their watchdogs while a new ring waits for the quorum
 // device. The new ring delivers no messages until the device has chosen a partition and the lost node's quorum
 // lease has expired. With a quorum disk and default settings, the wait can take 8.5 s.
-func TestWatchdogIsFedWhileRingAwaitsQuorumDevice(t *testing.T) {
+func TestWatchdogIsFedWhileWaitingForQuorumDevice(t *testing.T) {
 	for _, hold := range []time.Duration{0, 8500 * time.Millisecond, 30 * time.Second} {
 		t.Run(hold.String(), func(t *testing.T) {
 			c := armedCluster(t, watchdogConfig())

@@ -37,7 +37,7 @@ func TestNodeIsUsableAfterFailedWatchdogFencing(t *testing.T) {
 
 // This test checks the answer to a client that has requested a watchdog fencing. The target is reset, and rejoins
 // before the fencing has ended. If the answer is an error, the error message must contain "may have been reset".
-func TestWatchdogFencingErrorMentionsPossibleResetIfTargetRejoinsEarly(t *testing.T) {
+func TestWatchdogFencingErrorMentionsPossibleReset(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	d := c.dc()
 	target := (d.i + 1) % 3

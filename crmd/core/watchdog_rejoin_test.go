@@ -13,7 +13,7 @@ import (
 // This test checks that a restarted controller keeps feeding the watchdog if the ring pauses while the controller
 // is joining. In the critical case, the controller already knows which node is the DC, but has not received the
 // DC's join offer. Feeding is allowed because the watchdog lease of the previous controller is still valid.
-func TestWatchdogIsFedIfRingPausesDuringJoin(t *testing.T) {
+func TestRestartedControllerFeedsWatchdogWhileJoining(t *testing.T) {
 	const token = 10 * time.Second
 	for name, pausesAt := range map[string]func(*wire.Message) bool{
 		"before the votes": func(m *wire.Message) bool { return m.Vote != nil },

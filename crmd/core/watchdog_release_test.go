@@ -105,7 +105,7 @@ func TestDisarmedWatchdogIsRememberedDespiteOutdatedStatus(t *testing.T) {
 // This test checks that SBD fencing fails against a node that does not watch the SBD disks for a poison pill. The
 // node has recorded in the CIB that it has no SBD watcher. The fencing must fail even if the status section is
 // lost while the node is isolated.
-func TestMissingSBDWatcherIsRememberedAfterLossOfStatusSection(t *testing.T) {
+func TestMissingSBDWatcherIsRememberedAfterStatusLoss(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.nodes[2].sbd.watcher = ""
 	c.pinToNode3()

@@ -14,7 +14,7 @@ import (
 // controller is valid. When a node is lost, the ring delivers no messages until it has detected the loss. A
 // controller that restarts during that pause cannot renew the lease, because renewal requires its own messages to
 // come back through the ring.
-func TestNewControllerFeedsWatchdogWhileRingReforms(t *testing.T) {
+func TestNewControllerFeedsWatchdogDuringMembershipChange(t *testing.T) {
 	const token = 10 * time.Second
 	for name, restart := range map[string]bool{"same controller": false, "restarted controller": true} {
 		t.Run(name, func(t *testing.T) {

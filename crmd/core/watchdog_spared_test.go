@@ -101,7 +101,7 @@ func TestShutdownWarnsThatWatchdogIsNotArmed(t *testing.T) {
 // The cluster has two nodes and is in maintenance mode. Node2, which runs all resources, crashes. An administrator
 // confirms that node2 is down, and starts r0 on node1 by hand. Node1 then loses its network, and node2 boots and
 // gets the device's vote. The simulation fails the test if r0 runs on both nodes.
-func TestWatchdogProtectsManuallyStartedServiceAfterPeerIsFenced(t *testing.T) {
+func TestWatchdogStaysArmedIfFencedPeerCouldReturn(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config              string
 		confirms, refreshes bool

@@ -135,7 +135,7 @@ func TestWatchdogResetsASilentlyPartitionedNode(t *testing.T) {
 	}
 }
 
-func TestWatchdogIsFedWhileTheRingReforms(t *testing.T) {
+func TestWatchdogIsFedDuringMembershipChange(t *testing.T) {
 	const token = 10 * time.Second
 	c := formedCluster(t, 15, watchdogConfig())
 	c.setRingTimeouts(token)

@@ -11,7 +11,7 @@ import (
 
 // This test checks that a node without a watchdog can fence another node by waiting for that node's watchdog to
 // expire. A node feeds no watchdog if it is missing from the host list of the fence_watchdog device.
-func TestNodeWithoutOwnWatchdogCanFencePeerByWatchdog(t *testing.T) {
+func TestWatchdogFencingNeedsNoLocalWatchdog(t *testing.T) {
 	for _, hosts := range []string{"node1", "node2", "node3", "node1 node2", "node1 node3", "node2 node3"} {
 		t.Run(hosts, func(t *testing.T) {
 			device := `<primitive id="watchdog" class="stonith" type="fence_watchdog"><instance_attributes id="w">
@@ -25,7 +25,7 @@ func TestNodeWithoutOwnWatchdogCanFencePeerByWatchdog(t *testing.T) {
 
 // This test checks that the controller disarms the watchdog if watchdog fencing is enabled and then immediately
 // disabled. The second change arrives before the executor has confirmed that the watchdog is armed.
-func TestWatchdogIsDisarmedIfDisabledRightAfterBeingEnabled(t *testing.T) {
+func TestWatchdogCanBeDisabledWhileBeingArmed(t *testing.T) {
 	c := formedCluster(t, 51, fencedConfig())
 	n := c.nodes[2]
 	n.last["feed"] = c.now + 900*time.Millisecond

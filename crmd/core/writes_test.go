@@ -16,7 +16,7 @@ import (
 
 // The DC needs several CIB writes to record the loss of a node. This test checks that the node's resources are
 // recovered no matter which of those writes fails.
-func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
+func TestFailoverToleratesAnyFailedCIBWrite(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		for nth := 1; nth <= 6; nth++ {
 			c := formedCluster(t, 1200+uint64(nth), config)

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestRenumberingMovesStateOfAbsentNode(t *testing.T) {
+func TestAbsentNodeKeepsItsStateWhenRenumbered(t *testing.T) {
 	const text = `<cib><configuration><nodes>
 <node id="1" uname="up"/><node id="2" uname="stopped"/><node id="3" uname="lost"/></nodes></configuration><status>
 <node_state id="1" uname="up" in_ccm="true" expected="member"/>

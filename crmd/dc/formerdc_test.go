@@ -32,7 +32,7 @@ func cibOfDC(t *testing.T, uuid, stamp string) *etree.Element {
 	return root
 }
 
-func TestLateWriteOfDCUUIDDoesNotDisplaceActiveDC(t *testing.T) {
+func TestFormerDCCannotOverwriteDCUUID(t *testing.T) {
 	for stamp, want := range map[string]string{"before": "1", "after": "2"} {
 		d := controllerWith(t, "")
 		d.Root = cibOfDC(t, "2", "before")

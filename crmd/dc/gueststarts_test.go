@@ -46,7 +46,7 @@ func TestFailedStartOfGuestIsRecorded(t *testing.T) {
 	}
 }
 
-func TestFailedStartOfGuestIsClearedIfContainerIsUnmanaged(t *testing.T) {
+func TestUnmanagedContainerClearsFailedGuestStart(t *testing.T) {
 	for isManaged, want := range map[bool]string{true: "true", false: "false"} {
 		d := controllerWithGuest(t, true, isManaged)
 		delaysPlan := d.transitions.forgetFailedGuestStarts()

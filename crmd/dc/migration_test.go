@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestNextDCProbesTargetOfInterruptedMigration(t *testing.T) {
+func TestNewDCProbesTargetOfInterruptedMigration(t *testing.T) {
 	const (
 		target = `<node_state id="2" uname="node2"><lrm id="2"><lrm_resources><lrm_resource id="vm">` +
 			`<lrm_rsc_op id="vm_last_0" operation="stop" call-id="5" rc-code="0" op-status="0"/>` +
@@ -90,7 +90,7 @@ func TestInterruptedMigrationStaysTrackedWhileCIBLags(t *testing.T) {
 // This test checks that a new DC detects an interrupted migration whose migrate_to record was erased before this
 // DC took over. The only remaining evidence is the [view.MigrationOrder], which shows that a migrate_to action was
 // sent to the source.
-func TestNextDCFindsMigrationWhoseRecordWasErased(t *testing.T) {
+func TestNewDCDetectsMigrationDespiteErasedHistory(t *testing.T) {
 	d := controllerWith(t, `<node_state id="3" uname="node3"/><node_state id="2" uname="node2"><lrm id="2"><lrm_resources>`+
 		`<lrm_resource id="vm"><lrm_rsc_op id="vm_last_0" operation="monitor" call-id="5" rc-code="7" op-status="0"/>`+
 		`</lrm_resource></lrm_resources></lrm></node_state>`)

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-func TestFailedAttemptsDoNotLengthenPauseBetweenFencings(t *testing.T) {
+func TestFailedAttemptsDoNotIncreaseFencingBackoff(t *testing.T) {
 	const takes = 30 * time.Second
 	overtaken := fencing.Event{Target: "n1", Action: "reboot", State: fencing.StateSuccess, Back: true}
 	failed := fencing.Event{Target: "n1", Action: "reboot", State: fencing.StateFailed}

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-func TestMigrateFromCarriesKeyOfMigrateToOnlyIfMigrateToSucceeded(t *testing.T) {
+func TestOnlySuccessfulMigrateToPassesOnItsKey(t *testing.T) {
 	const source = `<node_state id="3" uname="node3"><lrm id="3"><lrm_resources><lrm_resource id="vm">` +
 		`<lrm_rsc_op id="vm_migrate_to_0" operation="migrate_to" transition-key="key" migrate_target=%q rc-code=%q/>` +
 		`</lrm_resource></lrm_resources></lrm></node_state>`
@@ -37,7 +37,7 @@ func TestMigrateFromCarriesKeyOfMigrateToOnlyIfMigrateToSucceeded(t *testing.T) 
 	}
 }
 
-func TestMigrationFinishedByAnotherDCIsRecognizedByKey(t *testing.T) {
+func TestTransitionKeyIdentifiesMigrationByAnotherDC(t *testing.T) {
 	const (
 		dc, otherDC = "11111111-2222-3333-4444-555555555555", "66666666-2222-3333-4444-555555555555"
 

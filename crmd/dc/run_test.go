@@ -47,7 +47,7 @@ func TestTerminatedTransitionIsPlannedAgainWithBackoff(t *testing.T) {
 
 // This test checks that the answer to a CIB write confirms the right action. Some actions are confirmed only when
 // such an answer arrives. By then, a new plan might have given the action's ID to a different action.
-func TestLateReplyFromCIBConfirmsRenumberedAction(t *testing.T) {
+func TestLateCIBReplyConfirmsTheRightAction(t *testing.T) {
 	web := &graph.Primitive{ID: "web"}
 	fence := graph.Action{Kind: graph.CrmEvent, Operation: "stonith", OnNode: "node3", OnNodeUUID: "3"}
 	fire := func(d *Controller, a *graph.Action) { d.Step(&transition.Fire{Action: a}) }

@@ -37,7 +37,7 @@ func (emptyWatch) Close() error                              { return nil }
 // This test checks the order of events when an executor takes a snapshot and then accepts an operation. The state
 // machine must get the snapshot first. If the snapshot came second, the state machine would notice that the
 // accepted operation is missing from the snapshot, and would consider the operation lost.
-func TestAnswerFromExecutorDoesNotOvertakeSnapshot(t *testing.T) {
+func TestExecutorSnapshotArrivesBeforeLaterReplies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := slowSnapshotExecutor{arrives: make(chan struct{})}
 		e := New(Config{

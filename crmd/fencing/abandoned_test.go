@@ -11,7 +11,7 @@ import (
 // This test checks the conditions under which a new DC accepts the success of a fence device. The former DC
 // started the device, but did not finish the operation. The success counts only if the device is alone in its
 // fencing level. In addition, the new DC must know that the target did not reboot before the device acted.
-func TestNewDCAcceptsResultOfUnfinishedFencingOnlyIfConclusive(t *testing.T) {
+func TestNewDCAcceptsOnlyConclusiveFencingResults(t *testing.T) {
 	a, b := Device{ID: "a"}, Device{ID: "b"}
 	tests := []struct {
 		name                 string

@@ -11,7 +11,7 @@ import (
 // This test checks that a change of the DC neither fails a client's request nor reboots the target a second time.
 // The cluster requests a reboot of the target. Before any device has answered, a client requests the same reboot,
 // so the two requests share one operation. A new DC then takes over that operation.
-func TestSharedRequestSurvivesChangeOfDC(t *testing.T) {
+func TestMergedFencingRequestsSurviveChangeOfDC(t *testing.T) {
 	for _, tc := range []struct {
 		title, level string
 		answered     int    // the number of device runs that succeed under the first DC

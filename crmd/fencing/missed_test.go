@@ -8,7 +8,7 @@ import "testing"
 // This test checks the effect of [Log.NoteMissedQuorum], which records that other nodes might have had quorum
 // without this node. The result of a fencing that began before the call must count as unreliable, for every
 // request that shares the result. A fencing that begins after the call must not be affected.
-func TestQuorumLossMakesEarlierFencingsUnreliable(t *testing.T) {
+func TestQuorumLossInvalidatesEarlierFencingResults(t *testing.T) {
 	log := NewLog()
 	log.Began(0, Attempt{ID: "run 1", Op: "old", Target: "n1", Action: "off"})
 	log.NoteMissedQuorum()
@@ -25,7 +25,7 @@ func TestQuorumLossMakesEarlierFencingsUnreliable(t *testing.T) {
 	}
 }
 
-func TestFencingIsTrustedAfterQuorumLossOnlyIfAllDevicesRanAgain(t *testing.T) {
+func TestAllFenceDevicesMustRerunAfterQuorumLoss(t *testing.T) {
 	for _, tt := range []struct {
 		name, before, after string // the devices that ran before and after the missed quorum
 		answered, want      bool

@@ -108,7 +108,7 @@ func TestDCAcceptsOnlyConclusiveFencingReports(t *testing.T) {
 // run that it ordered itself, and node n2 reports a second run, which succeeds. Normally the DC must accept that
 // success. The DC must reject the success if the run on n2 applies to an earlier boot of the target, or if the DC
 // is switching the target on.
-func TestDCAcceptsValidFencingSuccessFromPeerWhileFencingSameTarget(t *testing.T) {
+func TestDCAcceptsConcurrentFencingByAPeer(t *testing.T) {
 	for _, tt := range []struct {
 		name, id, action string // the ID and the action belong to the DC's operation
 		boot             string // the target's boot ID in the report
@@ -206,7 +206,7 @@ func TestControllerRestartWhileFenceAgentIsRunning(t *testing.T) {
 	}
 }
 
-func TestNodeStopsReportingOutdatedFencingSuccess(t *testing.T) {
+func TestStaleFencingSuccessIsNoLongerReported(t *testing.T) {
 	for name, tt := range map[string]struct {
 		then func(*Log)
 		at   time.Duration

@@ -29,7 +29,7 @@ func TestRebootRestoresPowerAfterSharedDeviceTimesOut(t *testing.T) {
 // This test checks that a client's fencing request is not merged into a reboot that has reached its "on" step. The
 // machine might boot as soon as its power returns. The client's request would then apply to the new boot, which
 // the reboot in progress does not fence.
-func TestClientRequestIsNotMergedIntoRebootThatIsRestoringPower(t *testing.T) {
+func TestNewRequestIsNotMergedIntoAlmostFinishedReboot(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))
 	client := Request{ID: "2", Target: "node2", Action: "reboot", Client: "stonith_admin"}

@@ -12,7 +12,7 @@ import (
 // ran the "off" steps. Under the former DC, node2 switched off the first of two power strips.
 // The new DC, node1, cannot reach the strips, so its fence agents time out. In the control
 // case, those agents fail at once instead.
-func TestNewDCSwitchesPowerOnViaNodeThatSwitchedItOff(t *testing.T) {
+func TestNewDCRestoresPowerThroughTheSameNode(t *testing.T) {
 	for title, cause := range map[string]Cause{"control": "", "timeout": TimedOut} {
 		t.Run(title, func(t *testing.T) {
 			log, runners := NewLog(), []Runner{{Name: "node1"}, {Name: "node2"}}

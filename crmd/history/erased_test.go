@@ -75,7 +75,7 @@ func TestNewControllerLearnsPromotedRoleFromExecutor(t *testing.T) {
 // This test checks which agent probes a managed service after the resource's agent was changed in the
 // configuration. The probe must use the old agent, which started the service. If the probe used the new agent and
 // found the service running, the old agent's stop action would never run.
-func TestProbeOfManagedServiceUsesOriginalAgent(t *testing.T) {
+func TestProbeUsesTheAgentThatStartedTheService(t *testing.T) {
 	before, after := lrmd.Agent{Class: "lsb", Type: "before"}, lrmd.Agent{Class: "lsb", Type: "after"}
 	for isManaged, want := range map[bool]lrmd.Agent{true: before, false: after} {
 		n := NewNode("1", "node1")

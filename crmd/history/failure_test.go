@@ -52,7 +52,7 @@ func TestFailuresOfTwoMonitorsAreBothKept(t *testing.T) {
 	}
 }
 
-func TestRebuiltHistoryKeepsFailuresUnlessTheyWereCleared(t *testing.T) {
+func TestRebuiltHistoryKeepsUnclearedFailures(t *testing.T) {
 	results := []lrmd.Result{resultOfDB("start", 0, 1, 6), resultOfDB("stop", 0, 2, 0)}
 	for name, c := range map[string]struct {
 		recorded      int

@@ -139,7 +139,7 @@ func TestStopUsesStartParameters(t *testing.T) {
 
 // This test checks that a restarted controller keeps the digests that are already in the CIB when it rebuilds its
 // history from the executor's results.
-func TestRestoreKeepsExistingDigests(t *testing.T) {
+func TestRestoredHistoryKeepsExistingDigests(t *testing.T) {
 	meta := &Metadata{Reloads: true, Restart: []string{"state"}}
 	before := NewNode("1", "node1")
 	start := result(op("start", 0, "4:2:0:"+uuid), 1, 0, 0)

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func TestHistoryShowsThatFailureWasRecovered(t *testing.T) {
+func TestHistoryRecordsRecoveryFromAFailure(t *testing.T) {
 	n := NewNode("1", "node1")
 	for i, step := range []struct {
 		action    string

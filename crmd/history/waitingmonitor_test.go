@@ -14,7 +14,7 @@ import (
 // This test checks that a restored history has a record for every recurring monitor in the
 // executor, including a monitor that has not run yet. Without a record, the scheduler could
 // not cancel the monitor.
-func TestRestoredHistoryIncludesMonitorThatHasNotRunYet(t *testing.T) {
+func TestRestoredHistoryIncludesPendingMonitors(t *testing.T) {
 	const dc = ":11111111-2222-3333-4444-555555555555"
 	agent := lrmd.Agent{Class: "ocf", Provider: "heartbeat", Type: "Dummy"}
 	start := lrmd.Result{Op: lrmd.Op{Resource: "db", Agent: agent, Action: "start", UserData: "1:1:0" + dc}, CallID: 1}

@@ -32,7 +32,7 @@ func TestRemovingPendingRecordRestoresPreviousRecord(t *testing.T) {
 	}
 }
 
-func TestRoleChangesKeepDigestOfStartOperation(t *testing.T) {
+func TestStartDigestSurvivesPromotionAndDemotion(t *testing.T) {
 	n := NewNode("1", "node1")
 	start := n.Add(result(op("start", 0, "1:1:0:"+uuid), 1, 0, 0), OriginUpdate, nil)[0]
 	for i, action := range []string{"promote", "demote", "promote"} {

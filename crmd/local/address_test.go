@@ -13,7 +13,7 @@ import (
 
 // This test checks what happens when the address of a remote node changes while resources might still be running
 // at the old address. If the new address leads to a different machine, the controller must refuse the connection.
-func TestBusyRemoteNodeIsRefusedIfNewAddressIsAnotherMachine(t *testing.T) {
+func TestActiveRemoteNodeCannotSwitchMachines(t *testing.T) {
 	const canceledProbe = `<node_state id="far" address="old 3121" absent="false" unprobed="fs">
 		<lrm><lrm_resources><lrm_resource id="fs"/></lrm_resources></lrm></node_state>`
 	for title, c := range map[string]struct {

@@ -70,7 +70,7 @@ func schedulerView(t *testing.T, l *Node) (monitored, failed bool) {
 
 // This test checks that the scheduler does not regard a monitor as running after the monitor has ended, even
 // though the monitor's failure record remains.
-func TestEndedMonitorDoesNotCountAsRunning(t *testing.T) {
+func TestTerminatedMonitorDoesNotCountAsRunning(t *testing.T) {
 	for name, end := range monitorEndings {
 		for onFail, rc := range map[string]lrmd.ExitCode{"restart": outcome.Degraded, "ignore": outcome.GenericError} {
 			l := nodeWithMonitorResults(t, onFail, rc)
@@ -85,7 +85,7 @@ func TestEndedMonitorDoesNotCountAsRunning(t *testing.T) {
 	}
 }
 
-func TestSchedulerUsesLastResultOfEndedMonitor(t *testing.T) {
+func TestSchedulerUsesLastResultOfTerminatedMonitor(t *testing.T) {
 	const ok, bad = outcome.OK, outcome.GenericError
 	for name, end := range monitorEndings {
 		for _, results := range [][]lrmd.ExitCode{{bad, ok}, {outcome.NotRunning, ok}, {bad}, {ok, bad}, {bad, ok, bad}} {
@@ -98,7 +98,7 @@ func TestSchedulerUsesLastResultOfEndedMonitor(t *testing.T) {
 	}
 }
 
-func TestCancelingMonitorUpdatesFailureRecord(t *testing.T) {
+func TestMonitorCancellationUpdatesTheFailureRecord(t *testing.T) {
 	l := nodeWithMonitorResults(t, "ignore", outcome.GenericError)
 	monitorEndings["canceled"](l)
 	request := l.Take()[0].(step.Write).Req

@@ -36,7 +36,7 @@ func TestRefreshKeepsPendingRecordOfConcurrentOperation(t *testing.T) {
 	}
 }
 
-func TestLostStartIsRolledBackAfterRefresh(t *testing.T) {
+func TestInterruptedStartIsRolledBackAfterRefresh(t *testing.T) {
 	start := stopOfFS
 	start.Action = "start"
 	l := invokeDuringRefresh(t, start)

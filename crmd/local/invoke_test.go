@@ -16,7 +16,7 @@ import (
 )
 
 // A stop must cancel a recurring monitor even if the monitor has not reported its first result.
-func TestStopCancelsPendingMonitor(t *testing.T) {
+func TestStoppingAResourceCancelsItsPendingMonitor(t *testing.T) {
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
 	l := New(v)
 	op := func(action string, every time.Duration, id int) lrmd.Op {

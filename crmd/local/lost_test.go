@@ -52,7 +52,7 @@ func TestLostOperationIsRepeatedOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestCancelingOperationRestoresPreviousRecord(t *testing.T) {
+func TestCancellationRestoresThePreviousOperationRecord(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs")
 	l.invokeOp(stopOfFS)
 	l.Answered(takeRequests(l)[0].Token, 2, nil)

@@ -76,7 +76,7 @@ func TestFailedRollbackCountsAsFailedStop(t *testing.T) {
 	}
 }
 
-func TestRollbackRefusedByExecutorIsRetried(t *testing.T) {
+func TestRollbackIsRetriedIfExecutorIsBusy(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	_, next := interruptStart(l, 1)
 	l.Answered(next[0].Token, 0, lrmd.ErrBusy)
@@ -99,7 +99,7 @@ func TestRestartedControllerTracksUnfinishedRollback(t *testing.T) {
 // roll back an interrupted start. The DC then orders a second stop. The executor dies and loses both stops. The
 // node must repeat the second stop and not the first. If the two stops have different parameters, the node must
 // also record the first stop as failed.
-func TestOnlyLaterOfTwoInterruptedStopsIsRepeated(t *testing.T) {
+func TestOnlyTheLatestInterruptedStopIsRepeated(t *testing.T) {
 	for port, want := range map[string]string{"80": "", "81": "stop"} {
 		for _, order := range [][2]int{{0, 1}, {1, 0}} {
 			l := nodeRunning(t, orderedConfig)

@@ -24,7 +24,7 @@ func answerMetadata(l *Node, text string) {
 	}
 }
 
-func TestStartRecordUsesNewMetadataAfterAgentUpgrade(t *testing.T) {
+func TestNewMetadataIsUsedAfterAgentUpgrade(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	for i, text := range []string{reloadingAgent, upgradedAgent} {
 		l.Now.Mono += metadataInterval

@@ -23,7 +23,7 @@ func monitorOfFS() lrmd.Op {
 // This test checks that a stop cancels a monitor that was submitted while the executor was restarting. Such a
 // monitor is missing from the new executor's snapshot, but the new executor does run it. If the monitor kept
 // running after the stop, it would report the stopped resource as failed.
-func TestStopCancelsMonitorSubmittedDuringExecutorRestart(t *testing.T) {
+func TestMonitorSubmittedDuringExecutorRestartIsCanceledOnStop(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	started := []lrmd.Result{{Op: startOfFS, CallID: 1}}
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Results: started})
@@ -34,7 +34,7 @@ func TestStopCancelsMonitorSubmittedDuringExecutorRestart(t *testing.T) {
 	checkStopCancelsMonitor(t, l)
 }
 
-func TestStopCancelsMonitorSubmittedDuringRefresh(t *testing.T) {
+func TestMonitorSubmittedDuringRefreshIsCanceledOnStop(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs")
 	l.eraseHistory("fs", func(cib.Version, error) {})
 	forget := l.Take()[0].(step.ForgetRsc)

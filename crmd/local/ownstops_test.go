@@ -23,7 +23,7 @@ func withMeta(config, name, value string) string {
 // This test checks that a node that has lost quorum obeys mandatory ordering constraints when it stops resources.
 // The resource "fs" needs quorum. The resource "app" is ordered after "fs" and does not need quorum. If the
 // ordering is mandatory, "app" must stop before "fs". If the ordering is optional, "app" must keep running.
-func TestStopsAfterQuorumLossObeyMandatoryOrdering(t *testing.T) {
+func TestResourcesStopInOrderAfterQuorumLoss(t *testing.T) {
 	free := withMeta(orderedConfig, "requires", "nothing")
 	for name, tc := range map[string]struct {
 		config string

@@ -20,7 +20,7 @@ var startOfFS = lrmd.Op{Resource: "fs", Agent: stopOfFS.Agent, Action: "start", 
 // stop's result. The controller receives that result first and the answer to the refresh second, so the controller
 // erases the result. Then "fs" is started. Finally, the executor sends a snapshot that contains the results of
 // both the stop and the start. The resource must still count as running.
-func TestResultErasedByRefreshIsNotReplayed(t *testing.T) {
+func TestSnapshotDoesNotRestoreAnErasedResult(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
 	stopped, started := lrmd.Result{Op: stopOfFS, CallID: 1}, lrmd.Result{Op: startOfFS, CallID: 2}

@@ -55,7 +55,7 @@ func finishStep(l *Node, x step.Execute) []string {
 // This test checks that a node that has lost quorum refuses to start, promote, migrate or reload "app" once the
 // node has begun to stop "fs", on which "app" depends. The node can receive such an action if the DC sent the
 // action just before the ring broke.
-func TestDelayedStartOrPromoteIsRefusedAfterQuorumLoss(t *testing.T) {
+func TestDependentCannotStartAfterQuorumLoss(t *testing.T) {
 	for _, action := range []string{"start", "promote", "migrate_from", "reload-agent"} {
 		for _, stopped := range []bool{false, true} {
 			l := joinedNode(t, orderedConfig, "fs")
@@ -89,7 +89,7 @@ func TestNodeStillAcceptsSafeStartsAfterQuorumLoss(t *testing.T) {
 // quorum and begins to stop the resource "slow". While that stop is running, quorum returns, the DC starts "app",
 // and quorum is lost again. The node must stop "app" before "fs", although the stop plan from the first loss of
 // quorum does not include "app".
-func TestSecondQuorumLossStopsNewResourceInCorrectOrder(t *testing.T) {
+func TestResourcesStopInOrderAfterSecondQuorumLoss(t *testing.T) {
 	config := strings.Replace(orderedConfig, "</resources><constraints>",
 		`<primitive id="slow" template="dummy"/></resources><constraints><rsc_order id="s" first="fs" then="slow"/>`, 1)
 	l := joinedNode(t, config, "fs", "slow")

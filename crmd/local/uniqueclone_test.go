@@ -46,7 +46,7 @@ func TestStopOfUniqueClonePassesInstanceNumber(t *testing.T) {
 // This test checks that a stop uses the name under which a clone instance is running. After globally-unique is
 // turned off, the scheduler refers to the running instance "ip:2" by the ID "ip", and passes "ip:2" only as the
 // long ID. The node must then stop "ip:2". If no instance is running under the long ID, the node must stop "ip".
-func TestStopUsesOldInstanceIDAfterGloballyUniqueIsTurnedOff(t *testing.T) {
+func TestFormerlyUniqueInstanceStopsUnderItsOldID(t *testing.T) {
 	for running, want := range map[string]string{"ip:2": "ip:2", "ip": "ip", "ip:1": "ip"} {
 		l := joinedNode(t, orderedConfig, running)
 		l.OnInvoke(l.DC, &wire.Invoke{To: l.Cfg.Self, Key: stopOfFS.UserData, Action: graph.Action{

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestRemoteNodeMayReuseNameOnlyAfterClusterNodeIsRemoved(t *testing.T) {
+func TestRemoteNodeCanReuseNameOfRemovedNode(t *testing.T) {
 	const (
 		remote = `<primitive id="Node4" class="ocf" provider="pacemaker" type="remote"/>`
 		guest  = `<primitive id="vm"><meta_attributes id="m"><nvpair id="p" name="remote-node" value="node4"/></meta_attributes></primitive>`

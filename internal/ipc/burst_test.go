@@ -9,7 +9,7 @@ import (
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 )
 
-func TestExpectBurstBatchesMessages(t *testing.T) {
+func TestMessagesInABurstAreBatched(t *testing.T) {
 	s := &DirectStream{ctx: t.Context(), w: newFrameWriter(nil)} // a direct write would panic
 	s.ExpectBurst()
 	var want []byte
@@ -24,7 +24,7 @@ func TestExpectBurstBatchesMessages(t *testing.T) {
 	}
 }
 
-func TestSingleMessageIsDeliveredAfterCallToExpectBurst(t *testing.T) {
+func TestBurstOfOneMessageIsDelivered(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	s, ok := open(t, path).(*DirectStream)
 	if !ok {

@@ -5,7 +5,7 @@ package pattern
 
 import "testing"
 
-func TestCompileFindsLongestMatch(t *testing.T) {
+func TestPatternFindsTheLongestMatch(t *testing.T) {
 	for _, c := range []struct{ expr, text, want string }{
 		{`db|db-main`, "db-main", "db-main"},
 		{`\<db|\<db-main\>`, "old-db-main", "db-main"},
@@ -32,7 +32,7 @@ func TestCompileFindsLongestMatch(t *testing.T) {
 	}
 }
 
-func TestCompileFoldIgnoresCase(t *testing.T) {
+func TestCaseFoldedPatternIgnoresCase(t *testing.T) {
 	re, err := CompileFold(`\<node3\>`)
 	if err != nil {
 		t.Fatal(err)

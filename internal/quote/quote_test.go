@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestLineEscapesControlCharacters(t *testing.T) {
+func TestControlCharactersAreEscaped(t *testing.T) {
 	for s, want := range map[string]string{
 		"":                                "",
 		"größe\t:\t日本 \\n":                "größe\t:\t日本 \\n",

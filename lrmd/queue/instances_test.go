@@ -162,7 +162,7 @@ func TestRoleIsRecheckedWithOldParameters(t *testing.T) {
 // parameters and finds the instance unpromoted. The second run uses the old parameters to confirm the role, and
 // fails. If earlier operations show that the instance is unpromoted, the failure must be ignored. If the instance
 // might be in the promoted role, the probe must report a generic error.
-func TestFailedRoleCheckFailsProbeOnlyIfInstanceMightBePromoted(t *testing.T) {
+func TestProbeResultAfterFailedRoleCheck(t *testing.T) {
 	promotable := func(action, device string) lrmd.Op {
 		op := operation(action, device)
 		op.Params["CRM_meta_promoted_max"] = "1"

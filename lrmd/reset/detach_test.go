@@ -32,7 +32,7 @@ func (m *machine) restart() {
 // This test checks SBD fencing of a node whose cluster stack has been stopped. If the node has left resources
 // running, the fencing must fail, because nothing would read the poison pill. If the node has no active resources,
 // the fencing must succeed.
-func TestSBDFencingFailsIfNodeLeftClusterWithResourcesRunning(t *testing.T) {
+func TestSBDCannotFenceStoppedNodeWithActiveResources(t *testing.T) {
 	leaveIdle := func(m *machine) {
 		m.vouch()
 		m.Vouch(lrmd.Standing{Left: true})

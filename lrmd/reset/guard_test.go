@@ -137,7 +137,7 @@ func TestExecutorRestartDoesNotPostponeWatchdogReset(t *testing.T) {
 	})
 }
 
-func TestNodeSurvivesDiskLossOnlyWhileControllerReportsItHealthy(t *testing.T) {
+func TestOnlyAHealthyNodeSurvivesDiskLoss(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(os.Remove(m.disk()))
 		m.advance(20*time.Second, nil, m.feed, m.vouch)

@@ -20,7 +20,7 @@ import (
 //   - The node claims new slots on the first two disks, and the peer writes pills to them.
 //
 // The node must act on those pills itself, because its watchdog is not armed yet.
-func TestStartingNodeObeysPoisonPillDespiteStaleSlot(t *testing.T) {
+func TestPoisonPillIsObeyedAtStartupDespiteStaleSlot(t *testing.T) {
 	for name, leftover := range map[string]bool{"all slots are freed": false, "one slot is left": true} {
 		t.Run(name, func(t *testing.T) {
 			onMachine(t, func(m *machine) {

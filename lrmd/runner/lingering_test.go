@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 // This test checks that a new executor kills the fence agent of a crashed executor, even if a full file system has
 // left the journal empty. The test simulates the crash by starting the new executor while the old executor is
 // idle.
-func TestLeftoverFenceAgentIsKilledEvenIfJournalIsEmpty(t *testing.T) {
+func TestLeftoverFenceAgentIsKilledDespiteEmptyJournal(t *testing.T) {
 	startFenceAgent := func(e *Executor) (died func(ms int) bool) {
 		agent := osexec.CommandContext(t.Context(), "sh", "-c", "echo; sleep 100 & wait")
 		agent.Env, agent.SysProcAttr = append(os.Environ(), e.FenceEnv()...), &syscall.SysProcAttr{Setsid: true}

@@ -24,7 +24,7 @@ func (c observingClass) Run(_ context.Context, req agents.Request) agents.Result
 	return agents.Result{}
 }
 
-func TestRunningActionSeesNewlyConfiguredUnits(t *testing.T) {
+func TestActionInProgressSeesNewlyConfiguredUnits(t *testing.T) {
 	var e *Executor
 	var got []agents.Neighbors
 	cfg := config(t, nil)

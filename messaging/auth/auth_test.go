@@ -188,7 +188,7 @@ func TestPeerRestartInvalidatesOldBootID(t *testing.T) {
 	}
 }
 
-func TestGuardRejectsInvalidPackets(t *testing.T) {
+func TestInvalidPacketsAreRejected(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	runHandshake(t, a, b)
 	good := seal(t, a, 2, "x")

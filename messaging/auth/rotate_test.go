@@ -69,7 +69,7 @@ func TestPacketsAreAcceptedThroughoutKeyRotation(t *testing.T) {
 	}
 }
 
-func TestStagedKeyIsDiscardedIfRotationEndsWithoutSwitch(t *testing.T) {
+func TestUnusedKeyIsDiscardedAfterRotation(t *testing.T) {
 	a, b := newGuard(t, 1, 1, "c"), newGuard(t, 2, 1, "c")
 	runHandshake(t, a, b)
 	b.Stage(keyOf(t, 2))

@@ -413,7 +413,7 @@ func TestInvalidGroupNamesAndOversizedMessagesAreRejected(t *testing.T) {
 // This test checks that a client that leaves is removed completely, even if its node has sent an inconsistent sync
 // message. The sync message of node 2 lists one client as a member of two groups. The client then leaves, and must
 // not remain in either group.
-func TestLeavingClientIsRemovedEvenIfListedInTwoGroups(t *testing.T) {
+func TestClientListedInTwoGroupsIsRemovedFromBoth(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	c := New(1)
 	c.Regular(ring, []messaging.NodeID{1, 2}, nil)

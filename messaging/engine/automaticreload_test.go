@@ -173,7 +173,7 @@ func TestExpectedVotesDropAfterInterruptedReloadRemovesNode(t *testing.T) {
 // of the quorum device. A network split interrupts the reload, and node 1 fails before it has
 // confirmed the new device. Nodes 2 and 3 must get quorum once the administrator sets the key
 // to assert that node 1 is down. In the control case, the reload is not interrupted.
-func TestCancelingWaitForAllRestoresQuorumAfterInterruptedDeviceChange(t *testing.T) {
+func TestAdministratorCanRestoreQuorumAfterInterruptedDeviceChange(t *testing.T) {
 	withControl(t, func(t *testing.T, isInterrupted bool) {
 		l := newDeviceLab(t, 3, serverSection("203.0.113.1"))
 		l.lastVoter = 3
@@ -203,7 +203,7 @@ func TestCancelingWaitForAllRestoresQuorumAfterInterruptedDeviceChange(t *testin
 // applied a reload late. While node 5 is down, node 4 misses a reload and applies it after
 // rejoining. The administrator then raises the expected votes and starts node 5, which must
 // get the same value as node 1. In the control case, node 4 takes part in the reload.
-func TestMembersAgreeOnExpectedVotesAfterOneAppliesReloadLate(t *testing.T) {
+func TestExpectedVotesAgreeAfterALateReload(t *testing.T) {
 	withControl(t, func(t *testing.T, missesReload bool) {
 		l := newDeviceLab(t, 5, "")
 		l.Stop(5)

@@ -127,7 +127,7 @@ func playBadPath(t *testing.T, b badPath, seed uint64) (members []messaging.Node
 // This test checks that no node is excluded from the ring when a network path has two faults at once. First, the
 // path MTU shrinks without an ICMP error (an MTU black hole). Second, the path delays or loses packets. Each
 // control case has only one of the two faults.
-func TestRingSurvivesMTUBlackHoleOnSlowOrLossyPath(t *testing.T) {
+func TestRingSurvivesMTUBlackHoleOnBadPath(t *testing.T) {
 	const ms = time.Millisecond
 	for _, tc := range []struct {
 		name  string

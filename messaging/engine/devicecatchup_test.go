@@ -17,7 +17,7 @@ import (
 // 2 then reconnects to node 3 and applies the reload that it missed. Node 1 still uses the old
 // device. At most one side may have quorum. In the control case, nodes 2 and 3 are never
 // separated.
-func TestNoSplitBrainWhenNodeAppliesChangeOfQuorumDeviceLate(t *testing.T) {
+func TestNoSplitBrainAfterLateDeviceChange(t *testing.T) {
 	for _, c := range []struct{ name, before, after string }{
 		{"replace the server", serverSection("203.0.113.1"), serverSection("203.0.113.2")},
 		{"replace the disk", diskSection("/a"), diskSection("/b")},
@@ -50,7 +50,7 @@ func TestNoSplitBrainWhenNodeAppliesChangeOfQuorumDeviceLate(t *testing.T) {
 // Without that line, the device gets its default of 2 votes. Node 3 restarts with the edited file. Nodes 1 and 2 then
 // lose contact with both node 3 and the arbitration server. At most one side may have quorum. The control case sets
 // "votes: 2" instead of deleting the line.
-func TestNoSplitBrainAfterDeviceVotesChangeFromZeroToDefault(t *testing.T) {
+func TestNoSplitBrainWhenDeviceGainsVotes(t *testing.T) {
 	withControl(t, func(t *testing.T, isOmitted bool) {
 		withVotes := func(votes string) string {
 			return strings.Replace(serverSection(arbiterHost), "model: net\n", "model: net\nvotes: "+votes+"\n", 1)
@@ -95,7 +95,7 @@ func TestLastNodeGetsQuorumAfterUnregisteringUnreachableDevice(t *testing.T) {
 // three to one. The network separates the nodes just before node 3 approves the reload, so
 // only node 3 applies it. Node 2 then reconnects to node 3 and applies the reload too. At most
 // one side may have quorum. In the control case, nodes 2 and 3 are never separated.
-func TestNoSplitBrainWhenNodeAppliesChangeOfVotesLate(t *testing.T) {
+func TestNoSplitBrainAfterLateVoteChange(t *testing.T) {
 	withControl(t, func(t *testing.T, catchesUp bool) {
 		l := reweighedLab(t, []uint32{3, 1, 1}, []uint32{1, 1, 1})
 		gate := l.gate(3)

@@ -311,7 +311,7 @@ func TestLoneNodeKeepsQuorumWithNewQuorumDevice(t *testing.T) {
 // absent. Both nodes stop, the server in corosync.conf is changed, and only node 2 starts. Node 2 must not have
 // quorum, because node 1 might still use the old server. The administrator then sets the key to assert that node 1
 // is down, and node 2 must become quorate.
-func TestCancelingWaitForAllEnablesNewQuorumDevice(t *testing.T) {
+func TestAdministratorCanActivateNewQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newDeviceLab(t, 2, serverSection("203.0.113.1"))
 		l.StopAll()

@@ -86,7 +86,7 @@ func TestNoSplitBrainWhenDeviceReplacesLastManStanding(t *testing.T) {
 // nodes use different arbitration servers. Node 2 restarts with a new server, and the network splits. The
 // administrator then sets the expected votes on node 2. At most one side may have quorum. The control case does
 // not set the expected votes.
-func TestNoSplitBrainIfExpectedVotesAreSetAfterSplitWithDifferentDevices(t *testing.T) {
+func TestSettingExpectedVotesAfterASplitIsSafe(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))

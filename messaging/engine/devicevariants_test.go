@@ -115,7 +115,7 @@ func TestNoSplitBrainAfterInterruptedReloadOfDeviceVotes(t *testing.T) {
 // that their servers differ. Node 2 restarts with a new server, while node 1 keeps the old server. With both nodes in
 // the ring, the administrator sets the expected votes to their current value. The network then splits, and at most one
 // side may have quorum. The control case does not set the expected votes.
-func TestNoSplitBrainIfExpectedVotesAreSetBeforeSplitWithDifferentDevices(t *testing.T) {
+func TestSettingExpectedVotesBeforeASplitIsSafe(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))
@@ -136,7 +136,7 @@ func TestNoSplitBrainIfExpectedVotesAreSetBeforeSplitWithDifferentDevices(t *tes
 // not forget that their servers differ. Node 1 is down. Node 3 restarts with a new server, while node 2 keeps the old
 // server. The administrator sets the key on node 3 to assert that node 1 is down. The network then splits nodes 2 and
 // 3, and at most one of them may have quorum. The control case does not set the key.
-func TestNoSplitBrainIfWaitForAllIsCanceledWhileDevicesDiffer(t *testing.T) {
+func TestCancelWaitForAllIsSafeWithMismatchedDevices(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, cancels bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))

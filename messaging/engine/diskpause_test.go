@@ -76,7 +76,7 @@ func stallingDiskLab(t *testing.T, count int, checks map[messaging.NodeID]*heuri
 // begins, node 3 is separated from nodes 1 and 2. Node 3 must never be quorate alone, because
 // it would fence the larger partition. In the fault case, the disk resumes for node 3 first,
 // 50 ms before the other nodes. In the control case, it resumes for node 3 last.
-func TestIsolatedNodeGetsNoQuorumAfterQuorumDiskPauses(t *testing.T) {
+func TestIsolatedNodeStaysInquorateAfterDiskStall(t *testing.T) {
 	withControl(t, func(t *testing.T, isFirst bool) {
 		l, paths := stallingDiskLab(t, 3, nil)
 		resume := time.Now().Add(6 * time.Second)
@@ -106,7 +106,7 @@ func TestIsolatedNodeGetsNoQuorumAfterQuorumDiskPauses(t *testing.T) {
 // (heuristic) hangs on the disk's leader. The leader is the node that controls the vote. The
 // fake health check ignores its deadline, like a program that is blocked in uninterruptible
 // I/O. In the control case, the health check fails at its deadline.
-func TestHealthyNodeGetsDiskVoteWhenHealthCheckHangsOnLeader(t *testing.T) {
+func TestDiskVoteMovesIfLeaderHeuristicHangs(t *testing.T) {
 	withControl(t, func(t *testing.T, hangs bool) {
 		var isBroken atomic.Bool
 		release := make(chan struct{})

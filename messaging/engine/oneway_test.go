@@ -57,7 +57,7 @@ func TestQuorumSurvivesOneWayLinkFailure(t *testing.T) {
 // This test checks that a faulty node cannot separate two healthy nodes, A and B, from each other. The faulty node
 // stops receiving packets from A. Half a second later, it also stops receiving packets from B. In between, the
 // faulty node can report A as dead. Both A and B must keep quorum regardless of that report.
-func TestFailingNodeDoesNotSplitHealthyNodes(t *testing.T) {
+func TestFaultyNodeCannotSeparateHealthyNodes(t *testing.T) {
 	for _, c := range []struct{ deaf, first, then messaging.NodeID }{{2, 3, 1}, {1, 2, 3}, {3, 1, 2}} {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)

@@ -73,7 +73,7 @@ func requireSteadyQuorum(t *testing.T, l *conformance.Lab, paths map[messaging.N
 // disk. The test delays the writes of node 1, and then stops the current leader, node 3. Node 2 has a healthy path
 // to the disk, and must become quorate and stay quorate. The test is repeated for a range of delays. The shortest
 // and the longest delays serve as control cases.
-func TestOneSlowNodeDoesNotBlockElectionOfDiskLeader(t *testing.T) {
+func TestDiskLeaderIsElectedDespiteOneSlowNode(t *testing.T) {
 	requireLongSuite(t)
 	for _, ms := range []time.Duration{200, 290, 310, 350, 370, 400, 800, 1500} {
 		delay := ms * time.Millisecond
@@ -92,7 +92,7 @@ func TestOneSlowNodeDoesNotBlockElectionOfDiskLeader(t *testing.T) {
 // delays the writes of nodes 1 and 2, as if they shared a slow link to the storage. It then stops the current
 // leader, node 4. Node 3 has a healthy path to the disk, and must take over. In the control case, only node 1 is
 // slow.
-func TestTwoSlowNodesDoNotBlockElectionOfDiskLeader(t *testing.T) {
+func TestDiskLeaderIsElectedDespiteTwoSlowNodes(t *testing.T) {
 	requireLongSuite(t)
 	for _, ms := range []time.Duration{800, 1200, 1500, 2000} {
 		delay := ms * time.Millisecond

@@ -163,7 +163,7 @@ func TestNoSplitBrainWhenNodesDisagreeOnTieBreaker(t *testing.T) {
 // This test checks that at most one partition is quorate even if a node does not learn that last_man_standing has
 // lowered the expected votes. The cluster first splits into {1, 2, 3} and {4, 5}. Just before the larger side
 // lowers the expected votes, node 3 moves to the side of nodes 4 and 5.
-func TestNoSplitBrainWhenNodeMissesDecreaseOfExpectedVotes(t *testing.T) {
+func TestNoSplitBrainAfterMissedVoteReduction(t *testing.T) {
 	skipIfShort(t)
 	t.Run("wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 1") })
 	t.Run("no wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 0") })

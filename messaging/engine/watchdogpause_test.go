@@ -109,7 +109,7 @@ func TestRingRecoversFromTwoFailuresBeforeWatchdogLeasesExpire(t *testing.T) {
 // node, which is a node that sends packets but receives none. A deaf node normally reports its
 // fault in its heartbeats. If the other nodes miss or ignore the report, the removal takes so
 // long that their watchdog leases almost expire.
-func TestMembershipChangeDoesNotDelayEvictionOfNodeThatCannotReceive(t *testing.T) {
+func TestSendOnlyNodeIsEvictedPromptlyDuringMembershipChange(t *testing.T) {
 	for second, after := range map[string]time.Duration{"start": 31 * time.Second, "stop": 31 * time.Second, "off": 21 * time.Second} {
 		pauseCase{first: "deaf", second: second, after: after, ignoresDeafFlag: true}.check(t)
 	}

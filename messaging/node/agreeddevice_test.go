@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-func TestRenamedClusterCountsAsChangeOfQuorumDevice(t *testing.T) {
+func TestClusterRenameCountsAsQuorumDeviceChange(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "quorum_device")
 	own, other := deviceFile{path, "own"}, deviceFile{path, "other"}
 	if got, err := own.load(); err != nil || got != (quorum.DeviceTerms{}) {

@@ -65,7 +65,7 @@ func TestHostNamesResolveToSameIPVersion(t *testing.T) {
 	}
 }
 
-func TestBuildAppliesLinkSettings(t *testing.T) {
+func TestConfiguredLinkSettingsAreApplied(t *testing.T) {
 	text := confText(9, 2, " link_mode: active\n netmtu: 9000\n knet_pmtud_interval: 7\n ip_dscp: ef\n"+
 		" interface {\n linknumber: 0\n knet_link_priority: 0\n }\n interface {\n linknumber: 3\n knet_link_priority: 200\n }\n")
 	s := newTestSource(t, t.TempDir(), "node1", text, 1)

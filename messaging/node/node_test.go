@@ -200,7 +200,7 @@ func TestKnetFlowControlSettingsAreScaled(t *testing.T) {
 	}
 }
 
-func TestBuildAppliesConfiguredTimers(t *testing.T) {
+func TestConfiguredTimersAreApplied(t *testing.T) {
 	s := newTestSource(t, t.TempDir(), "node2",
 		confText(32, 4, " token: 5000\n consensus: 7000\n join: 60\n window_size: 80\n max_messages: 20\n netmtu: 9000\n token_coefficient: 0\n"), 1)
 	c, err := Load(s)
@@ -227,7 +227,7 @@ func TestBuildAppliesConfiguredTimers(t *testing.T) {
 	}
 }
 
-func TestBuildRejectsInvalidConfigurations(t *testing.T) {
+func TestInvalidConfigurationsAreRejected(t *testing.T) {
 	text := confText(33, 2, "")
 	for _, tc := range []struct {
 		name, text, node, want string

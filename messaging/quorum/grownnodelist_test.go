@@ -23,7 +23,7 @@ func configWithNodes(self, size messaging.NodeID) Config {
 // are added to the nodelist in the configuration file, and some of the three original nodes restart and read that
 // file. In half of the cases, the cluster then reloads its configuration. Finally, the network splits in two, and
 // the new nodes start. The test tries every combination of restarted nodes and every split.
-func TestNoSplitBrainAfterRestartWithLongerNodelist(t *testing.T) {
+func TestNoSplitBrainWhileNodelistGrows(t *testing.T) {
 	for size := messaging.NodeID(4); size <= 5; size++ {
 		for restarted := range 1 << 3 {
 			for split := 1; split < 1<<(size-1); split++ {

@@ -53,7 +53,7 @@ func TestRemovingLostNodesFromNodelistRestoresQuorum(t *testing.T) {
 // This test checks that at most one partition has quorum if a network split interrupts a reload that adds nodes.
 // Only one side of the split applies the reload, and the added nodes start on that side one at a time. The test
 // covers several cluster sizes and quorum options.
-func TestAddingNodesDuringNetworkSplitIsSafeWithEachQuorumOption(t *testing.T) {
+func TestAddingNodesDuringASplitIsSafe(t *testing.T) {
 	options := map[string]func(*Config){
 		"plain":       func(*Config) {},
 		"tie breaker": func(c *Config) { c.AutoTieBreaker = true },

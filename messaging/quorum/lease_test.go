@@ -158,7 +158,7 @@ func TestRingChangeDoesNotShortenWaitForLeaseExpiry(t *testing.T) {
 // This test checks the lease of a ring whose vote count finishes late. Ring A ends, and the token of the next
 // ring, B, begins to circulate. Only then does ring A finish counting its votes. The lease on ring A's quorum must
 // be measured from ring A's tokens, and ring B's tokens must not renew the lease.
-func TestLateVoteCountDoesNotExtendQuorumLease(t *testing.T) {
+func TestLeaseIsNotExtendedByTheNextRing(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -187,7 +187,7 @@ func TestLateVoteCountDoesNotExtendQuorumLease(t *testing.T) {
 // count. The node and a peer form a ring, but the ring breaks before the node has counted the votes. The peer is
 // missing from the next ring. The node must wait for the peer's lease, because the peer might have finished
 // counting and might consider itself quorate.
-func TestNodeWaitsForPeerLeaseEvenIfRingBrokeBeforeVoteCount(t *testing.T) {
+func TestPeerLeaseIsHonoredAfterInterruptedVoteCount(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -201,7 +201,7 @@ func TestNodeWaitsForPeerLeaseEvenIfRingBrokeBeforeVoteCount(t *testing.T) {
 	}
 }
 
-func TestStartingNodeWaitsOneLeasePeriodBeforeActing(t *testing.T) {
+func TestNodeWaitsOneLeasePeriodAtStartup(t *testing.T) {
 	l := NewLease(time.Second, time.Hour)
 	if from := l.Install(time.Hour+100*time.Millisecond, false, false); from != time.Hour+time.Second+l.Margin() {
 		t.Errorf("acts from %v", from)

@@ -476,7 +476,7 @@ func TestNodeDoesNotAnnounceWithdrawnVoteOfQuorumDevice(t *testing.T) {
 	}
 }
 
-func TestNewRejectsOutOfRangeVotes(t *testing.T) {
+func TestOutOfRangeVotesAreRejected(t *testing.T) {
 	if _, err := New(Config{Self: 1, Votes: MaxVotes + 1}); err == nil {
 		t.Error("accepted")
 	}

@@ -15,7 +15,7 @@ import (
 // This test randomly restarts nodes, reloads their configuration and splits the network. Each
 // restart randomly enables or disables auto_tie_breaker in the configuration. At most one
 // partition may have quorum, and the members of a partition must agree on whether they have it.
-func TestNoSplitBrainWhileAutoTieBreakerIsAddedOrRemoved(t *testing.T) {
+func TestTogglingAutoTieBreakerCausesNoSplitBrain(t *testing.T) {
 	for _, option := range []string{"none", "wait_for_all", "last_man_standing"} {
 		t.Run(option, func(t *testing.T) {
 			for seed := range uint64(1000) {

@@ -127,7 +127,7 @@ func (r *interruptedRun) hasTwoQuorums() (a, b nodeIDs, found bool) {
 	return nil, nil, false
 }
 
-func TestNoSplitBrainWhenChangeOfQuorumRuleIsInterrupted(t *testing.T) {
+func TestInterruptedQuorumRuleChangeCausesNoSplitBrain(t *testing.T) {
 	for name, cfg := range map[string]Config{
 		"lowest":            {AutoTieBreaker: true},
 		"list":              {AutoTieBreaker: true, TieBreakers: nodeIDs{3, 1, 4}},
@@ -168,7 +168,7 @@ func runInterrupted(t *testing.T, cfg Config, seed uint64) {
 // This test checks that only one partition is quorate if a node misses a change of the expected votes. While nodes
 // 4 and 5 are absent, an administrator lowers the expected votes from five to three. Nodes 1 and 2 apply the
 // request, but node 3 misses it. The cluster then splits into {1, 2} and {3, 4, 5}.
-func TestNoSplitBrainWhenNodeMissesChangeOfExpectedVotes(t *testing.T) {
+func TestMissedVoteChangeCausesNoSplitBrain(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 5}, 1, 2, 3, 4, 5)
 	b.quorateSides(nodeIDs{1, 2, 3, 4, 5}, nodeIDs{1, 2, 3})
@@ -182,7 +182,7 @@ func TestNoSplitBrainWhenNodeMissesChangeOfExpectedVotes(t *testing.T) {
 // nodes, and node 1 is the tie breaker. The partition {1, 2, 6} has exactly half of the votes, and is quorate
 // because it contains node 1. That partition lowers the expected votes, after which nodes 2 and 6 are quorate on
 // their own. Node 1 then restarts and joins nodes 3 and 5. The partition {1, 3, 5} must not become quorate.
-func TestRestartedNodeCannotBreakTie(t *testing.T) {
+func TestRestartedTieBreakerCannotCreateSecondQuorum(t *testing.T) {
 	b, all := newTestCluster(), nodeIDs{1, 2, 3, 4, 5, 6}
 	cfg := Config{Votes: 1, ExpectedVotes: 6, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}
 	b.start(t, cfg, all...)
@@ -220,7 +220,7 @@ func TestAdministratorCanMakeRestartedNodesQuorate(t *testing.T) {
 // has made to the expected votes. While node 2 is down for the upgrade, node 1 lowers the expected votes to one.
 // Node 1 runs the older release, which does not record the change in a quorum [Rule]. Node 2 must nevertheless
 // accept the change when it rejoins.
-func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
+func TestUpgradedNodeAcceptsLoweredExpectedVotes(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}, 2)
 	c := b.cores[2]
@@ -242,7 +242,7 @@ func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
 // Older releases (such as 70c3bf3) count a node's votes if the node's [Info.Epoch] is at least [Info.Base]. Node 4
 // must therefore announce a Base that is higher than node 3's Epoch. Otherwise an older release on node 3 would
 // count node 3's vote in a ring with node 4.
-func TestOlderReleasesNoticeWhenVotingNodeIsReplaced(t *testing.T) {
+func TestOlderReleaseDetectsReplacementOfAVoter(t *testing.T) {
 	b := newTestCluster()
 	all, first, second := nodeIDs{1, 2, 3, 4}, nodeIDs{1, 2, 3}, nodeIDs{1, 2, 4}
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true}, all...)

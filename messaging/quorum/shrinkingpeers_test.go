@@ -97,7 +97,7 @@ func TestRollingChangeOfLastManStandingKeepsQuorum(t *testing.T) {
 	}
 }
 
-func TestCancelingWaitForAllRestoresQuorumAfterLastManStandingIsRemoved(t *testing.T) {
+func TestAdministratorCanRestoreQuorumWithoutLastManStanding(t *testing.T) {
 	b, majority := newTestCluster(), nodeIDs{1, 2}
 	b.startWithRecords(t, 3, true, 1, 2, 3)
 	b.installView(nodeIDs{1, 2, 3})
@@ -119,7 +119,7 @@ func TestCancelingWaitForAllRestoresQuorumAfterLastManStandingIsRemoved(t *testi
 // last_man_standing. The members of a ring must also agree on whether they are quorate. The
 // test randomly restarts nodes with or without the option, pauses nodes, splits the network,
 // and breaks rings before they have confirmed a quorum rule.
-func TestNoSplitBrainWhenOnlySomeNodesUseLastManStanding(t *testing.T) {
+func TestMixedLastManStandingSettingsAreSafe(t *testing.T) {
 	for seed := range uint64(3000) {
 		runMixedLastManStanding(t, seed)
 	}
@@ -174,7 +174,7 @@ func runMixedLastManStanding(t *testing.T, seed uint64) {
 // added a quorum device in the meantime. Node 4 is down during both changes, and then returns.
 // After a full restart, three of the four nodes must get quorum. In the control case, node 4
 // is never down.
-func TestWaitForAllEndsAfterQuorumDeviceReplacesLastManStanding(t *testing.T) {
+func TestImplicitWaitForAllEndsDespiteNewQuorumDevice(t *testing.T) {
 	for _, isNodeDown := range []bool{false, true} {
 		t.Run(fmt.Sprint("node down: ", isNodeDown), func(t *testing.T) {
 			b, all, majority := newTestCluster(), idsUpTo(4), idsUpTo(3)

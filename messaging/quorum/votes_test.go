@@ -12,7 +12,7 @@ import (
 // This test checks what happens if a member's announcement of its votes is missing after a ring change. That
 // member must count as having no votes. The test also omits the announcement of the local node. The local node
 // must not forget its own votes in that case, because it has to announce them to the next ring.
-func TestMemberThatDoesNotAnnounceItsVotesCountsAsZero(t *testing.T) {
+func TestMissingVoteAnnouncementCountsAsZero(t *testing.T) {
 	ids := []messaging.NodeID{1, 2}
 	c, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3})
 	if err != nil {

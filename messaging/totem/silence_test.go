@@ -15,7 +15,7 @@ import (
 // restored Core must exclude it at the same time as the original Core. Before the state is
 // saved, node 3 is declared dead, which restarts the consensus timeout. The control case omits
 // that step.
-func TestRestoredStateExcludesUnresponsiveNodeAtSameTime(t *testing.T) {
+func TestSerializedStateIncludesHowLongNodesWereSilent(t *testing.T) {
 	for name, hasSecondRound := range map[string]bool{"control": false, "second round": true} {
 		t.Run(name, func(t *testing.T) {
 			original, err := New(DefaultConfig(1, 3))

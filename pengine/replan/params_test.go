@@ -17,7 +17,7 @@ import (
 // of the resource's prerequisites. That list can change when a constraint on another resource
 // is edited. If the actions counted as different, the new plan could not take over the running
 // action, and all related resources would have to wait for it.
-func TestActionsMatchEvenIfPrerequisiteListsDiffer(t *testing.T) {
+func TestActionComparisonIgnoresPrerequisiteLists(t *testing.T) {
 	start := func(name, value string) *graph.Action {
 		return &graph.Action{Operation: "start", Attributes: []graph.Attr{{Name: name, Value: value}}}
 	}
@@ -32,7 +32,7 @@ func TestActionsMatchEvenIfPrerequisiteListsDiffer(t *testing.T) {
 // start is still running. The resource can be deleted from the configuration before its node
 // has written a history entry for the start. The pending entry that [Ledger.Show] adds is then
 // the only record of the prerequisites.
-func TestPendingStartEntryRecordsPrerequisites(t *testing.T) {
+func TestPrerequisitesAreRecordedForPendingStart(t *testing.T) {
 	cib, err := document.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes>
 <resources/></configuration><status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`))
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestConnectingToRemoteNodeDoesNotCountAsNodeLoad(t *testing.T) {
+func TestRemoteConnectionDoesNotCountAsNodeLoad(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p
 location fence f n2 100
@@ -74,7 +74,7 @@ xml status <node_state id="far" uname="far" remote_node="true" kind="remote" `
 // The node is already marked as absent, but the connection's history does not show the stop
 // yet. The scheduler assumes that an absent node runs nothing, so it would lose track of a
 // resource that migrated there.
-func TestResourceDoesNotMoveToRemoteNodeWhoseConnectionIsStopping(t *testing.T) {
+func TestResourceAvoidsRemoteNodeThatIsDisconnecting(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p meta.allow-migrate=true
 location connection far n1 100

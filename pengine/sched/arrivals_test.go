@@ -54,7 +54,7 @@ func TestMigrationWaitsForTargetGuestToRestart(t *testing.T) {
 	}
 }
 
-func TestStartOnGuestWaitsForGuestToRestart(t *testing.T) {
+func TestResourceWaitsForItsGuestToRestart(t *testing.T) {
 	const prerequisite = "primitive db\norder o-db db m\nlocation l-db db n1 INFINITY\nran n2 db start\nran g db monitor rc=7\n"
 	w := scheduleOnTwoNodes(t, "", migratableGuest+guestRestarts["in place"]+migrantPrefersGuest+prerequisite)
 	w.checkAbsent(t, "m_migrate")
@@ -96,7 +96,7 @@ func TestHalfMigratedResourceIsNotMultiplyActive(t *testing.T) {
 // This test checks that the final stop of a migrated remote connection does not affect the resources on the remote
 // node. The connection "far" has migrated from n1 to n2, but its cleanup stop on n1 has not run yet. Resource "a"
 // must still migrate away from the remote node, and resource "b" must keep running there.
-func TestCleanupStopOfMigratedConnectionDoesNotAffectRemoteResources(t *testing.T) {
+func TestConnectionMigrationDoesNotDisturbRemoteResources(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.allow-migrate=true\nlocation l-far far n2 100\n"+
 		strings.Replace(runningRemote, `<lrm id="far"/>`, "", 1)+takenOver+remoteWork["migrate away"]+`
 primitive b

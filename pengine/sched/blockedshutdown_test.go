@@ -15,7 +15,7 @@ import (
 // The resource is also active on a second node, and the test tries two multiple-active
 // policies. The shutdown has to wait because the controllers assume that a cleanly shut down
 // node runs no managed resources.
-func TestShutdownWaitsForBlockedResourceThatIsActiveOnTwoNodes(t *testing.T) {
+func TestBlockedMultiplyActiveResourceDelaysShutdown(t *testing.T) {
 	for _, policy := range []string{"stop_start", "stop_unexpected"} {
 		t.Run(policy, func(t *testing.T) {
 			root, err := terse.CIB("option dc-version=2.1.5-quorate have-watchdog=true\nnode n1 transient.shutdown=1000\nnode n2\n" +

@@ -62,7 +62,7 @@ func TestCloneMinHoldsWhileDependentCannotStop(t *testing.T) {
 	}
 }
 
-func TestInstanceCanStopDespiteBlockedDependentIfCloneMinIsStillMet(t *testing.T) {
+func TestBlockedDependentAllowsStopOfSurplusInstance(t *testing.T) {
 	root := settledStack(t, "node n3\nclone a meta.clone-min=2\n  primitive ap\n"+
 		"primitive b "+blocksOnFailedStop+"\nlocation l b n1 10\norder o a b")
 	banFrom(root, "a", "n2")
@@ -71,7 +71,7 @@ func TestInstanceCanStopDespiteBlockedDependentIfCloneMinIsStillMet(t *testing.T
 	}
 }
 
-func TestBlockedRestartCausesNoRestartLoop(t *testing.T) {
+func TestBlockedDependentCausesNoRestartLoop(t *testing.T) {
 	dependents := kindsOf("b", "")
 	for _, meta := range []string{"", " meta.interleave=true"} {
 		dependents["promoted"+meta] = "clone b meta.promotable=true" + meta + "\n  primitive db\n"

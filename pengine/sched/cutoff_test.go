@@ -42,7 +42,7 @@ func TestResourceDoesNotMigrateFromNodeThatNeedsUnfencing(t *testing.T) {
 // This test checks that an instance of an anonymous clone does not migrate to a node on which
 // another instance is about to stop. The agent cannot tell anonymous instances apart, so that
 // stop could end the instance that has just arrived.
-func TestInstanceDoesNotMigrateToNodeWhereAnotherInstanceIsStopping(t *testing.T) {
+func TestInstanceDoesNotMigrateOntoAStoppingInstance(t *testing.T) {
 	root := settledStack(t, "clone vms meta.clone-max=2\n  primitive vm meta.allow-migrate=true\n")
 	document.Set(root.FindElement("//nvpair[@name='clone-max']"), "value", "1")
 	putInStandby(root)

@@ -35,7 +35,7 @@ ran n2 p start
 	})
 }
 
-func TestDependentKeepsRunningIfBundleIsOnDisconnectedRemoteNode(t *testing.T) {
+func TestDependentOfDisconnectedBundleKeepsRunning(t *testing.T) {
 	text := "primitive far ocf:pacemaker:remote meta.maintenance=true\n" + webBundle + `primitive app
 location away app far -INFINITY resource-discovery=never
 order o web app

@@ -46,7 +46,7 @@ func withGuestPrerequisite(ending, prerequisite string) string {
 
 // This test checks that a dependent does not start if its unmanaged prerequisite runs on a guest node that stops.
 // The prerequisite stops together with the guest, and the cluster never starts an unmanaged resource.
-func TestDependentIsBlockedIfGuestOfUnmanagedPrerequisiteStops(t *testing.T) {
+func TestDependentIsBlockedWhenUnmanagedPrerequisiteLosesGuest(t *testing.T) {
 	const probed = "primitive p\nran n1 p monitor rc=7\nran n2 p monitor rc=7\n"
 	dependents := map[string]string{
 		"stopped":           probed + "ran g p monitor rc=7\norder o a p",

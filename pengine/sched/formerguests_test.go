@@ -37,7 +37,7 @@ func TestResourcesLeaveRemoteNodeThatBecomesGuestNode(t *testing.T) {
 	scheduleOnTwoNodes(t, "", remote+reassignedName).checkOrder(t, "p_stop_0@g", "p_start_0@n2")
 }
 
-func TestGuestUsesNewContainerOnlyAfterOldContainerIsIdle(t *testing.T) {
+func TestGuestSwitchesContainersAfterTheOldOneStops(t *testing.T) {
 	text := strings.Replace(runningGuest, `in_ccm="true"`, `in_ccm="false"`, 1) + reassignedName +
 		"ran g p stop\nran n1 g stop\nlocation lv vm2 n2 100\n"
 	scheduleOnTwoNodes(t, "", text).checkAbsent(t, "g_start")
@@ -64,7 +64,7 @@ ran g p start
 	w.checkAbsent(t, "vm_stop")
 }
 
-func TestContainerOfPostponedGuestDoesNotStartOnRemoteNode(t *testing.T) {
+func TestReplacementContainerWaitsEvenOnRemoteNode(t *testing.T) {
 	const far = "primitive far ocf:pacemaker:remote\nlocation lv vm2 far 100\n" + runningRemote
 	scheduleOnTwoNodes(t, "", runningGuest+reassignedName+far).checkAbsent(t, "vm2_start_0@far")
 }

@@ -17,7 +17,7 @@ import (
 // This test checks that resources that are deleted from the configuration stop in the same
 // order as resources that are merely disabled. Each test case uses a different kind of order
 // constraint. The subtest "stopped" disables the resources and serves as the control.
-func TestDeletedResourcesStopInOrderForEveryKindOfConstraint(t *testing.T) {
+func TestDeletedResourcesHonorEveryKindOfOrdering(t *testing.T) {
 	const (
 		pair     = "primitive a\nprimitive b\n"
 		apart    = "ran n1 a start\nran n2 b start\n"
@@ -112,7 +112,7 @@ func TestDeletedClonedGroupHasNoRedundantOrders(t *testing.T) {
 // resources. Resource "b" once migrated while it was ordered after "a", and the migration's
 // history entry recorded that order. The constraint was then reversed, and both resources were
 // restarted. The scheduler must use the order that the newer start entries have recorded.
-func TestOldMigrationDoesNotChangeStopOrderOfDeletedResources(t *testing.T) {
+func TestDeletedResourcesIgnoreOrderingFromPastMigration(t *testing.T) {
 	const (
 		first     = "ran n1 a start\n"
 		migration = "ran n2 b migrate_from migrate_source=n1 migrate_target=n2\n"

@@ -122,7 +122,7 @@ func TestRecoveryOfGuestIsNotDelayedByDependents(t *testing.T) {
 // g is down. If "base" could be running on g too, its dependent "app" would instead have to
 // stop before g. The scheduler must rule that out, because "base" is known to run on another
 // node.
-func TestPrerequisiteWaitsForDisconnectedGuestThatMayRunDependent(t *testing.T) {
+func TestPrerequisiteWaitsForDisconnectedGuestToStop(t *testing.T) {
 	text := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="base app p"`, 1) +
 		stoppingBase + appOnN2 + "primitive p\norder o1 base app\norder o2 app p"
 	scheduleOnTwoNodes(t, "attr.standby=true", text).checkOrder(t, "vm_stop_0@n1", "app_stop_0@n2")

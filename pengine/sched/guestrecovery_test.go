@@ -30,7 +30,7 @@ defaults resource-stickiness=100
 // This test checks that a lost guest node is fenced only by stopping its container, even if the guest hosts a
 // bundle replica. The graph must not ask a fence device to fence the guest. No device can fence a guest node, so
 // that request would fail forever.
-func TestGuestIsFencedOnlyByStoppingContainer(t *testing.T) {
+func TestGuestFencingUsesNoFenceDevice(t *testing.T) {
 	text := "primitive vm meta.remote-node=g\n" + webBundle + runningGuest + replicaOn("0", "g", "n1")
 	for name, c := range map[string]struct{ text, want, other string }{
 		"stonith-action=off": {"option stonith-action=off", "stonith-g-reboot@g", "stonith-g-off"},
@@ -85,7 +85,7 @@ ran far app start`)
 	w.checkOrder(t, "stonith-g-reboot@g", "inner_start_0@n2")
 }
 
-func TestNoReplicaIsPromotedWhilePromotedReplicaCannotBeFenced(t *testing.T) {
+func TestUnfenceablePromotedReplicaBlocksPromotion(t *testing.T) {
 	const (
 		failed      = "ran n1 web-podman-1 monitor interval=60s rc=1\n"
 		unreachable = "ran n1 web-1 monitor interval=30s rc=1\n"

@@ -21,7 +21,7 @@ location inside svc g INFINITY
 order o1 mid svc
 ` + runningGuest + "ran n2 mid start\nran g svc start\n"
 
-func TestSchedulerWarnsIfResourceIsOrderedBetweenVMAndItsGuestResource(t *testing.T) {
+func TestWarningAboutOrderingBetweenVMAndGuestResource(t *testing.T) {
 	for order, want := range map[string]bool{
 		"":                                  false,
 		"order o2 vm mid":                   true,
@@ -48,7 +48,7 @@ func TestSchedulerWarnsIfResourceIsOrderedBetweenVMAndItsGuestResource(t *testin
 // then mid". The resource vm is a guest node's container, and a resource in the guest depends
 // on mid. With the suggested symmetrical=false, mid must not stop until the failed guest has
 // been fenced.
-func TestAsymmetricalOrderKeepsPrerequisiteUntilGuestIsFenced(t *testing.T) {
+func TestAsymmetricalOrderingWaitsForGuestFencing(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", serviceNeedsOutside+`order o2 vm mid symmetrical=false
 ran n1 g monitor interval=30s rc=1 type=remote container=vm`)
 	w.checkOrder(t, "vm_stop_0@n1", "stonith-g-reboot@g")

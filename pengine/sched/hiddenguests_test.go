@@ -92,7 +92,7 @@ func TestUnreachableReplicaBlocksPromotion(t *testing.T) {
 	})
 }
 
-func TestPrerequisiteOfUnprobedResourceRunsUntilGuestIsDown(t *testing.T) {
+func TestUnprobedDependentInGuestKeepsPrerequisiteRunning(t *testing.T) {
 	const (
 		config   = stoppingBase + "primitive p\norder o base p\nprimitive vm meta.remote-node=g"
 		disabled = " meta.target-role=Stopped\n"

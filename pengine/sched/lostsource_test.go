@@ -12,7 +12,7 @@ import (
 // This test checks that a resource keeps running on n2 after migrating there from n1, even if n1 is lost during
 // the final stop of the migration. The resource must restart only if the history shows that it might have become
 // active on n1 again.
-func TestMigratedResourceKeepsRunningIfSourceIsLostDuringCleanupStop(t *testing.T) {
+func TestMigratedResourceSurvivesLossOfTheSource(t *testing.T) {
 	const (
 		history = `option dc-version=2.1.5-quorate stonith-enabled=true
 node n1 lost

@@ -12,7 +12,7 @@ import (
 
 // This test checks that two remote nodes can connect after a cold start if each has its own prerequisite. Both
 // prerequisites are banned from both remote nodes, as the documentation recommends.
-func TestTwoRemoteNodesWithSeparatePrerequisitesConnectAfterColdStart(t *testing.T) {
+func TestRemoteNodesWithPrerequisitesConnectAfterColdStart(t *testing.T) {
 	const text = `xml nodes <node id="far1" uname="far1" type="remote"/>
 xml nodes <node id="far2" uname="far2" type="remote"/>
 primitive f class=stonith type=fence_xvm

@@ -109,7 +109,7 @@ func TestPendingNodeDoesNotDelayFailoverOfPromotedRole(t *testing.T) {
 	}
 }
 
-func TestStartOrderedAfterBlockedStopDoesNotRun(t *testing.T) {
+func TestBlockedStopPreventsDependentStart(t *testing.T) {
 	for aKind, a := range kindsOf("a", blocksOnFailedStop) {
 		for bKind, b := range kindsOf("b", "meta.target-role=Stopped") {
 			if aKind == "bundle" || bKind == "bundle" {
@@ -137,7 +137,7 @@ func TestStartOrderedAfterBlockedStopDoesNotRun(t *testing.T) {
 	}
 }
 
-func TestPromotionOrderedAfterBlockedDemotionDoesNotRun(t *testing.T) {
+func TestBlockedDemotionPreventsDependentPromotion(t *testing.T) {
 	root := settledStack(t, `clone a meta.promotable=true
   primitive drbd op.demote=0,on-fail=block
 clone b meta.promotable=true meta.target-role=Unpromoted
@@ -151,7 +151,7 @@ order o a b first-action=demote then-action=promote`)
 // This test checks that the Promoted role does not move while a dependent of that role might be running on the
 // pending node n3. The demotion must wait for the dependent, and no other instance may be promoted in the
 // meantime.
-func TestDependentOnPendingNodeBlocksRoleChange(t *testing.T) {
+func TestPromotedRoleStaysWhileDependentNodeIsPending(t *testing.T) {
 	for name, cutOff := range map[string]func(*etree.Element, string){"pending": awaitController, "unprobed": awaitFirstJoin} {
 		t.Run(name, func(t *testing.T) {
 			root := settledStack(t, "node n3\n"+promotableDB+

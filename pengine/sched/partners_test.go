@@ -34,7 +34,7 @@ node n2 transient.master-bp=5 transient.master-bq=5 transient.master-ap=5
 	return steps
 }
 
-func TestSchedulerAvoidsInterleavedInstanceWithoutPrerequisite(t *testing.T) {
+func TestInterleavedInstanceIsPlacedWithItsPrerequisite(t *testing.T) {
 	const clone = "clone b meta.interleave=true meta.promotable=true\n"
 	for name, c := range map[string]struct{ config, want, unwanted string }{
 		"promotion":          {clone + "  primitive bp\n", "promote bp on n2", "start bp on n1"},

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestBanOfPromotedRoleAppliesToHostsOfBundle(t *testing.T) {
+func TestPromotionBanAppliesToBundleHosts(t *testing.T) {
 	for name, c := range map[string]struct {
 		operation string // the operator in the rule's expression; empty for a constraint without a rule
 		attribute string
@@ -41,7 +41,7 @@ func TestBanOfPromotedRoleAppliesToHostsOfBundle(t *testing.T) {
 	}
 }
 
-func TestConstraintsOnHostsDecideWhichReplicaIsPromoted(t *testing.T) {
+func TestHostConstraintsSelectThePromotedReplica(t *testing.T) {
 	for _, score := range []string{"-INFINITY", "INFINITY"} {
 		moves := 0
 		for _, host := range []string{"n1", "n2"} {

@@ -154,7 +154,7 @@ ran n1 vm stop op-sequence=2 last-rc-change=1799999991
 
 // This test checks that the resource "a" keeps running while its dependent b might still be active. The dependent
 // has failed to stop on n2, which is lost and cannot be fenced.
-func TestDependentOnLostNodeKeepsPrerequisiteRunning(t *testing.T) {
+func TestPrerequisiteKeepsRunningForDependentOnLostNode(t *testing.T) {
 	root, err := terse.CIB(`option dc-version=2.1.5-quorate
 quorum 0
 node n1

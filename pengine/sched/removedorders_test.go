@@ -109,7 +109,7 @@ func TestRemovedResourcesStopInTheirFormerOrder(t *testing.T) {
 // This test checks that a stop records the orderings that involve removed resources, just as
 // the start did. The history entry of the pending stop replaces the entry of the start, and a
 // later plan must still be able to find those orderings.
-func TestStopEntryPreservesOrdersOfRemovedResources(t *testing.T) {
+func TestStopOperationRecordsOrderingsOfRemovedResources(t *testing.T) {
 	const history = "ran n1 a start\nran n1 b monitor rc=7\nran n2 b start\nran n2 a monitor rc=7\n"
 	for _, kept := range []string{"", "primitive a\n", "primitive b meta.target-role=Stopped\n"} {
 		g := planWithPrerequisites(t, kept+history, map[string]string{"b": "stop/a/stop"}, nil)
@@ -122,7 +122,7 @@ func TestStopEntryPreservesOrdersOfRemovedResources(t *testing.T) {
 // This test checks that the scheduler ignores prerequisites that were recorded by an earlier
 // operation. When a history entry is overwritten, attributes that the new operation does not
 // set are left in place. The entry can therefore still hold the old operation's prerequisites.
-func TestPrerequisitesRecordedByEarlierOperationAreIgnored(t *testing.T) {
+func TestStalePrerequisitesInHistoryAreIgnored(t *testing.T) {
 	overwrite := func(op *etree.Element) {
 		document.Set(op, "transition-key", "9"+document.Get(op, "transition-key"))
 	}

@@ -55,7 +55,7 @@ location l5 c n1 100 role=Promoted
 	}
 }
 
-func TestDeletedRemoteNodeIsFencedOnlyIfMarkedInUse(t *testing.T) {
+func TestDeletedRemoteNodeIsFencedOnlyIfUsed(t *testing.T) {
 	const service = "primitive p\nlocation home p n1 100\n"
 	scheduleOnTwoNodes(t, "", service+entryOfFarWith("other")).checkOrder(t, fencingOfFar, "p_start_0@n1")
 	scheduleOnTwoNodes(t, "", service+entryOfFar).checkAbsent(t, "stonith-far")
@@ -82,7 +82,7 @@ location l4 far n1 100
 	}
 }
 
-func TestStartWaitsForRemoteNodeIfBanDependsOnAttribute(t *testing.T) {
+func TestAttributeBasedBanDoesNotSkipRemoteProbe(t *testing.T) {
 	config := func(expression string) string {
 		return entryOfFar + `primitive far ocf:pacemaker:remote
 primitive p
@@ -147,7 +147,7 @@ xml constraints <rsc_order id="o"><resource_set id="s1" action="promote" require
 	}
 }
 
-func TestOptionalOrderDoesNotSkipProbeOnRemoteNode(t *testing.T) {
+func TestOptionalOrderingDoesNotSkipRemoteProbe(t *testing.T) {
 	const config = entryOfFar + `primitive far ocf:pacemaker:remote
 primitive link
 location l1 link far -INFINITY

@@ -49,7 +49,7 @@ func TestTicketRevocationFencesNodeOfPossiblyPromotedInstance(t *testing.T) {
 // This test checks that a partition without quorum stops a resource whose ticket has been
 // revoked. The stop must not wait for a dependent that may be running on a lost node, whether
 // that dependent is a primitive, a group or a clone.
-func TestRevokedTicketStopsResourceWithoutQuorumDespiteLostDependent(t *testing.T) {
+func TestRevokedTicketStopsResourceInInquoratePartition(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control":   "clone b\n  primitive bp\n",
 		"primitive": "primitive b\nlocation lb b n3 100\n",

@@ -262,7 +262,7 @@ func sweepTicketsAndQuorum(t *testing.T, seed uint64) (text string, w *sweepWorl
 // and runs the actions of each transition in a random order that the graph allows. It does not
 // require every graph to complete, because a few graphs contain monitors and pseudo actions
 // that wait for a blocked action.
-func TestResourcesStopInOrderAfterLossOfTicketAndQuorum(t *testing.T) {
+func TestOrderingHoldsAfterTicketAndQuorumLoss(t *testing.T) {
 	for seed := uint64(550); seed < 850; seed++ {
 		if text, w := sweepTicketsAndQuorum(t, seed); len(w.problems) > 0 {
 			t.Errorf("seed %d: %q\n%s%s\n%q", seed, w.problems, text, strings.Join(w.log, "; "), w.warnings)

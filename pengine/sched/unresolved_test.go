@@ -26,7 +26,7 @@ func TestBlockedRemoteConnectionDelaysPromotion(t *testing.T) {
 	scheduleOnTwoNodes(t, "lost", text).checkAbsent(t, "p_promote")
 }
 
-func TestUnreachableNodeBlocksUnprobedResource(t *testing.T) {
+func TestUnprobedResourceWaitsForUnreachableNode(t *testing.T) {
 	for name, c := range map[string]struct{ n1, text string }{
 		"the connection cannot start": {"lost", blockedConnection + runningRemote},
 		"the status section is lost":  {"", blockedConnection + knownRemote},

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func TestUnpackCreatesGuestNodesWhenSkippingStatus(t *testing.T) {
+func TestGuestNodesAreCreatedWithoutReadingStatus(t *testing.T) {
 	root, err := terse.CIB("node n1\nprimitive vm meta.remote-node=guest1\n")
 	if err != nil {
 		t.Fatal(err)

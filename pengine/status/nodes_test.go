@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestConnectionFromTemplateDefinesRemoteNode(t *testing.T) {
+func TestRemoteNodeCanBeDefinedByTemplate(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><resources>
 		<template id="connection" class="ocf" provider="pacemaker" type="remote"/>
 		<primitive id="edge" template="connection"/>

@@ -20,7 +20,7 @@ const recheckCIB = `<cib have-quorum="1"><configuration><crm_config/><nodes><nod
 <lrm_resource id="r" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="r_last_failure_0" operation="start" operation_key="r_start_0" call-id="1" rc-code="1" op-status="0" interval="0" transition-key="1:1:0:x" transition-magic="0:1;1:1:0:x"/></lrm_resource>
 </lrm_resources></lrm></node_state></status></cib>`
 
-func TestDateRuleOfFailedResourceSetsRecheckTime(t *testing.T) {
+func TestRecheckTimeIncludesRulesOfFailedResources(t *testing.T) {
 	root, err := document.Parse([]byte(recheckCIB))
 	if err != nil {
 		t.Fatal(err)

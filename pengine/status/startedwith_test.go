@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestReconstructedStartKeepsEmptyListOfRestartParameters(t *testing.T) {
+func TestEmptyRestartParameterListIsPreserved(t *testing.T) {
 	promotion := document.New("lrm_rsc_op", "operation", "promote", StartedPrefix+"operation", "start",
 		StartedPrefix+"op-force-restart", "", StartedPrefix+"op-restart-digest", "digest")
 	if got := restartParams(StartedWith(promotion), map[string]string{"size": "1"}); len(got) > 0 {

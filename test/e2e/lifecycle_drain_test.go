@@ -14,7 +14,7 @@ import (
 // This test checks that the members of a group stop in the right order at poweroff. An administrator stops the cluster
 // stack, so the node begins to stop its resources. While the group is stopping, the administrator asks systemd to start
 // or restart the stack, and then powers the node off.
-func TestPoweroffAfterRestartDuringDrainKeepsOrder(t *testing.T) {
+func TestGroupStopsInOrderAtPoweroffDespiteRestartRequest(t *testing.T) {
 	t.Parallel()
 	const (
 		base = idleService + "ExecStop=/bin/sh -c 'echo base >>/run/lab/events'\n"

@@ -132,7 +132,7 @@ func TestDaemonsAreNotKilledWhileResourcesStopSlowly(t *testing.T) {
 // This test checks that "systemctl restart corosync" stops a node's resources cleanly, even if pacemaker.service is in
 // the failed state. The unit gets into that state when a daemon fails on its first attempt to start. Systemd then
 // restarts the daemon and the node works, but the state of the unit does not change.
-func TestRestartOfCorosyncDrainsNodeAfterFailedStartOfDaemon(t *testing.T) {
+func TestCorosyncRestartIsCleanAfterEarlierDaemonFailure(t *testing.T) {
 	const failOnce = "[Service]\nExecStartPre=+/bin/sh -c '! rm /run/fail-once'\n"
 	for _, tc := range []struct{ name, fault, units string }{
 		{"control", "true", "corosync"},
@@ -158,7 +158,7 @@ func TestRestartOfCorosyncDrainsNodeAfterFailedStartOfDaemon(t *testing.T) {
 // This test checks that "systemctl restart corosync" stops a node's resources cleanly, even if corosync.service and
 // pacemaker.service are down. The node is first started with a mistake in corosync.conf. Once the file is corrected,
 // the node joins the cluster by itself, but those two units stay down.
-func TestRestartOfCorosyncDrainsNodeAfterCorrectedConfiguration(t *testing.T) {
+func TestCorosyncRestartIsCleanAfterConfigurationFix(t *testing.T) {
 	c := clusterWithSlowService(t)
 	n := c.otherNode(c.dc())
 	c.stop(n)

@@ -31,7 +31,7 @@ func (c *cluster) expectMountOutlastedService() {
 
 // This test checks that a Filesystem resource stays mounted during a poweroff until the next group member, a service,
 // has stopped. The mount has the option _netdev, so systemd treats it like an NFS, CIFS or iSCSI mount.
-func TestPoweroffKeepsNetworkFilesystemUnderItsService(t *testing.T) {
+func TestServiceStopsBeforeItsNetworkMountAtPoweroff(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, options, command string }{
 		{"control with local mount", "rw", "poweroff"},
@@ -49,9 +49,9 @@ func TestPoweroffKeepsNetworkFilesystemUnderItsService(t *testing.T) {
 	}
 }
 
-// This test is like TestPoweroffKeepsNetworkFilesystemUnderItsService, but powers off a remote node. The file system
+// This test is like TestServiceStopsBeforeItsNetworkMountAtPoweroff, but powers off a remote node. The file system
 // must stay mounted until the service that uses it has stopped.
-func TestPoweroffOfRemoteNodeKeepsNetworkFilesystem(t *testing.T) {
+func TestRemoteServiceStopsBeforeItsNetworkMountAtPoweroff(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, options string }{{"control", "rw"}, {"network mount", "_netdev"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -80,7 +80,7 @@ esac
 // This test checks that a shutdown causes no fencing if a service's unit is tied to a mount with PartOf or BindsTo. A
 // Filesystem resource manages the mount, and a resource agent stops the service. The resource group and the systemd
 // units both order the service after the mount.
-func TestShutdownWithServiceTiedToMountCausesNoFencing(t *testing.T) {
+func TestServiceBoundToAMountShutsDownWithoutFencing(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, tie, agent, command string }{
 		{"control with BindsTo", "BindsTo", "ocf:test:unit", "stop pacemaker"},
@@ -116,7 +116,7 @@ func TestShutdownWithServiceTiedToMountCausesNoFencing(t *testing.T) {
 // service is ordered before another unit, so systemd wants to stop that other unit first. However, the cluster keeps
 // the other unit active until the agent has finished. A real example is the agent for NFS servers. It stops
 // rpc-statd.service, which is ordered before all network mounts.
-func TestPoweroffLetsAgentStopServiceOrderedBeforeResource(t *testing.T) {
+func TestAgentCanStopAHelperServiceAtPoweroff(t *testing.T) {
 	t.Parallel()
 	const storageTarget = "Wants=remote-fs-pre.target\nBefore=remote-fs-pre.target\n"
 	for _, tc := range []struct{ name, order, first, command string }{
@@ -141,7 +141,7 @@ func TestPoweroffLetsAgentStopServiceOrderedBeforeResource(t *testing.T) {
 
 // This test checks the order of a poweroff when a network file system depends on a storage service, such as an iSCSI
 // initiator. The storage service must keep running until the cluster has unmounted the file system.
-func TestPoweroffKeepsStorageServiceUnderItsFilesystem(t *testing.T) {
+func TestFilesystemUnmountsBeforeStorageStopsAtPoweroff(t *testing.T) {
 	t.Parallel()
 	c := clusterWithUnits(t, map[string]string{
 		"storage.service": "[Unit]\nWants=remote-fs-pre.target\nBefore=remote-fs-pre.target\n" + idleService +

@@ -102,7 +102,7 @@ func TestSafeModeFailsOverWithQuorumFile(t *testing.T) {
 	lab.For(t, 15*time.Second, "neither partition starts the service", p.notHeld(addressThing))
 }
 
-func TestSafeModeFailsOverWithTieBreakerAndPingNode(t *testing.T) {
+func TestSafeModeFailoverWithTieBreakerAndPing(t *testing.T) {
 	p := newSafePair(t, "true", "auto_tie_breaker: 1", "auto_tie_breaker_node: 1")
 	one, two, router := p.Node(1), p.Node(2), p.Node(3)
 	page, err := os.ReadFile("../../docs/operations/two-nodes.md")

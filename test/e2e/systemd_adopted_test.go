@@ -12,7 +12,7 @@ import (
 // it is configured as a resource, so a probe finds it. The service later starts the worker,
 // which holds the floating IP address and has BindsTo= on the service. The service then
 // crashes before its next monitor. In the control case, the cluster starts the service.
-func TestFailedStopOfWorkerIsNoticedIfServiceWasStartedByHand(t *testing.T) {
+func TestWorkerStopFailureIsDetectedForManuallyStartedService(t *testing.T) {
 	for _, title := range []string{"control", "adopted"} {
 		t.Run(title, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -39,7 +39,7 @@ func TestFailedStopOfWorkerIsNoticedIfServiceWasStartedByHand(t *testing.T) {
 // the mount. In maintenance mode, an administrator deletes the Filesystem resource, and adds a mount unit that is tied
 // to the service with PartOf=. The mount's unit file is later removed, and the service moves. In the control case, the
 // mount was never a resource.
-func TestMountStopsWithServiceEvenIfItWasFilesystemResource(t *testing.T) {
+func TestFormerFilesystemResourceStopsWithItsService(t *testing.T) {
 	const mountFile = "/etc/systemd/system/srv-data.mount"
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {

@@ -47,7 +47,7 @@ func (c *cluster) checkUnitRunsOnlyOnNode2(unit string) {
 // This test stops a service whose daemon has already exited. The cluster must also stop any unit that is tied to the
 // service with PartOf=, even if that unit is not an active service. In one case, the tied unit is a timer. In the other
 // case, it is a long-running oneshot job, which systemd shows as "activating" while it runs.
-func TestTimersAndJobsOfServiceStopAfterItsDaemonExits(t *testing.T) {
+func TestTimersAndJobsStopWithTheirService(t *testing.T) {
 	for part, text := range map[string]string{
 		"job.timer":    "[Timer]\nOnActiveSec=1\nOnUnitActiveSec=1\nAccuracySec=100ms\n",
 		"long.service": "[Service]\nType=oneshot\nExecStart=/bin/sleep infinity\n",
@@ -116,7 +116,7 @@ func TestLaterCommandDoesNotHideFailedStopCommand(t *testing.T) {
 
 // This test ties several units to a service with PartOf=. Those units must stop in the order given by their After=
 // settings. This must hold even if the service's unit file has become invalid and its daemon has exited.
-func TestWorkersStopInOrderIfServiceUnitFileIsInvalid(t *testing.T) {
+func TestWorkersStopInOrderDespiteInvalidUnitFile(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", invalidateApp + crashApp},
 		{"clean exit", invalidateApp + quitApp},

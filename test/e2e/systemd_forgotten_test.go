@@ -70,7 +70,7 @@ func TestRepeatedStopWaitsForMainProcess(t *testing.T) {
 // This test checks that the cluster does not start a second copy of a service after the alias of its systemd unit
 // is removed. The resource refers to the unit by that alias, just as systemd:bind9 refers to named.service. The
 // test runs "systemctl disable", which removes the alias but leaves the service running.
-func TestRemovingUnitAliasDoesNotDuplicateService(t *testing.T) {
+func TestRemovingAUnitAliasDoesNotDuplicateService(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "vip"}, {"alias", "address"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -150,7 +150,7 @@ func TestProbeDetectsPendingRestartBySystemd(t *testing.T) {
 // This test checks that a systemd target does not move to another node while one of its file systems is still
 // mounted. The mount unit is tied to the target with PartOf=, and the file system is busy when the cluster stops
 // the target.
-func TestBusyMountBlocksMoveOfSystemdTarget(t *testing.T) {
+func TestBusyMountPreventsSystemdTargetFromMoving(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "srv-data.mount"}, {"target", "app.target"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

@@ -51,7 +51,7 @@ func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]
 // This test checks that the stop of a service fails if a mount that is tied to the service
 // with PartOf= is busy. This must hold even if the mount used to be a separate systemd
 // resource.
-func TestStopFailsIfBusyMountUsedToBeSeparateResource(t *testing.T) {
+func TestBusyFormerMountResourceMakesStopFail(t *testing.T) {
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {
 			c := handOverToApp(t, "srv-data.mount", title != "control", map[string]string{
@@ -89,7 +89,7 @@ func TestFailedStopOfDeletedSystemdResourceIsNoticed(t *testing.T) {
 // "old", and ties its unit to the resource r0 with PartOf=. The cases vary the circumstances
 // of the deletion. For example, the unit is first stopped by hand, or the resource's ID is
 // reused.
-func TestFailedStopOfFormerResourceIsNoticedAfterHandover(t *testing.T) {
+func TestStopFailureOfFormerResourceIsDetected(t *testing.T) {
 	const (
 		remove  = "crm -F configure delete old; crm_resource --refresh"
 		byHand  = "systemctl stop worker; crm_resource --refresh; crm_resource --wait; " + remove
@@ -137,7 +137,7 @@ func TestFailedStopOfFormerResourceIsNoticedAfterHandover(t *testing.T) {
 // This test checks that a probe does not report a crashed service as stopped while a worker
 // unit is still running. The worker is tied to the service with PartOf=. It used to be a
 // separate resource, which an administrator stopped by hand and then deleted.
-func TestProbeFindsRunningWorkerThatUsedToBeResource(t *testing.T) {
+func TestProbeFindsWorkerThatWasOnceAResource(t *testing.T) {
 	worker := addressUnit("oneshot", deleteAddressCommand)
 	c := startAppOnNode1(t, "2s", map[string]string{
 		"app.service":    idleService,

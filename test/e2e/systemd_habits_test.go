@@ -148,7 +148,7 @@ var lateUnitRuns = []string{"early", "late", "late", "late", "late"}
 
 // This test checks that a mount resource stops without fencing at poweroff, even if a second resource has a unit
 // with After=multi-user.target. That setting orders the unit after the cluster's own units.
-func TestLateStartingUnitDoesNotBlockUnmountAtPoweroff(t *testing.T) {
+func TestUnitAfterMultiUserTargetDoesNotBlockUnmount(t *testing.T) {
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
 			files := maps.Clone(orderedStopUnits)
@@ -163,7 +163,7 @@ func TestLateStartingUnitDoesNotBlockUnmountAtPoweroff(t *testing.T) {
 
 // This test checks that resources stop in the configured order at poweroff, even if an unrelated resource has a
 // unit with After=multi-user.target. That setting orders the unit after the cluster's own units.
-func TestLateStartingUnitDoesNotChangeStopOrder(t *testing.T) {
+func TestUnitAfterMultiUserTargetPreservesStopOrder(t *testing.T) {
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
 			c := clusterWithUnits(t, orderedStopUnits)
@@ -180,7 +180,7 @@ func TestLateStartingUnitDoesNotChangeStopOrder(t *testing.T) {
 // This test checks that resources stop in the configured order at poweroff, even if a cluster daemon failed once
 // while the stack was starting. systemd restarts that daemon, and the node then joins the cluster and runs
 // resources as usual.
-func TestUnitsStopInOrderAfterClusterDaemonFailedOnce(t *testing.T) {
+func TestUnitsStopInOrderDespiteEarlierDaemonFailure(t *testing.T) {
 	const failOnce = "mkdir -p /run/systemd/system/quorate-pengined.service.d; " +
 		"printf '[Service]\\nExecStartPre=+/bin/sh -c \"! mkdir /run/failed-once\"\\n' " +
 		">/run/systemd/system/quorate-pengined.service.d/fault.conf; systemctl daemon-reload"
@@ -200,7 +200,7 @@ func TestUnitsStopInOrderAfterClusterDaemonFailedOnce(t *testing.T) {
 // This test checks that a resource can finish starting while the cluster stack is being stopped. The test stops
 // the stack while the resource's unit is waiting 4 s for a prerequisite. If systemd delayed the unit's start until
 // the stack had stopped, the start would time out.
-func TestStoppingStackDoesNotBlockStartOfResource(t *testing.T) {
+func TestResourceCanFinishStartingDuringStackShutdown(t *testing.T) {
 	for name, pause := range map[string]string{"after the start": "6", "during the start": "0"} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

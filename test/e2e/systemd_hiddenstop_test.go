@@ -21,7 +21,7 @@ func (c *cluster) checkAddressMovesToNode2() {
 // This test checks that stopping a crashed service also stops a worker unit that is tied to
 // the service with PartOf=. This must hold even if systemd can no longer load the service's
 // unit file. The worker holds the floating IP address.
-func TestWorkerStopsEvenIfServiceUnitFileCannotBeLoaded(t *testing.T) {
+func TestWorkerStopsDespiteUnloadableServiceUnit(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control with only a crash", crashApp},
 		{"control with only an invalid file", invalidateApp + standbyOfNode1},
@@ -77,7 +77,7 @@ func TestProbeNoticesFailedStopCommandDuringMaintenance(t *testing.T) {
 // This test checks that a failed stop command still leads to fencing if systemd has stopped a oneshot service
 // because its prerequisite crashed. In the second case, the administrator cleans up the failed monitor while the
 // resource is unmanaged.
-func TestCleanupDoesNotHideFailedStopAfterCrashOfPrerequisite(t *testing.T) {
+func TestCleanupDoesNotHideFailedStopCommand(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		cleanup bool

@@ -29,7 +29,7 @@ func unitsWithIdlePart(pidFile string) map[string]string {
 // This test checks that the stop of a systemd target does not kill the daemon of another
 // resource. A unit that is tied to the target has never started, but names the same PID file
 // as that daemon. In the control case, the two PID files differ.
-func TestStopOfTargetDoesNotKillOtherDaemonWithSamePIDFile(t *testing.T) {
+func TestSharedPIDFileDoesNotGetAnotherDaemonKilled(t *testing.T) {
 	for _, tc := range []struct{ name, pidFile string }{{"control", "/run/spare.pid"}, {"same file", "/run/other.pid"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, unitsWithIdlePart(tc.pidFile))
@@ -49,7 +49,7 @@ func TestStopOfTargetDoesNotKillOtherDaemonWithSamePIDFile(t *testing.T) {
 // This test checks that a PID file on a hung file system does not block the actions of other
 // resources. The file belongs to a unit that is tied to a systemd target but has never
 // started. A named pipe simulates the hang. The control case has no pipe.
-func TestHungPIDFileOfInactiveUnitDoesNotBlockOtherResources(t *testing.T) {
+func TestHungPIDFileDoesNotBlockOtherResources(t *testing.T) {
 	for _, tc := range []struct{ name, fault string }{{"control", "true"}, {"blocked", "mkfifo /run/spare.pid"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, unitsWithIdlePart("/run/spare.pid"))

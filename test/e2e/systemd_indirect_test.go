@@ -48,7 +48,7 @@ func TestStopWaitsForSlowDaemonOfUmbrellaUnit(t *testing.T) {
 
 // This test checks that a monitor reports a failure when the only daemon of a systemd target is killed. In each
 // test case, the daemon is tied to the target only indirectly.
-func TestDeathOfIndirectWorkerIsNoticed(t *testing.T) {
+func TestMonitorDetectsCrashOfIndirectlyBoundDaemon(t *testing.T) {
 	const daemon = "[Service]\nExecStart=/bin/sh -c 'echo $$$$ >/run/db.pid; exec sleep infinity'\n"
 	nested := func(tie string) map[string]string {
 		return map[string]string{
@@ -93,7 +93,7 @@ func TestDeathOfIndirectWorkerIsNoticed(t *testing.T) {
 // This test checks that a oneshot service does not count as failed when a short-lived helper unit exits
 // successfully. The service starts the helper unit, and the helper unit depends on the service through Requires=.
 // The service does its work in its own start command, so its health does not depend on the helper unit.
-func TestFinishedJobDoesNotFailOneshotService(t *testing.T) {
+func TestOneshotServiceStaysHealthyAfterHelperExits(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{{"control", ""}, {"Requires", "Requires=app.service\n"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

@@ -9,7 +9,7 @@ import "testing"
 // seconds later than its resource. The resource is a service, which activates a timer, which in turn starts the worker.
 // The worker holds the floating IP address. The service crashes before its next monitor, and systemd stops the worker
 // because of BindsTo=.
-func TestFailedStopOfWorkerThatStartedLateIsNoticed(t *testing.T) {
+func TestStopFailureOfLateWorkerIsDetected(t *testing.T) {
 	for _, tc := range []struct{ name, wants, stop string }{
 		{"control with a working command", "worker.timer", deleteAddressCommand},
 		{"control with an immediate start", "worker.service", "/bin/false"},
@@ -36,7 +36,7 @@ func TestFailedStopOfWorkerThatStartedLateIsNoticed(t *testing.T) {
 // running systemctl in ExecStartPre=. The service itself then fails to start. No unit file refers to the worker, so
 // systemd has not loaded the worker when the service's start begins. In one control case, the service also lists the
 // worker in After=, which makes systemd load it.
-func TestFailedStopOfWorkerStartedByCommandIsNoticed(t *testing.T) {
+func TestStopFailureOfScriptStartedWorkerIsDetected(t *testing.T) {
 	for _, tc := range []struct{ name, order, stop string }{
 		{"control with a working command", "", deleteAddressCommand},
 		{"control with a loaded worker", "After=worker.service\n", "/bin/false"},

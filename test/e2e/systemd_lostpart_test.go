@@ -16,7 +16,7 @@ const (
 // This test checks that a running worker unit still stops together with its service after the
 // worker's unit file has been removed or masked. That file contained the PartOf= line that
 // tied the worker to the service.
-func TestWorkerStopsWithServiceAfterWorkerUnitFileIsRemoved(t *testing.T) {
+func TestWorkerStopsDespiteItsRemovedUnitFile(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
 		{"removed", "rm " + workerFile + "; "},
@@ -36,7 +36,7 @@ func TestWorkerStopsWithServiceAfterWorkerUnitFileIsRemoved(t *testing.T) {
 // This test stops a masked service while systemd is already stopping the service's worker unit. The stop must succeed.
 // The worker is tied to the service with PartOf=. The worker takes two seconds to stop. It has RefuseManualStop=yes, so
 // it cannot be stopped directly.
-func TestStopOfMaskedUnitWaitsForWorkerWithRefuseManualStop(t *testing.T) {
+func TestMaskedUnitWaitsForItsWorkerToStop(t *testing.T) {
 	for _, tc := range []struct{ name, setting, command string }{
 		{"control with an intact file", "RefuseManualStop=yes\n", ""},
 		{"control with an ordinary part", "", maskApp},
@@ -57,7 +57,7 @@ func TestStopOfMaskedUnitWaitsForWorkerWithRefuseManualStop(t *testing.T) {
 // on another node. The resource has moved from node1 to node2. On node1, the daemon's exit
 // status has left the unit in the state "failed", and an idle timer that is tied to the unit
 // with PartOf= is active. A refresh must not restart the resource on node2.
-func TestIdleTimerOnFormerNodeDoesNotRestartHealthyResource(t *testing.T) {
+func TestProbeIgnoresIdleTimerOnFormerNode(t *testing.T) {
 	const move = "crm -w resource move r0 node2; "
 	for _, tc := range []struct{ name, command string }{
 		{"control", move + "systemctl reset-failed app"},
@@ -90,7 +90,7 @@ func TestIdleTimerOnFormerNodeDoesNotRestartHealthyResource(t *testing.T) {
 // This test checks that an on-demand worker unit is stopped together with its service, even after the service's unit
 // file has been removed. That file listed the worker in PropagatesStopTo=. In one case, the worker first starts after
 // the removal. In the other case, a path unit starts the worker again whenever the worker has stopped.
-func TestOnDemandWorkerStopsAfterServiceUnitFileIsRemoved(t *testing.T) {
+func TestOnDemandWorkerStopsDespiteRemovedServiceFile(t *testing.T) {
 	const demand = "touch /run/demand; until systemctl -q is-active worker; do sleep 0.1; done; "
 	const probe = "crm -w resource refresh r0; "
 	for _, tc := range []struct{ name, command string }{

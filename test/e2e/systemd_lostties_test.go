@@ -9,7 +9,7 @@ import "testing"
 // been masked. The unit listed a socket in PropagatesStopTo=. At poweroff, systemd stops
 // sockets only after the cluster has stopped, so the resource's stop must not wait for that
 // socket.
-func TestPoweroffCausesNoFencingIfUnitWithSocketIsMasked(t *testing.T) {
+func TestMaskedUnitWithSocketStopsCleanlyAtPoweroff(t *testing.T) {
 	for _, tc := range []struct{ name, change, command string }{
 		{"control with an intact file", "true", "systemctl poweroff"},
 		{"control with standby", maskApp, "crm_standby -N node1 -v on"},
@@ -32,7 +32,7 @@ func TestPoweroffCausesNoFencingIfUnitWithSocketIsMasked(t *testing.T) {
 // unit file has been removed. That file contained the PartOf= line that tied the mount to the
 // service. systemd still reports the mount unit as loaded, because it finds the mount in the
 // kernel's mount table.
-func TestMountStopsWithServiceAfterMountUnitFileIsRemoved(t *testing.T) {
+func TestMountStopsDespiteItsRemovedUnitFile(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
 		{"removed", "rm /etc/systemd/system/srv-data.mount; "},
@@ -73,7 +73,7 @@ func TestWorkerStopsWithServiceAfterIntermediateTargetIsRemoved(t *testing.T) {
 // This test checks that stopping a service does not stop a worker unit that has since become a
 // separate resource. The service's unit file used to list the worker in PropagatesStopTo=, but
 // that file has been removed.
-func TestServiceStopKeepsFormerWorkerThatBecameResource(t *testing.T) {
+func TestWorkerConvertedToResourceOutlivesItsService(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", "sed -i /PropagatesStopTo/d " + appFile + "; systemctl daemon-reload"},
 		{"removed", removeApp},
@@ -99,7 +99,7 @@ func TestServiceStopKeepsFormerWorkerThatBecameResource(t *testing.T) {
 // This test checks that a node leaves the cluster without being fenced after the file of a
 // running worker unit has been removed. That file tied the worker to a resource's unit with
 // PartOf=.
-func TestNodeLeavesWithoutFencingAfterWorkerUnitFileIsRemoved(t *testing.T) {
+func TestRemovedWorkerUnitFileCausesNoFencing(t *testing.T) {
 	for _, command := range []string{"poweroff", "stop pacemaker"} {
 		t.Run(command, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -116,7 +116,7 @@ func TestNodeLeavesWithoutFencingAfterWorkerUnitFileIsRemoved(t *testing.T) {
 // This test checks that a mount is not unmounted until the worker unit that uses it has
 // stopped, even after the mount's unit file has been removed. Both the mount and the worker
 // are tied to the resource's unit with PartOf=.
-func TestMountWithoutUnitFileStopsAfterWorkerThatUsesIt(t *testing.T) {
+func TestWorkerStopsBeforeMountWithoutUnitFile(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
 		{"removed", "rm /etc/systemd/system/srv-data.mount; "},
@@ -137,7 +137,7 @@ func TestMountWithoutUnitFileStopsAfterWorkerThatUsesIt(t *testing.T) {
 // jobs is still running. The job is a oneshot unit, and is the only unit that is tied to the
 // service with PartOf=. It started after the last monitor, and systemd had not loaded it
 // before then, so no monitor has seen it.
-func TestProbeFindsJobThatBeganAfterLastMonitor(t *testing.T) {
+func TestProbeFindsRecentlyStartedJob(t *testing.T) {
 	const begin = "systemctl start --no-block job@1; "
 	for _, tc := range []struct{ name, command string }{
 		{"control", begin + "crm -w resource refresh r0; "},
@@ -157,7 +157,7 @@ func TestProbeFindsJobThatBeganAfterLastMonitor(t *testing.T) {
 
 // This test checks the procedure in agents.md for removing the PartOf= dependency between a
 // mount and a service. Afterward, the mount must remain when the service stops.
-func TestMountRemainsAfterItsPartOfDependencyIsRemoved(t *testing.T) {
+func TestMountCanBeDetachedFromItsService(t *testing.T) {
 	const mountFile = "/etc/systemd/system/srv-data.mount"
 	c := startAppOnNode1(t, "2s", map[string]string{
 		"app.service":    "[Unit]\nWants=srv-data.mount\nAfter=srv-data.mount\n" + idleService,
@@ -174,7 +174,7 @@ func TestMountRemainsAfterItsPartOfDependencyIsRemoved(t *testing.T) {
 // This test checks that stopping a service does not unmount a file system that has since
 // become a Filesystem resource. The file system used to be a mount unit that was tied to the
 // service with PartOf=, but that unit's file has been removed.
-func TestServiceStopKeepsMountThatBecameFilesystemResource(t *testing.T) {
+func TestMountConvertedToResourceOutlivesItsService(t *testing.T) {
 	const mountFile = "/etc/systemd/system/srv-data.mount"
 	for _, tc := range []struct {
 		name   string

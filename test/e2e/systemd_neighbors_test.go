@@ -11,7 +11,7 @@ import (
 // This test checks that the stop of a service does not fail if a mount starts during that
 // stop. The mount is tied to the service with PartOf=, but is also a separate resource. In the
 // control case, the mount starts after the stop has finished.
-func TestMountResourceThatStartsDuringStopCausesNoFencing(t *testing.T) {
+func TestConcurrentMountDoesNotFailServiceStop(t *testing.T) {
 	const (
 		stopApp    = "primitive r0 systemd:app op monitor interval=2s meta target-role=Stopped\n"
 		startGroup = "group g prepare data meta target-role=Started\n"

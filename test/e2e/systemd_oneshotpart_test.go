@@ -81,7 +81,7 @@ func TestFailedStopOfWorkerIsNoticedAfterFailedStart(t *testing.T) {
 // This test checks that the cluster notices when a worker unit's stop command fails, even if no monitor ever saw the
 // worker running. The worker starts after the resource's daemon, and its start takes three seconds. The daemon then
 // crashes before the next monitor, which makes systemd stop the worker.
-func TestFailedStopOfWorkerIsNoticedEvenIfNoMonitorSawIt(t *testing.T) {
+func TestStopFailureOfUnmonitoredWorkerIsDetected(t *testing.T) {
 	const await = "until systemctl -q is-active worker; do sleep 0.2; done; "
 	for _, tc := range []struct{ name, command string }{
 		{"control", await + "crm -w resource refresh r0; " + crashApp},
@@ -104,7 +104,7 @@ func TestFailedStopOfWorkerIsNoticedEvenIfNoMonitorSawIt(t *testing.T) {
 // re-executes itself. The worker is tied to the resource's unit with PartOf=. systemd had to
 // kill a leftover process during that stop, and therefore marks the worker as failed. Several
 // monitors run before the re-execution. The resource must then move without fencing.
-func TestSuccessfulStopOfWorkerIsRememberedAfterSystemdReexecutes(t *testing.T) {
+func TestSuccessfulWorkerStopSurvivesSystemdReexec(t *testing.T) {
 	const leftover = "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep 1000 &'\nTimeoutStopSec=2\n"
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},

@@ -55,7 +55,7 @@ func TestUmbrellaUnitFailsWhenDaemonExits(t *testing.T) {
 
 // This test checks that the start of an umbrella unit succeeds if its daemon is healthy, even though an optional
 // helper unit fails or runs for a long time.
-func TestOptionalHelperUnitDoesNotFailStartOfUmbrellaUnit(t *testing.T) {
+func TestUmbrellaUnitStartsDespiteFailedOptionalHelper(t *testing.T) {
 	for _, tc := range []struct{ name, tie, helper string }{
 		{"control", "PartOf", "/bin/false"},
 		{"bound daemon", "BindsTo", "/bin/false"},

@@ -21,7 +21,7 @@ const idleService = "[Service]\nExecStart=/bin/sleep infinity\n"
 var quickUnitTests = []string{
 	"TestShutdownWithHealthyUnitsCausesNoFencing/socket_at_poweroff",
 	"TestMachineShutdownStopsUnitsInOrder/service_class",
-	"TestFailedStopOfUnitWithoutMainProcessDoesNotDuplicateService/generated",
+	"TestStopFailureWithoutMainProcessDoesNotDuplicateService/generated",
 }
 
 // clusterWithUnits starts two nodes with fencing and installs the given files on them. A file with an absolute path

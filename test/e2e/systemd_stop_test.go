@@ -53,7 +53,7 @@ func TestSkippedStopCommandDoesNotDuplicateService(t *testing.T) {
 
 // A service without a main process must not become active on two nodes when its stop command fails. This covers
 // services of any type with RemainAfterExit=yes, and the units that systemd generates for init scripts.
-func TestFailedStopOfUnitWithoutMainProcessDoesNotDuplicateService(t *testing.T) {
+func TestStopFailureWithoutMainProcessDoesNotDuplicateService(t *testing.T) {
 	for _, typ := range []string{"oneshot", "simple", "forking"} {
 		t.Run(typ, func(t *testing.T) {
 			moveAddressUnit(t, map[string]string{"vip.service": addressUnit(typ, "/bin/false")}, "true")

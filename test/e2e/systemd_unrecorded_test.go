@@ -32,7 +32,7 @@ func (c *cluster) awaitSuccessOn(n *lab.Node, command string) {
 // still mounted on the old node. The service requires a mount unit with StopWhenUnneeded=yes,
 // and the file system is busy when the cluster stops the service. In the control case, the
 // resource is a systemd target instead of a service.
-func TestServiceDoesNotMoveWhileMountWithStopWhenUnneededIsBusy(t *testing.T) {
+func TestBusyRequiredMountPreventsServiceFromMoving(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app.target"}, {"service", "app.service"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			const needsMount = "[Unit]\nRequires=srv-data.mount\nAfter=srv-data.mount\n"
@@ -56,7 +56,7 @@ func TestServiceDoesNotMoveWhileMountWithStopWhenUnneededIsBusy(t *testing.T) {
 // mounted on node1. The service's start times out on node1. The mount is tied to the service
 // with PartOf=, but is busy and cannot be unmounted. In the control case, the start fails
 // instead of timing out.
-func TestServiceDoesNotMoveWhileItsMountRemainsAfterAStartTimeout(t *testing.T) {
+func TestBusyMountBlocksFailoverAfterStartTimeout(t *testing.T) {
 	for _, tc := range []struct{ name, trouble string }{{"control", "exit 1"}, {"timeout", "exec sleep 1000"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
@@ -108,7 +108,7 @@ func TestEarlierFailedUnmountDoesNotFailALaterStop(t *testing.T) {
 // the service by that alias. An administrator disables the running service, which removes the alias. The service's
 // daemon later exits cleanly, but the worker, which is tied to the service with PartOf=, keeps running. The worker must
 // be stopped before the resource starts elsewhere. In the control case, the resource uses the service's real name.
-func TestWorkerDoesNotRunTwiceAfterServiceLosesAliasAndExits(t *testing.T) {
+func TestWorkerIsNotDuplicatedAfterAliasRemoval(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "app"}, {"alias", "shop"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

@@ -230,7 +230,7 @@ func TestFlappingLinkCausesFewRingChanges(t *testing.T) {
 
 // The nodes are disconnected one by one, and reconnected one by one in a different order. They must end up on one
 // ring again. See fault N6 in docs/design/messaging-faults.md.
-func TestNodesReconnectInDifferentOrder(t *testing.T) {
+func TestRingReformsAfterNodesReconnectOutOfOrder(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 5})
 	r := rand.New(rand.NewPCG(seed(t), 6))

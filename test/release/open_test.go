@@ -102,7 +102,7 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 
 // This test checks that the stored cib.xml of each release is older than its change log.
 // Otherwise TestCIBOfEachReleaseCanBeRead would not exercise the change log.
-func TestChangeLogOfEachReleaseIsNewerThanStoredCIB(t *testing.T) {
+func TestReleaseFixturesExerciseTheChangeLog(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		if !hasLogs(t) {
 			return

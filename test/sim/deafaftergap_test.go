@@ -13,7 +13,7 @@ import (
 // This test checks that a node that stops receiving packets is removed from the ring promptly,
 // even if its outgoing packets are also lost for a moment. The other nodes must stay together,
 // and must form their new ring before their watchdog leases expire.
-func TestNodeThatCannotReceiveIsRemovedEvenIfItMissesHeartbeats(t *testing.T) {
+func TestSendOnlyNodeIsRemovedDespitePacketLoss(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		for _, tc := range []struct {
 			name    string

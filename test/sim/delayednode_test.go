@@ -81,7 +81,7 @@ func TestDelayBelowTokenTimeoutDoesNotSplitRing(t *testing.T) {
 
 // This test checks that a joining node whose packets are delayed does not keep the other nodes from forming a
 // ring.
-func TestDelayedNodeDoesNotBlockRingFormation(t *testing.T) {
+func TestHighLatencyNodeDoesNotBlockRingFormation(t *testing.T) {
 	for _, percent := range []time.Duration{50, 120, 250} {
 		title := fmt.Sprintf("delay=%d%%", percent)
 		checkDefaultRings(t, title, func(c *cluster, nodes []*node) bool {
@@ -118,7 +118,7 @@ func TestFlappingNodeDoesNotSplitPeers(t *testing.T) {
 
 // This test checks that two healthy nodes stay in one ring when the third node stops receiving packets. This must
 // hold even if a separate timeout is configured for each link.
-func TestOneWayOutageDoesNotSplitPeersWithCustomLinkTimeout(t *testing.T) {
+func TestPeersSurviveOneWayOutageWithCustomTimeout(t *testing.T) {
 	for _, limit := range []time.Duration{0, 450 * time.Millisecond} {
 		checkDefaultRings(t, fmt.Sprint("limit=", limit), func(c *cluster, nodes []*node) bool {
 			c.link.Tuned = [link.MaxLinks]link.Tuning{{Limit: limit}, {Limit: limit}}

@@ -53,7 +53,7 @@ func setLossCheck(c *cluster, isOn bool) {
 
 // This test checks that two healthy nodes stay in one ring when the third node loses most of its incoming packets.
 // This must hold even if the daemon on one of the healthy nodes has recently restarted.
-func TestLossyNodeDoesNotSplitPeersAfterOneOfThemRestarts(t *testing.T) {
+func TestRecentlyRestartedPeerToleratesLossyNode(t *testing.T) {
 	checkSeeds(t, "restart", 10, func(c *cluster, nodes []*node, restarts bool) bool {
 		c.w.Run(c.w.Now()+3*time.Minute, nil)
 		if restarts {
@@ -81,7 +81,7 @@ func TestBriefCongestionDoesNotSplitCluster(t *testing.T) {
 
 // This test checks that two healthy nodes stay in one ring while the third node has two short outages. During each
 // outage, the third node receives no packets. Each outage is shorter than node_down_timeout.
-func TestTwoShortOutagesOfOneNodeDoNotSplitPeers(t *testing.T) {
+func TestPeersStayTogetherDuringTwoShortOutages(t *testing.T) {
 	checkSeeds(t, "check", 100, func(c *cluster, nodes []*node, checks bool) bool {
 		setLossCheck(c, checks)
 		for range 2 {
@@ -114,7 +114,7 @@ func TestNodeThatBootsWithFaultyPortDoesNotSplitPeers(t *testing.T) {
 
 // This test checks that the packet loss check does not delay a merge after an outage. If the loss check discarded
 // the first packets from a returning node, the merge would stall for one token timeout.
-func TestLossCheckDoesNotDelayMerge(t *testing.T) {
+func TestPacketLossCheckDoesNotDelayAMerge(t *testing.T) {
 	checkSeeds(t, "check", 60, func(c *cluster, nodes []*node, checks bool) bool {
 		setLossCheck(c, checks)
 		c.net.Drop = func(from, to int, _ []byte) bool { return from == nodes[0].index || to == nodes[0].index }

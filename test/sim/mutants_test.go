@@ -78,7 +78,7 @@ const diskVoteTest = "^TestAtMostOnePartitionGetsDiskVote$"
 
 // interruptionTest is the -run pattern for the test that interrupts a cluster while it changes its
 // quorum rule.
-const interruptionTest = "^TestNoSplitBrainWhenChangeOfQuorumRuleIsInterrupted$"
+const interruptionTest = "^TestInterruptedQuorumRuleChangeCausesNoSplitBrain$"
 
 var mutants = []mutant{
 	{"a retransmitted token is accepted", "token.go", "if t.TokenSeq <= c.tokenSeq {", "if t.TokenSeq+100 <= c.tokenSeq {", "", ""},
@@ -213,7 +213,7 @@ var mutants = []mutant{
 	{"an intermediate ring ends the lease wait", "quorum/lease.go", "	l.parted = false\n",
 		"	l.parted, l.act = false, 0\n", "", "^TestRingChangeDoesNotShortenWaitForLeaseExpiry$"},
 	{"tokens of the next ring renew a view", "quorum/lease.go", "	if l.gone {\n		l.started",
-		"	if false {\n		l.started", "", "^TestLateVoteCountDoesNotExtendQuorumLease$"},
+		"	if false {\n		l.started", "", "^TestLeaseIsNotExtendedByTheNextRing$"},
 	{"each node has one vote", "quorum/count.go", "			votes += n.info.Votes\n			nodes++",
 		"			votes++\n			nodes++", "one quorate side", ""},
 	{"half is a majority", "quorum/count.go", "c.quorum = max((high+2)/2, (total+2)/2)\n	if",

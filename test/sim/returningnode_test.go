@@ -13,7 +13,7 @@ import (
 // This test checks that two nodes that were paused at the same time do not exclude the third
 // node when they resume. A ring of those two nodes would have quorum, and would immediately
 // fence the healthy third node. The shortest pause is the control case.
-func TestResumedNodesDoNotExcludeNodeThatKeptRunning(t *testing.T) {
+func TestResumedNodesDoNotExcludeHealthyPeer(t *testing.T) {
 	for _, pause := range []time.Duration{600 * time.Millisecond, 2 * time.Second, 10 * time.Second} {
 		t.Run(fmt.Sprint("pause=", pause), func(t *testing.T) {
 			var failed []uint64

@@ -145,7 +145,7 @@ func TestTimeoutsDetectCrashIfLinkFailureIsNotReported(t *testing.T) {
 	t.Logf("without a link failure report, the new ring formed at most %v after the node died", worst)
 }
 
-func TestCleanLeaveTakesMilliseconds(t *testing.T) {
+func TestCleanDepartureTakesMilliseconds(t *testing.T) {
 	worst := time.Duration(0)
 	for seed := range uint64(50) {
 		c, _ := formRing(t, seed, 3, 0)
@@ -165,7 +165,7 @@ func TestCleanLeaveTakesMilliseconds(t *testing.T) {
 	t.Logf("the new ring formed at most %v after a node left cleanly", worst)
 }
 
-func TestRejoinAndMergeTakeMilliseconds(t *testing.T) {
+func TestRejoiningAndMergingAreFast(t *testing.T) {
 	for seed := range uint64(30) {
 		c, _ := formRing(t, seed, 3, 0)
 		n := c.nodes[seed%3]
@@ -193,7 +193,7 @@ func TestRejoinAndMergeTakeMilliseconds(t *testing.T) {
 // This test checks that the nodes form one ring immediately when their links come up late, without forming
 // single-node rings first. The nodes start before the links are up, so the first JOIN message of each node is
 // lost.
-func TestNodesFormOneRingDirectlyWhenLinksComeUpLate(t *testing.T) {
+func TestSingleRingFormsDespiteLateLinks(t *testing.T) {
 	c := newCluster(1, 3, totem.DefaultConfig(1, 3))
 	c.net.SetFaults(lan)
 	c.net.Partition([]int{0, 1, 2})

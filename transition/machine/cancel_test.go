@@ -11,7 +11,7 @@ import (
 )
 
 // This test checks that the start delay of a monitor does not apply to its cancellation, which carries the same attributes.
-func TestStartDelayDoesNotApplyToCancelingMonitor(t *testing.T) {
+func TestMonitorCancellationIgnoresStartDelay(t *testing.T) {
 	cancel := &graph.Action{Kind: graph.RscOp, Operation: "cancel", Attributes: []graph.Attr{
 		{Name: "CRM_meta_interval", Value: "10000"},
 		{Name: "CRM_meta_start_delay", Value: "3600000"},

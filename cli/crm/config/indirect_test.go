@@ -26,7 +26,7 @@ func edited(t *testing.T, c *Config, commands string) *Config {
 	return c
 }
 
-func TestDeletingGroupConflictsWithConcurrentEditOfItsConstraint(t *testing.T) {
+func TestGroupDeletionConflictsWithConstraintEdit(t *testing.T) {
 	const resources = "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive x lsb:x;group g a b;"
 	for _, tc := range []struct{ before, after, conflicts string }{
 		{"order o Optional: c g", "order o Mandatory: c g", "[o]"},
@@ -53,7 +53,7 @@ func TestDeletingGroupConflictsWithConcurrentEditOfItsConstraint(t *testing.T) {
 	}
 }
 
-func TestRebaseReportsConflictIfAnotherClientCopiedEditedConstraint(t *testing.T) {
+func TestRebaseDetectsConcurrentCopyOfEditedConstraint(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;group g a b;order o Optional: c g")
 	ours := New(base.root, nil)
 	old, _ := ours.Find("o")
@@ -65,7 +65,7 @@ func TestRebaseReportsConflictIfAnotherClientCopiedEditedConstraint(t *testing.T
 	}
 }
 
-func TestRebaseMergesRenamesOfBothResourcesInConstraint(t *testing.T) {
+func TestRebaseMergesTwoRenamesInOneConstraint(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b;group g a;order o Mandatory: g b")
 	merged, conflicts := edited(t, base, "rename g first").Rebase(edited(t, base, "rename b second").root)
 	if got := merged.Line("o", nil); got != "order o Mandatory: first second" || len(conflicts) > 0 {
@@ -73,7 +73,7 @@ func TestRebaseMergesRenamesOfBothResourcesInConstraint(t *testing.T) {
 	}
 }
 
-func TestRebaseReportsConflictIfAnotherClientSetsSynonymOfOption(t *testing.T) {
+func TestRebaseDetectsConflictBetweenOptionAliases(t *testing.T) {
 	base := edited(t, begin(t), "property batch-limit=7")
 	ours, theirs := edited(t, base, "property stonith-enabled=true"), edited(t, base, "property fencing-enabled=false")
 	merged, conflicts := ours.Rebase(theirs.root)
@@ -82,7 +82,7 @@ func TestRebaseReportsConflictIfAnotherClientSetsSynonymOfOption(t *testing.T) {
 	}
 }
 
-func TestRebaseReportsConflictIfNewAttributeSetOverridesValue(t *testing.T) {
+func TestRebaseDetectsOverrideByNewAttributeSet(t *testing.T) {
 	const resource = "primitive a lsb:a"
 	for _, tc := range []struct{ base, ours, owner, tag, name, conflicts string }{
 		{resource, "rsc_defaults k=ours", "rsc_defaults", "meta_attributes", "k", "[added.k]"},
@@ -126,7 +126,7 @@ func TestLoadWarnsIfAnotherSetOverridesResourceDefault(t *testing.T) {
 	}
 }
 
-func TestSetOnGroupReportsWhichMemberWasChanged(t *testing.T) {
+func TestSetCommandReportsTheChangedGroupMember(t *testing.T) {
 	c := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b meta target-role=Started;group g a b;set g.target-role Stopped")
 	if notes := fmt.Sprint(c.Notes()); !strings.Contains(notes, "only for b") {
 		t.Errorf("got the notes %s", notes)

@@ -75,7 +75,7 @@ func TestMetaAttributeOfGroupOverridesTemplateOfMember(t *testing.T) {
 	}
 }
 
-func TestSetUpdatesValueWithHighestPrecedence(t *testing.T) {
+func TestSetCommandChangesTheEffectiveValue(t *testing.T) {
 	c := configured(t, "primitive db ocf:pacemaker:Dummy meta target-role=Started meta target-role=Started\n")
 	if err := c.Set("db.target-role", "Stopped"); err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func TestOverriddenResourceDefaultIsReported(t *testing.T) {
 	}
 }
 
-func TestSetMetaOnGroupPreservesSharedAttributes(t *testing.T) {
+func TestChangingAGroupPreservesSharedMetaAttributes(t *testing.T) {
 	for _, shared := range []string{"Stopped", "Started"} {
 		for _, reference := range []string{"$id-ref=shared", "@role"} {
 			c := configured(t, "primitive db ocf:pacemaker:Dummy meta $id=shared $role:target-role="+shared+"\ngroup g db\n"+

@@ -23,7 +23,7 @@ func redefined(t *testing.T, c *Config, line string) *Config {
 	return c
 }
 
-func TestRebaseReportsConflictIfClientsEditOppositeEndsOfConstraint(t *testing.T) {
+func TestEditsToOppositeEndsOfAConstraintConflict(t *testing.T) {
 	base := edited(t, begin(t), fiveResources+"order o Mandatory: x d")
 	merged, conflicts := redefined(t, base, "order o Mandatory: c d").Rebase(redefined(t, base, "order o Mandatory: x a").root)
 	if len(conflicts) == 0 {
@@ -42,7 +42,7 @@ func TestForcedMergeDoesNotMixTwoVersionsOfConstraint(t *testing.T) {
 	}
 }
 
-func TestRebaseMergesConstraintEditWithConcurrentGroupRename(t *testing.T) {
+func TestRebaseMergesAnEditWithAGroupRename(t *testing.T) {
 	base := edited(t, begin(t), fiveResources+"group g a b;location o g 5: alpha")
 	for _, theirs := range []string{"rename g web", "rename g web;location p x -inf: alpha"} {
 		merged, conflicts := redefined(t, base, "location o g 50: alpha").Rebase(edited(t, base, theirs).root)
@@ -52,7 +52,7 @@ func TestRebaseMergesConstraintEditWithConcurrentGroupRename(t *testing.T) {
 	}
 }
 
-func TestRebaseMergesRenamesEvenIfUserAlsoAddsConstraint(t *testing.T) {
+func TestRebaseMergesRenamesDespiteNewConstraint(t *testing.T) {
 	base := edited(t, begin(t), fiveResources+"group g a;order o Mandatory: g b")
 	merged, conflicts := edited(t, base, "rename g first;order p Mandatory: c d").Rebase(edited(t, base, "rename b second").root)
 	if got := merged.Line("o", nil); got != "order o Mandatory: first second" || len(conflicts) > 0 {

@@ -26,7 +26,7 @@ func TestNewEntryForRemoteNodeIsMarkedRemote(t *testing.T) {
 	}
 }
 
-func TestGuestNodeIsMarkedRemoteEvenIfItsResourceIsDefinedLater(t *testing.T) {
+func TestGuestNodeCanBeDefinedBeforeItsResource(t *testing.T) {
 	const node, vm = "node guest attributes rack=1", "primitive vm ocf:pacemaker:Dummy meta remote-node=guest"
 	typed := begin(t)
 	for _, line := range []string{node, vm} {

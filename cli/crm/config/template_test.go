@@ -106,7 +106,7 @@ func TestEditingOperationPreservesOperationsFromIDRef(t *testing.T) {
 	}
 }
 
-func TestEditAndPushRefuseToDeleteTemplateInUse(t *testing.T) {
+func TestTemplateInUseCannotBeDeleted(t *testing.T) {
 	c := configured(t, templated)
 	before := document.Clone(c.Root())
 	template, _ := c.Find("slow")

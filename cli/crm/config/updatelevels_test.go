@@ -12,7 +12,7 @@ import (
 // with two devices, one for each power supply. The user loads a topology with levels for the node beta. The update
 // must either keep alpha's levels or tell the user that it removes them. Without its levels, alpha would be
 // considered fenced when only one of its power supplies is off.
-func TestUpdateDoesNotSilentlyRemoveFencingLevels(t *testing.T) {
+func TestFencingLevelsAreNotRemovedSilently(t *testing.T) {
 	for name, file := range map[string]string{
 		"control":  "fencing_topology alpha: a1,b1 beta: a2,b2\n",
 		"scenario": "fencing_topology beta: a2,b2\n",

@@ -43,7 +43,7 @@ func text(t *testing.T, f *File) string {
 	return s
 }
 
-func TestSetChangesOnlyOneLine(t *testing.T) {
+func TestSettingAValueChangesOnlyOneLine(t *testing.T) {
 	for path, want := range map[string]string{
 		"totem.token":            strings.Replace(pair, "3000", "4000", 1),
 		"totem.consensus":        strings.Replace(pair, "3000\n", "3000\n  consensus: 4000\n", 1),

@@ -14,7 +14,7 @@ import (
 // device is stopped. Stopping the device does not remove its reservation keys from the disk. Removing a node would
 // change the other nodes' positions in the node list. The keys derived from the new positions would then not match
 // the keys on the disk.
-func TestStoppedSCSIDevicePreventsRemovalOfNode(t *testing.T) {
+func TestStoppedSCSIDeviceStillBlocksNodeRemoval(t *testing.T) {
 	for _, role := range []string{"Started", "Stopped"} {
 		root, err := document.Parse([]byte(`<cib><configuration><resources><primitive id="disk" class="stonith" type="fence_scsi">` +
 			`<meta_attributes id="m"><nvpair id="r" name="target-role" value="` + role + `"/></meta_attributes>` +

@@ -33,7 +33,7 @@ const discoveryConfig = `<cib><configuration><crm_config><cluster_property_set i
 <instance_attributes id="s"><nvpair id="s1" name="shutdown" value="1600000000"/></instance_attributes>
 </transient_attributes></node_state></status></cib>`
 
-func TestFindResourcesThatAreNeverProbed(t *testing.T) {
+func TestResourcesWithDisabledProbesAreListed(t *testing.T) {
 	ids := []string{"never", "elsewhere", "plain", "banned", "first", "second", "anonymous", "unique:1", "b-podman-1"}
 	for option, want := range map[string][]string{
 		``: ids[:2],
@@ -51,7 +51,7 @@ func TestFindResourcesThatAreNeverProbed(t *testing.T) {
 	}
 }
 
-func TestFindResourcesThatAreNeverProbedOnRemoteNode(t *testing.T) {
+func TestResourcesWithDisabledProbesAreListedForRemoteNode(t *testing.T) {
 	config := strings.NewReplacer(`node="node1"`, `node="far"`,
 		"</resources>", `<primitive id="far" class="ocf" provider="pacemaker" type="remote"/></resources>`).Replace(discoveryConfig)
 	cib, err := document.Parse(fmt.Appendf(nil, config, ""))

@@ -61,7 +61,7 @@ func TestNodeLosesVoteBeforeOtherPartitionTakesOverDisk(t *testing.T) {
 // renewal. That write reaches the disk just as node 3 claims the leadership. Node 2 reads the renewal, but never
 // sees node 3's claim, because node 2's next disk access hangs. Node 2 must still lose the vote before node 3 gets
 // it.
-func TestNodeWithHungDiskLosesVoteBeforeNewLeaderGetsIt(t *testing.T) {
+func TestNodeWithHungDiskLosesVoteBeforeTakeover(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		late := w.killLeaderOfHalf()
 		reader, next := w.nodes[1], w.nodes[2]

@@ -115,7 +115,7 @@ func TestSmallMessagesCanBePackedBetweenFragments(t *testing.T) {
 	})
 }
 
-func TestPartlySentMessageIsResentInFullAfterQueueRestart(t *testing.T) {
+func TestPartlySentMessageIsResentInFull(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		msg := bytes.Repeat([]byte("quorate "), rapid.IntRange(20, 200).Draw(t, "size"))
 		var q Queue

@@ -5,7 +5,7 @@ package show
 
 import "testing"
 
-func TestTakeItemsLeavesTrailingHeaderInBuffer(t *testing.T) {
+func TestHeaderWithoutItemsStaysBuffered(t *testing.T) {
 	var text Text
 	text.Begin("First")
 	text.Item("one")

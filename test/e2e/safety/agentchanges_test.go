@@ -116,7 +116,7 @@ func TestExecutorCrashDuringSlowStopCausesNoFencing(t *testing.T) {
 // only just restarted. The test kills the CIB daemon on node3, which makes node3 withdraw 18 s later. During those
 // 18 s, the test kills node3's executor, and starts it again about 3 s before the withdrawal. The service must
 // move to another node without running twice. In the control case, the executor is killed and restarted earlier.
-func TestLeavingNodeStopsResourcesDespiteRecentExecutorRestart(t *testing.T) {
+func TestNodeStopsResourcesBeforeLeavingDespiteExecutorRestart(t *testing.T) {
 	for title, before := range map[string]time.Duration{"control": time.Second, "recent outage": 8 * time.Second} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 5000")

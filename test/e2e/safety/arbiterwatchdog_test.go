@@ -64,7 +64,7 @@ func (c *cluster) runsOther() error {
 // This test checks that nodes can be upgraded or downgraded in maintenance mode in a two-node cluster that uses an
 // arbitration server and watchdog fencing. No node may be reset, and no resource may stop. Afterward, the test
 // isolates node2 to check that watchdog fencing still works.
-func TestChangingReleaseDoesNotResetNodesWithArbiter(t *testing.T) {
+func TestUpgradeOrDowngradeWithArbiterCausesNoReset(t *testing.T) {
 	present, old, server := fakeWatchdogPrograms(t), olderFakeWatchdogPrograms(t), releasePrograms(t)
 	for title, tc := range map[string]struct {
 		from, to string
@@ -106,7 +106,7 @@ func TestChangingReleaseDoesNotResetNodesWithArbiter(t *testing.T) {
 // site has two nodes, and the cluster uses an arbitration server and watchdog fencing. The server cannot give its
 // vote to a site until both sites have formed new rings. The site that will get the vote has to wait until then,
 // and its watchdogs must not expire during that wait.
-func TestWinningSiteIsNotResetAfterOneWayLinkFailure(t *testing.T) {
+func TestQuorateSiteSurvivesOneWayLinkFailure(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	const first, second = "{ 127.0.0.11, 127.0.0.12 }", "{ 127.0.0.13, 127.0.0.14 }"
 	for title, match := range map[string]string{

@@ -71,7 +71,7 @@ func removeNodeDuringUpdate(t *testing.T, removal string, simultaneous bool) {
 
 // This test checks that deleting an option restores its default, whichever of the option's two names
 // (stonith-enabled or fencing-enabled) is stored in the CIB.
-func TestDeletingOptionWithTwoNamesRestoresDefault(t *testing.T) {
+func TestDeletingAnAliasedOptionRestoresItsDefault(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.run(1, "crm_attribute --name stonith-enabled --update false")

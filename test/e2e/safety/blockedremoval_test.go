@@ -78,7 +78,7 @@ func TestRemovedUniqueInstanceIsNotForgottenAfterRefresh(t *testing.T) {
 // service in the replica must be demoted and stopped before the container stops, even if the
 // bundle is in maintenance during the removal. In the control case, the bundle is not in
 // maintenance.
-func TestServiceOfRemovedReplicaStopsBeforeItsContainer(t *testing.T) {
+func TestRemovedReplicaStopsItsServiceFirst(t *testing.T) {
 	box := promotedSecondReplica("2", "") + "|file top.db.box-podman-1@*"
 	const stopped = "|event stop box-podman-1|sh grep -q 'demote db box-podman-1' events.log"
 	runNestedCases(t, map[string]string{

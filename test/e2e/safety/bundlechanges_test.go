@@ -18,7 +18,7 @@ const (
 // This test checks that a service does not run twice after it has been put into a bundle in maintenance mode. The
 // original copy of the service is then still running directly on the host. The cluster must keep track of that
 // copy even after a refresh or cleanup.
-func TestMovingServiceIntoBundleDoesNotStartSecondCopy(t *testing.T) {
+func TestMovingAServiceIntoABundleIsSafe(t *testing.T) {
 	const wrap = beginMaintenance + "|load " + serviceBundle
 	runNestedCases(t, map[string]string{
 		"control": tracedService + wrap + endMaintenance,

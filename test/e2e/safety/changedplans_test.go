@@ -50,7 +50,7 @@ func TestRemoteServiceIsMonitoredAfterCanceledStop(t *testing.T) {
 // is still running. One case raises the value in maintenance mode and then refreshes the resources. The other case
 // lowers the value. Raising the value without a refresh is not tested, because it is a known limit (see
 // docs/operations/limits.md).
-func TestChangingReplicasPerHostRespectsStopOrder(t *testing.T) {
+func TestChangeOfReplicasPerHostRespectsOrdering(t *testing.T) {
 	bundle := func(count string) string {
 		return "bundle box podman image=i replicas-per-host=" + count + " network ip-range-start=127.0.0.21 primitive svc"
 	}
@@ -65,7 +65,7 @@ func TestChangingReplicasPerHostRespectsStopOrder(t *testing.T) {
 // five nodes, only node4 and node5 run the new release. The test isolates these two nodes, adds a resource in the
 // majority partition, and makes several writes on node4. It then stops all nodes and starts them with the new
 // release. Every node must still have the resource. In the control case, node5 is stopped before the partition.
-func TestWriteSurvivesTwoIsolatedUpgradedNodes(t *testing.T) {
+func TestMajorityWriteSurvivesIsolationOfTwoUpgradedNodes(t *testing.T) {
 	old := releasePrograms(t)
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 5, "token: 3000")
@@ -101,7 +101,7 @@ func TestWriteSurvivesTwoIsolatedUpgradedNodes(t *testing.T) {
 // This test checks that a guest node's container can be renamed safely in maintenance mode. The guest has an
 // explicitly configured connection resource, whose "container" meta-attribute names the container. The service in
 // the guest must never run twice, and must not stop before the resource that depends on it.
-func TestRenamingGuestContainerDoesNotStartSecondCopy(t *testing.T) {
+func TestGuestContainerCanBeRenamedSafely(t *testing.T) {
 	const rename = serviceAndApp + "primitive vm ocf:test:traced params guest=127.0.0.15\nlocation host vm 100: node3\n" +
 		"primitive g ocf:pacemaker:remote params server=127.0.0.15 meta container=vm op monitor interval=2s\n" +
 		"location far svc 200: g\nlocation near app inf: node2\norder o Mandatory: svc app|sh echo 3 >slow.stop.app; ls up.svc.vm*" +

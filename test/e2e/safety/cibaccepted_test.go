@@ -15,7 +15,7 @@ import (
 // This test checks that an unusual edit of the CIB cannot silently disable recovery. The test submits the edit and
 // then powers off node3, which runs the service. Either the service must be recovered, or the status must show
 // "Recovery Blocked".
-func TestAcceptedEditDoesNotSilentlyDisableRecovery(t *testing.T) {
+func TestUnusualCIBEditDoesNotSilentlyDisableRecovery(t *testing.T) {
 	const (
 		other = `<resources><primitive id="o" class="ocf" provider="test" type="service"><instance_attributes id="p">
 <nvpair id="mark" name="mark" value="other"/>%s</instance_attributes></primitive></resources>`

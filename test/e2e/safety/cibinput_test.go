@@ -87,7 +87,7 @@ func TestRenamedPropertySetDoesNotDisableRecovery(t *testing.T) {
 
 // This test checks that setting an attribute for a node does not exempt the node from startup
 // fencing. The node has been down ever since the cluster started, so it must be fenced.
-func TestSettingAttributeOfAbsentNodeDoesNotPreventStartupFencing(t *testing.T) {
+func TestAbsentNodeWithAttributesIsFencedAtStartup(t *testing.T) {
 	c := startedCluster(t, fenceDevice+service)
 	c.powerOff(1, 2, 3)
 	c.start(1)
@@ -120,7 +120,7 @@ func TestOfflineEditAfterPowerLossKeepsRecentWrites(t *testing.T) {
 
 // This test checks that a request to replace the CIB's status element with a tickets element does not disable
 // recovery. The cluster is allowed to refuse the request. When the DC loses power afterward, it must be fenced.
-func TestReplacingStatusWithWrongElementDoesNotDisableRecovery(t *testing.T) {
+func TestInvalidStatusReplacementDoesNotDisableRecovery(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")
 		defer c.logStatusAtEnd(2)

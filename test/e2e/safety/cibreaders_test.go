@@ -38,7 +38,7 @@ func clusterAfterTimedMaintenance(t *testing.T, operation string, faulty bool) *
 
 // This test checks that a node stops its service when the node loses its messaging daemon. Maintenance mode would
 // prevent that stop, but a date rule has just turned maintenance mode off.
-func TestLossOfMessagingStopsServiceAfterScheduledMaintenanceEnds(t *testing.T) {
+func TestMessagingLossStopsServiceAfterScheduledMaintenance(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "lt", faulty)
 		c.signal(3, "messagingd", syscall.SIGTERM)
@@ -50,7 +50,7 @@ func TestLossOfMessagingStopsServiceAfterScheduledMaintenanceEnds(t *testing.T) 
 
 // This test checks that a node in maintenance mode keeps its service running when the node loses quorum. A date rule
 // has turned maintenance mode on just before the loss of quorum.
-func TestLossOfQuorumKeepsServiceAfterScheduledMaintenanceBegins(t *testing.T) {
+func TestServiceSurvivesQuorumLossDuringScheduledMaintenance(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "gt", faulty)
 		c.splitAll()

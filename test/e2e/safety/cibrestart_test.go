@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-func TestServiceSurvivesCIBOutageOnOnlyOnlineNode(t *testing.T) {
+func TestServiceSurvivesCIBOutageOnTheLastNode(t *testing.T) {
 	t.Parallel()
 	for _, outage := range []time.Duration{40 * time.Second, 65 * time.Second} {
 		t.Run(outage.String(), func(t *testing.T) {

@@ -21,7 +21,7 @@ func (c *cluster) runConfigure(commands string) {
 // commit. The session replaces the separate levels of the three nodes with one common level that cuts both power
 // supplies. In one case, an unrelated CIB write happens while the session is open. In another case, an unrelated
 // commit is waiting for its confirmation. Neither of these changes touches the fencing levels.
-func TestSessionReplacesFencingLevelsDespiteOtherWrites(t *testing.T) {
+func TestFencingLevelsAreReplacedDespiteConcurrentWrites(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "unrelated write", "unconfirmed commit"} {
 		t.Run(title, func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestSessionReplacesFencingLevelsDespiteOtherWrites(t *testing.T) {
 
 // This test checks that an undo keeps resource d after resource c. An administrator swaps the two members of a
 // group, inserts d after c, and then undoes the swap. The cluster is also allowed to refuse the undo.
-func TestUndoOfSwapKeepsPositionOfNewGroupMember(t *testing.T) {
+func TestUndoingASwapDoesNotMoveNewMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o a c")
 		c.loadConfig(1, "group o c a")

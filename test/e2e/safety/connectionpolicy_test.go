@@ -19,7 +19,7 @@ func TestShutdownOfRemoteNodeFencesNoClusterNode(t *testing.T) {
 // This test checks that no cluster node is fenced when a remote node that runs a bundle
 // replica is lost. A cluster node runs the connections to the remote node and to the replica,
 // but is not at fault when those connections fail.
-func TestLossOfRemoteNodeWithReplicaFencesNoClusterNode(t *testing.T) {
+func TestLossOfRemoteReplicaFencesNoClusterNode(t *testing.T) {
 	const steps = tracedRemote + tracedService + serviceBundle + "location far box 200: node4|file up.svc.*@node4|off 4|wait 25000|" +
 		"event fencing node4|never fencing node1|never fencing node2|never fencing node3"
 	runWalkCases(t, map[string]string{

@@ -28,7 +28,7 @@ func (c *cluster) checkDStaysStoppedWithoutC() {
 // "edit". Before the session commits, another administrator deletes the group. The commit must
 // either be refused or make d wait for c. In the control case, the group is deleted before the
 // session begins.
-func TestOrderChangeAppliesToMembersOfConcurrentlyDeletedGroup(t *testing.T) {
+func TestOrderingEditSurvivesConcurrentGroupDeletion(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := editableChain(t, "group g a d\norder o Optional: c g symmetrical=false")
 		c.run(1, "crm resource stop c")
@@ -61,7 +61,7 @@ func TestRollbackRestoresOrderForMembersOfDeletedGroup(t *testing.T) {
 // under the option's other name. A "crm configure" session sets stonith-enabled=true. Before
 // the session commits, another administrator sets fencing-enabled=false. The commit must
 // either be refused or enable fencing.
-func TestConcurrentChangeUnderOtherNameDoesNotOverrideCommittedOption(t *testing.T) {
+func TestCommittedOptionOverridesConcurrentChangeToAlias(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
 		c.awaitService(3)
@@ -79,7 +79,7 @@ func TestConcurrentChangeUnderOtherNameDoesNotOverrideCommittedOption(t *testing
 // the resources c and d. A "crm configure" session renames c. Another administrator then
 // renames d, and the session runs "commit force". In the control case, d is renamed before the
 // session begins.
-func TestForcedRenameKeepsConcurrentRenameInConstraint(t *testing.T) {
+func TestForcedCommitMergesTwoConcurrentRenames(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := editableChain(t, "order o Mandatory: c d")
 		other := func() { c.run(2, "crm configure rename d second") }

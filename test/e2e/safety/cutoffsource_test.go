@@ -38,7 +38,7 @@ func migratableOnDisk(t *testing.T, hasStatus bool, options string) *cluster {
 // service is recovered on node1. An administrator puts node3 in standby, stops the cluster
 // stack on the other two nodes, and starts it on all three. The old copy on node3 must then be
 // stopped, not migrated.
-func TestOldCopyDoesNotMigrateAfterColdStart(t *testing.T) {
+func TestStaleInstanceDoesNotMigrateAfterColdStart(t *testing.T) {
 	for device, hasStatus := range map[string]bool{"with status": true, "without status": false} {
 		for title, migrates := range map[string]string{"control": "false", "live migration": "true"} {
 			t.Run(device+"/"+title, func(t *testing.T) {
@@ -60,7 +60,7 @@ func TestOldCopyDoesNotMigrateAfterColdStart(t *testing.T) {
 // This test checks that multiple-active=stop_unexpected does not keep the wrong copy of a
 // service. Node3 is cut off from its disks, and later rejoins with its old copy still active.
 // The cluster must stop that copy, and the service must be running afterward.
-func TestStopUnexpectedStopsOldCopyOnFencedNode(t *testing.T) {
+func TestStopUnexpectedPolicyStopsTheStaleInstance(t *testing.T) {
 	c := cutOffCluster(t, func(c *cluster) {
 		c.run(1, "crm resource meta svc set multiple-active stop_unexpected")
 		c.awaitIdle(1)
@@ -79,7 +79,7 @@ func TestStopUnexpectedStopsOldCopyOnFencedNode(t *testing.T) {
 // administrator stops the service, adds a resource that is ordered after it, and makes the
 // service unmanaged. Node3 then rejoins with its old copy, which cannot access the disks. The
 // dependent resource must not start. In the control case, node3 does not rejoin.
-func TestOldCopyOnFencedNodeDoesNotSatisfyOrderConstraint(t *testing.T) {
+func TestStaleInstanceDoesNotSatisfyOrdering(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, killStackOfNode3)
 		c.run(1, "crm -w resource stop svc")

@@ -37,7 +37,7 @@ func promotionScore(node, score string) string {
 // demoted after an upgrade. The instance runs on a remote node. After the demotion, the test changes the parameter
 // "address". It then promotes the instance again and demotes it a second time. The second demotion must release
 // the new address. Otherwise, two nodes would hold that address.
-func TestParameterChangeAppliesToRemoteInstanceDemotedAfterUpgrade(t *testing.T) {
+func TestRemoteInstanceGetsNewParametersAfterUpgrade(t *testing.T) {
 	t.Parallel()
 	const upgrade, maintenance = "new 1; new 2; new 3;", "crm_attribute -n maintenance-mode -v "
 	for title, tc := range map[string]struct{ layout, upgrade string }{

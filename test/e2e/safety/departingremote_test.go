@@ -16,7 +16,7 @@ import (
 // The service migrates from node1 to the remote node node4. During the migration, an administrator refreshes the
 // service and then shuts down the remote daemon on node4. The migrate_to action reports a failure, but the service
 // nevertheless arrives on node4 while node1 is stopping it. The control case omits the refresh.
-func TestFailedMigrationToDepartingRemoteNodeDoesNotDuplicateService(t *testing.T) {
+func TestFailedMigrationToDepartingRemoteNodeIsSafe(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := newHookedCluster(t, hookedService+"op migrate_to timeout=90s meta allow-migrate=true\nlocation home svc 100: node1")
 		c.awaitService(1)

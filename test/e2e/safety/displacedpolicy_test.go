@@ -13,7 +13,7 @@ import (
 // This test checks that a promoted instance stays stopped after a crash if its monitor has
 // on-fail=stop. The policy must apply even if the demotion that follows the crash reports "not
 // running". In the control case, the demotion reports success.
-func TestOnFailStopAppliesEvenIfDemotionReportsNotRunning(t *testing.T) {
+func TestOnFailStopPolicyAppliesToCrashedPrimary(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, hookedService+"op monitor interval=1s role=Promoted on-fail=stop\nclone db svc meta promotable=true")
 		c.setPromotionScore(3, "100")

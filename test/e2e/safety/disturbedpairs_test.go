@@ -57,7 +57,7 @@ exit 0
 // This test disturbs node3 twice while an operation is running there. Each disturbance is a
 // crash or restart of a daemon, or a refresh. No node may be fenced, no resource may run
 // twice, and no action may run out of order. Both resources must end up active and monitored.
-func TestOperationSurvivesTwoDisturbances(t *testing.T) {
+func TestOperationSurvivesTwoDaemonRestartsOrRefreshes(t *testing.T) {
 	const (
 		both = "primitive svc ocf:test:checking op monitor interval=2s timeout=60s op monitor interval=3s role=Promoted timeout=60s\n" +
 			"primitive app ocf:test:checking op monitor interval=2s\nop_defaults timeout=60s\n"

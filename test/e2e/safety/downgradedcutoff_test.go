@@ -25,7 +25,7 @@ func (c *cluster) replaceReleaseOn(bin string, nodes ...int) {
 // downgraded. Node4 is cut off from its disks while the DC runs this build. The cluster is downgraded, and node4
 // reboots and runs the service again. The cluster is then upgraded again. In the control cases, node4 reboots before
 // the downgrade.
-func TestRemoteNodeThatReturnedUnderOlderDCSurvivesUpgrade(t *testing.T) {
+func TestRemoteNodeRebootedDuringDowngradeIsNotFenced(t *testing.T) {
 	old := releasePrograms(t)
 	for title, upgradeLastNode := range map[string]func(c *cluster){
 		"restart in maintenance": func(c *cluster) {

@@ -71,7 +71,7 @@ func TestNodesWithoutCurrentCIBDoNotSkipFencing(t *testing.T) {
 // This test checks that the cluster status explains why two nodes without a current CIB are waiting for node1.
 // Node2 has lost its stored CIB, node3 has an outdated CIB, and node1 is down. The status suggests two remedies:
 // starting node1, or removing node1 from the cluster. The test checks that each remedy works.
-func TestSuggestedRemediesUnblockNodesWithoutCurrentCIB(t *testing.T) {
+func TestStatusSuggestsWorkingRemediesForOutdatedCIB(t *testing.T) {
 	t.Parallel()
 	for title, remedy := range map[string]func(*cluster){
 		"the absent node returns": func(c *cluster) { c.start(1) },

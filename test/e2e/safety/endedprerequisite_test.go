@@ -31,7 +31,7 @@ func TestDependentDoesNotStartAfterPlannedRestartOfGuest(t *testing.T) {
 // administrator puts the guest's host in standby. This stops the guest, and also forces "lead" off that host. The
 // cluster must not start "lead" elsewhere while no instance of "db" is promoted. In the control cases, the guest
 // is not in maintenance.
-func TestStoppingGuestInMaintenanceBlocksDependentResource(t *testing.T) {
+func TestDependentIsBlockedWhenGuestInMaintenanceStops(t *testing.T) {
 	const (
 		home     = "location leadhome lead 100: node3\nlocation leadout lead -inf: g\n"
 		promoted = tracedGuest + tracedDatabase + "clone dbs db meta promotable=true\nlocation top dbs role=Promoted 100: g\n" +

@@ -63,7 +63,7 @@ func (m heldMigration) checkEndsOnlyOn(node int) {
 // live migration moves the service to the target, but the DC fails before it can react. The migration is erased
 // from the history of the source before a new DC takes over. The new DC must still probe the target before it
 // starts the service on another node.
-func TestNewDCDoesNotDuplicateServiceAfterMigrationHistoryIsErased(t *testing.T) {
+func TestNewDCProbesTargetDespiteErasedMigrationHistory(t *testing.T) {
 	for title, tc := range map[string]struct{ dcFault, erasure, exitCode string }{
 		"control with refresh only":       {"", "refresh", "0"},
 		"control with cleanup only":       {"", "cleanup", "1"},

@@ -87,7 +87,7 @@ func TestNewDCDoesNotDuplicatePendingStart(t *testing.T) {
 
 // This test checks that the service ends up on exactly one node if the target of a live migration shuts down
 // during the migration.
-func TestServiceEndsOnOneNodeIfMigrationTargetShutsDown(t *testing.T) {
+func TestServiceRunsOnceAfterMigrationTargetShutsDown(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(2)
 	c.pause(2 * time.Second)

@@ -14,7 +14,7 @@ import (
 // This test checks that a power outlet is not left off if a fencing level changes during a reboot. The level has
 // two devices, a and b. While device a is switching its outlet off, the client that requested the reboot exits. An
 // administrator then adds a third device to the level. Device a must still switch its outlet on again.
-func TestOutletIsSwitchedBackOnIfFencingLevelChangesDuringReboot(t *testing.T) {
+func TestPowerIsRestoredDespiteFencingLevelChange(t *testing.T) {
 	for title, level := range map[string]string{"unchanged": "a,b", "extended": "a,b,c"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, `primitive a stonith:fence_outlets params unit=a pcmk_host_map=node3:3

@@ -12,7 +12,7 @@ import (
 // This test checks that an instance stays blocked after a failed promotion or demotion with
 // on-fail=block. In one case, the executor restarts after the failure. In the other case, both
 // the executor and the controller crash.
-func TestFailedRoleChangeStaysBlockedAfterDaemonsRestart(t *testing.T) {
+func TestBlockedInstanceStaysBlockedAfterDaemonsRestart(t *testing.T) {
 	for _, action := range []string{"promote", "demote"} {
 		for _, fault := range []string{"restart", "both crash"} {
 			t.Run(action+" "+fault, func(t *testing.T) {
@@ -37,7 +37,7 @@ func TestFailedRoleChangeStaysBlockedAfterDaemonsRestart(t *testing.T) {
 
 // This test checks that a service stays blocked after a failed reload, even if the executor restarts. A failed reload
 // is recorded as a failed start, so the policy of the start applies.
-func TestFailedReloadStaysBlockedAfterExecutorRestart(t *testing.T) {
+func TestServiceStaysBlockedAfterFailedReload(t *testing.T) {
 	for _, fault := range []string{"control", "crash", "restart"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, "")

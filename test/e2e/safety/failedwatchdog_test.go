@@ -78,7 +78,7 @@ func clusterWithFailedWatchdog(t *testing.T, bin string) *cluster {
 // This test checks that an isolated node with a failed watchdog is still reset. A timer in lrmd stands in for the
 // watchdog until the other nodes know of the failure. That timer must keep working after an administrator has
 // raised stonith-watchdog-timeout or restarted lrmd.
-func TestTimerResetsIsolatedNodeWithFailedWatchdog(t *testing.T) {
+func TestExecutorResetsIsolatedNodeIfWatchdogFails(t *testing.T) {
 	bin := fakeDriverPrograms(t)
 	for title, command := range map[string]func(*cluster){
 		"control":        func(*cluster) {},
@@ -107,7 +107,7 @@ func TestTimerResetsIsolatedNodeWithFailedWatchdog(t *testing.T) {
 
 // This test checks that a node with quorum is not reset when an administrator disables watchdog fencing after the
 // node's watchdog device has failed.
-func TestDisablingFailedWatchdogDoesNotResetNode(t *testing.T) {
+func TestBrokenWatchdogCanBeDisabledWithoutReset(t *testing.T) {
 	bin := fakeDriverPrograms(t)
 	withControl(t, func(t *testing.T, disables bool) {
 		c := clusterWithFailedWatchdog(t, bin)

@@ -44,7 +44,7 @@ func TestMonitorForStoppedRoleWaitsForProbe(t *testing.T) {
 
 // This test checks that a monitor for the Stopped role does not get a node fenced if the resource agent reports
 // "not installed" on that node.
-func TestStoppedRoleMonitorDoesNotFenceNodeThatLacksSoftware(t *testing.T) {
+func TestMissingSoftwareDoesNotFailStoppedRoleMonitor(t *testing.T) {
 	const monitor = "op monitor interval=3s role=Stopped"
 	for title, config := range map[string]string{
 		"control":      "",

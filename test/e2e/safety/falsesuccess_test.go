@@ -19,7 +19,7 @@ func (c *cluster) installShipped(agent, prefix string) {
 
 // This test checks that the failed stop of a Heartbeat script gets its node fenced, even if the script's status
 // action fails too. The service hangs, and the status action never reports that it has stopped.
-func TestNodeIsFencedIfStopAndStatusOfHeartbeatScriptFail(t *testing.T) {
+func TestFailedStopOfHeartbeatScriptCausesFencing(t *testing.T) {
 	for title, status := range map[string]string{
 		"control":       "exit 1",
 		"error message": "echo 'ERROR:  Generic error'; exit 1",
@@ -69,7 +69,7 @@ func TestServiceDoesNotStartWithoutFileSystem(t *testing.T) {
 // This test checks that an IPaddr2 address is active on at most one node, even if the route to
 // the address's subnet points to the loopback device. Each node runs the agent in a separate
 // network namespace.
-func TestAddressWithLoopbackRouteIsNotDuplicated(t *testing.T) {
+func TestLoopbackRouteDoesNotDuplicateIPAddress(t *testing.T) {
 	for title, params := range map[string]string{"control": "nic=lo", "no nic": ""} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -221,7 +221,7 @@ func TestGroupOrderHoldsAfterRefreshDuringExecutorOutage(t *testing.T) {
 // This test checks that a service does not count as stopped if the status action of its Heartbeat script fails.
 // The scripts of the heartbeat package print "ERROR: Generic error" and exit with 1 if the service is active but
 // unhealthy.
-func TestFailingStatusOfHeartbeatScriptDoesNotCountAsStopped(t *testing.T) {
+func TestHeartbeatStatusErrorDoesNotMeanStopped(t *testing.T) {
 	for title, status := range map[string]string{
 		"control":       "echo 'INFO:  Running OK'",
 		"error message": "echo 'ERROR:  Generic error'; exit 1",

@@ -37,7 +37,7 @@ primitive bmc3 stonith:fence_outlets params unit=bmc3 pcmk_host_list=node3 pcmk_
 
 // This test checks that a fencing level switches off both power supplies of node3, whether the
 // level selects its target by name, by pattern or by attribute.
-func TestFencingLevelCutsBothSuppliesWithEveryKindOfTarget(t *testing.T) {
+func TestFencingLevelWorksWithEveryTargetSyntax(t *testing.T) {
 	t.Parallel()
 	for title, commands := range map[string][]string{
 		"pattern":         {"stonith_admin -r @^node3$ -i 1 -v strip-a -v strip-b"},

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-func TestRestartOfCIBDaemonCausesNoFencingOrTicketLoss(t *testing.T) {
+func TestCIBDaemonRestartIsHarmless(t *testing.T) {
 	c := newCluster(t, 2)
 	c.startWithSeparateDaemon(1, "cibd")
 	c.start(2)

@@ -8,7 +8,7 @@ import "testing"
 // This test checks that a service that was started by hand in a disabled guest node does not run twice. In
 // maintenance mode, an administrator boots the guest, starts the service in it, and refreshes all resources. When
 // the maintenance ends, the service must not start elsewhere until the guest's container has stopped.
-func TestServiceWaitsForStopOfGuestBootedByHand(t *testing.T) {
+func TestServiceWaitsUntilManuallyBootedGuestStops(t *testing.T) {
 	const (
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 " +
 			"meta remote-node=g remote-addr=127.0.0.15 migration-threshold=1 op monitor interval=2s\n" +

@@ -75,7 +75,7 @@ func (c *cluster) addNode4AsRemoteNode() {
 
 // This test checks that a remote node is fenced before its service starts elsewhere, even if a cluster node of the
 // same name was fenced and removed earlier.
-func TestRemoteNodeWithNameOfFencedMemberIsFenced(t *testing.T) {
+func TestRemoteNodeIsFencedDespiteReusedName(t *testing.T) {
 	t.Parallel()
 	removals := maps.Clone(memberRemovals)
 	// This additional case also deletes the former cluster node's node_state from the CIB. The
@@ -112,7 +112,7 @@ func (c *cluster) awaitServiceOnMember() {
 
 // This test checks that a service is stopped on a remote node before it moves away, even if a cluster node of the
 // same name was shut down cleanly and removed earlier. The test injects no fault.
-func TestServiceLeavesRemoteNodeWithNameOfFormerMember(t *testing.T) {
+func TestServiceMovesOffRemoteNodeWithReusedName(t *testing.T) {
 	t.Parallel()
 	for title, remove := range memberRemovals {
 		for action, command := range map[string]string{
@@ -134,7 +134,7 @@ func TestServiceLeavesRemoteNodeWithNameOfFormerMember(t *testing.T) {
 
 // This test checks that a remote node is fenced each time it is lost, even if a cluster node of the same name was
 // shut down cleanly and removed earlier.
-func TestRemoteNodeWithNameOfStoppedMemberIsFencedEachTime(t *testing.T) {
+func TestRemoteNodeWithReusedNameIsFencedRepeatedly(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "crm node delete comes first, and a node restarts"} {
 		t.Run(title, func(t *testing.T) {

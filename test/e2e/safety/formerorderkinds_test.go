@@ -11,7 +11,7 @@ import (
 // This test checks that deleted resources stop in the right order, for several kinds of order
 // constraint. Each configuration has two cases. One case deletes the resources together with
 // their constraints. The control case only stops the resources.
-func TestDeletedResourcesStopInOrderForEveryKindOfConstraint(t *testing.T) {
+func TestDeletedResourcesHonorEveryKindOfOrdering(t *testing.T) {
 	const (
 		base = "primitive base ocf:test:traced params many=1 serves=up.svc\n"
 		svc  = "primitive svc ocf:test:traced\n"
@@ -42,7 +42,7 @@ func TestDeletedResourcesStopInOrderForEveryKindOfConstraint(t *testing.T) {
 // administrator then reverses the order and changes a parameter, which restarts both
 // resources. When the resources are deleted, they must stop according to the new order, so svc
 // must stop first. The control case omits the migration.
-func TestOldMigrationDoesNotChangeStopOrderOfDeletedResources(t *testing.T) {
+func TestDeletedResourcesIgnoreOrderingFromPastMigration(t *testing.T) {
 	const (
 		migrates = `|sh sed -i 's/^promote)$/migrate_to) mv up.$r.$m up.$r.$OCF_RESKEY_CRM_meta_migrate_target ;;\n&/' ocf/test/traced`
 		reverse  = `|idle|edit first="svc" first="base" then="base" then="svc"|idle` +

@@ -97,7 +97,7 @@ func TestEvenSplitDoesNotDuplicateServiceAfterNodelistGrows(t *testing.T) {
 // This test checks that two of five nodes do not get quorum after one node has restarted with a longer nodelist.
 // Two nodes are added to every corosync.conf of a three-node cluster, and node1 restarts before the file is
 // reloaded. The network then splits, and one new node starts on each side. The service must not run twice.
-func TestMinorityLacksQuorumAfterRestartWithLongerNodelist(t *testing.T) {
+func TestMinorityStaysInquorateWhileNodelistGrows(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		c := clusterWithSpareNodes(t, bin, 5, 2)

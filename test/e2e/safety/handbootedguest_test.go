@@ -11,7 +11,7 @@ import (
 // This test checks that a service that was started by hand in a guest node does not start a second time. The guest
 // and the service are both disabled at first. In maintenance mode, an administrator enables both, starts them by
 // hand where they last ran, and refreshes all resources. The maintenance then ends.
-func TestServiceInGuestBootedByHandDoesNotStartTwice(t *testing.T) {
+func TestServiceInManuallyBootedGuestRunsOnce(t *testing.T) {
 	const (
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 " +
 			"meta remote-node=g remote-addr=127.0.0.15 remote-connect-timeout=6s op monitor interval=2s\n" +
@@ -60,7 +60,7 @@ func TestServiceWaitsForProbeOfManuallyStartedContainer(t *testing.T) {
 // container on node2, moves the promoted role to the replica, and refreshes all resources. The ban still applies,
 // so the cluster stops the container after the maintenance. The cluster must not promote another instance until
 // the container has stopped.
-func TestPromotionWaitsForStopOfReplicaStartedByHand(t *testing.T) {
+func TestPromotionWaitsUntilManuallyStartedReplicaStops(t *testing.T) {
 	const (
 		config = tracedDatabase + "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db\n" +
 			"location host box 200: node2\nlocation second box 100: node3\nlocation away box -inf: node1\n" +

@@ -98,7 +98,7 @@ func TestSlowPromotionFinishesDespiteExecutorRestart(t *testing.T) {
 	}
 }
 
-func TestFailedMigrationStaysBlockedAfterExecutorCrash(t *testing.T) {
+func TestBlockedMigrationFailureSurvivesExecutorCrash(t *testing.T) {
 	c := newHookedCluster(t, hookedService+"op migrate_to on-fail=block meta allow-migrate=true"+preferNode3)
 	c.write("hook-migrate_to-node3", 0o644, "rm active-node3; exit 1")
 	c.loadConfig(1, "location home svc 100: node1")
@@ -150,7 +150,7 @@ func TestLeftoverProcessCannotDuplicateServiceAfterExecutorCrash(t *testing.T) {
 // This test checks that the instance on node1 is not promoted until the old promoted instance on node3 has
 // stopped. The demotion on node3 fails, and node3's executor crashes or restarts during the slow stop that
 // follows.
-func TestPromotionWaitsForStopOfOldPrimaryDespiteExecutorRestart(t *testing.T) {
+func TestPromotionWaitsForOldPrimaryAcrossExecutorRestart(t *testing.T) {
 	for _, fault := range []string{"crash", "restart"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op stop timeout=60s\nclone db svc meta promotable=true")
@@ -186,7 +186,7 @@ func (c *cluster) stopExecutorOfNode3() {
 
 // This test checks that a node is not fenced if its executor crashes during a slow stop and has to repeat the
 // stop. Each attempt takes 18 s, which is within the stop timeout of 20 s.
-func TestRepeatingSlowStopCausesNoFencing(t *testing.T) {
+func TestSlowStopIsRetriedWithoutFencing(t *testing.T) {
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op stop timeout=20s"+preferNode3+"\nproperty cluster-delay=5s")

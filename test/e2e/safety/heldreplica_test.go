@@ -16,7 +16,7 @@ const (
 // replica has been removed from the configuration. The bundle is unmanaged during the removal,
 // so the removed replica keeps running. Before the bundle is managed again, each case applies
 // a different disturbance, such as a refresh or the loss of the replica's host.
-func TestHeldReplicaIsReplacedSafely(t *testing.T) {
+func TestRemovedUnmanagedReplicaIsReplacedSafely(t *testing.T) {
 	const held = tracedDatabase + secondReplicaLeads + awaitSecondReplica + unmanageBox + removeReplica +
 		"|sh echo 5 >slow.stop.box-podman-1"
 	const gone = manageBox + firstLeads + "|idle|sh ! ls up.box-podman-1.*"
@@ -33,7 +33,7 @@ func TestHeldReplicaIsReplacedSafely(t *testing.T) {
 // the configuration but still runs on a remote node. The test powers off the cluster node that
 // runs the connection to the remote node. The replica is still promoted, so no other replica
 // may be promoted until the removed one has stopped.
-func TestRemovedReplicaIsNotForgottenAfterLossOfConnectionHost(t *testing.T) {
+func TestRemovedReplicaIsTrackedAfterConnectionHostFails(t *testing.T) {
 	const (
 		ready = tracedRemote + tracedDatabase +
 			"bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 add-host=false primitive db\n" +
@@ -84,7 +84,7 @@ func TestRemovedReplicaIsNotForgottenAfterItsHostLeaves(t *testing.T) {
 // This test checks that a deleted primitive is stopped even if its ID resembles the ID of a
 // resource that a bundle generates. The primitive is named "box-ip-db", and must not be
 // mistaken for an IP address of the unmanaged bundle "box".
-func TestDeletedNamesakeOfReplicaPartIsStopped(t *testing.T) {
+func TestDeletedPrimitiveIsNotMistakenForBundleMember(t *testing.T) {
 	script := func(id string) string {
 		return tracedService + serviceBundle + "primitive " + id + " ocf:test:traced|file up." + id + ".*" + unmanageBox +
 			"|crm_resource -D -t primitive -r " + id + "|idle|sleep 3|sh ! ls up." + id + ".*"

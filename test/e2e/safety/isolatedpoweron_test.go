@@ -29,7 +29,7 @@ func wereBothOutletsOff(log string) bool {
 // After the first strip has switched node3's outlet off, an administrator runs "stonith_admin
 // --unfence node3" on node3. The service may move only if both outlets have been off at the
 // same time.
-func TestPowerOnWithoutQuorumDoesNotUndoFencingLevel(t *testing.T) {
+func TestInquorateNodeCannotRestoreItsOwnPower(t *testing.T) {
 	for _, title := range []string{"control", "scenario"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, `primitive strip-a stonith:fence_outlets params unit=a pcmk_host_list="node1 node2 node3"

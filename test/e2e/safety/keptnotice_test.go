@@ -15,7 +15,7 @@ import (
 // This test refreshes a clone while a notification for the clone is queued on node1. The
 // notification must still run, exactly once. The probe that the refresh requires must run as
 // well.
-func TestRefreshRunsBothQueuedNotificationAndProbe(t *testing.T) {
+func TestQueuedNotificationAndProbeBothRunAfterRefresh(t *testing.T) {
 	t.Parallel()
 	for title, command := range map[string]string{
 		"resource": "crm_resource --refresh -r svc -N node1", "cluster": "crm_resource --refresh",

@@ -14,7 +14,7 @@ import (
 // This test checks that a cold start of the cluster nodes does not cause the promotion of a second clone instance.
 // The promoted instance keeps running on the remote node node4. The connection resource of node4 is colocated with
 // that clone, and the colocation does not specify a role.
-func TestColdStartDoesNotPromoteTwiceIfConnectionIsColocatedWithClone(t *testing.T) {
+func TestNoDoublePromotionWithColocatedRemoteConnection(t *testing.T) {
 	steps := func(colocation string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
 			"|crm_attribute -n ready -v 1 -N node3|crm_attribute -n ready -v 1 -l reboot -N node4" +
@@ -133,7 +133,7 @@ func TestNewDCIgnoresResultOfReconfiguredFenceDevice(t *testing.T) {
 // First, the instance migrates live with mode=A, and is then restarted with mode=B. The commit under test sets
 // mode=A again. That value matches the history entry of the earlier migration, but the running instance uses
 // mode=B.
-func TestInstanceIsRestartedInsteadOfMigratedAfterParameterIsReverted(t *testing.T) {
+func TestRevertedParameterForcesRestartInsteadOfMigration(t *testing.T) {
 	steps := func(mode string) string {
 		return "CLONE meta allow-migrate=true | clone dbs db meta promotable=true clone-max=2 | location l dbs -inf: node1;" +
 			"SET mode -v A; load location l dbs -inf: node2; SET mode -v B;" + promotionScore("node1", "90") + promotionScore("node3", "900") +
@@ -146,7 +146,7 @@ func TestInstanceIsRestartedInsteadOfMigratedAfterParameterIsReverted(t *testing
 // This test checks that a cold start of the cluster nodes does not promote a second instance. The promoted
 // instance keeps running on the remote node node4. The connection to node4 is colocated with the resource "net",
 // which is ordered after the clone's start or promotion.
-func TestColdStartDoesNotPromoteTwiceIfConnectionIndirectlyNeedsClone(t *testing.T) {
+func TestNoDoublePromotionWithIndirectlyDependentConnection(t *testing.T) {
 	steps := func(constraints string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
 			"|crm_attribute -n ready -v 1 -N node3|crm_attribute -n ready -v 1 -l reboot -N node4" +

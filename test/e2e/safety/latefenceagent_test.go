@@ -116,7 +116,7 @@ property stonith-enabled=true fencing-check-interval=0`)
 // level has a storage device and a heuristic device. Like fence_heuristics_ping, the heuristic device does not
 // switch anything. The controller of node3 dies, but node3 stays in the ring. The service must then be recovered
 // on node1.
-func TestFencingLevelWorksWithStorageAndHeuristicDevicesInAnyOrder(t *testing.T) {
+func TestStorageAndHeuristicDevicesWorkInEitherOrder(t *testing.T) {
 	for title, level := range map[string]string{"control": "disk,ping", "check first": "ping,disk"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3)

@@ -13,7 +13,7 @@ import (
 // renames a resource, deletes it, and then undoes the rename. Node3 has probed the resource
 // and is shut down cleanly before the deletion, so the status section still mentions the
 // resource. In the control case, node3 stays online.
-func TestUndoOfRenameDoesNotRestoreDeletedResourceIfNodeIsOffline(t *testing.T) {
+func TestUndoKeepsDeletionDespiteOfflineNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true\n"+service)
 		c.run(1, "crm -F configure rename svc web")
@@ -39,7 +39,7 @@ func TestUndoOfRenameDoesNotRestoreDeletedResourceIfNodeIsOffline(t *testing.T) 
 // group has the members a, d and c, and d is hidden. The user moves only a, to the end of the
 // group. That edit must not place c before d. The command must be refused, and c must still
 // start after d.
-func TestMovingGroupMemberCannotReorderMemberHiddenByACL(t *testing.T) {
+func TestRestrictedUserCannotReorderHiddenGroupMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g a d c")
 		c.hideMemberD(faulty)

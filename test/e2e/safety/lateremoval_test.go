@@ -39,7 +39,7 @@ func (c *cluster) currentDC() int {
 // This test checks that a node that was removed and then added again keeps its new CIB entry, even if the DC
 // processes the removal late. While the DC's controller is paused, an administrator removes node4 and defines
 // node4 again with standby=on. Node4 must be in standby when it joins.
-func TestDelayedRemovalDoesNotDeleteNodeThatWasAddedAgain(t *testing.T) {
+func TestLateRemovalDoesNotDeleteRecreatedNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithStoppedNode4(t)
 		c.loadConfig(1, service+"\nlocation home svc 100: node4")

@@ -48,7 +48,7 @@ func returnAfterCanceledWait(t *testing.T, bin, fencing string, home int, remove
 // This test checks that a node gets quorum when it joins a quorate ring, even if
 // last_man_standing was removed from corosync.conf while the node was down. The service
 // prefers that node, and must run there.
-func TestRejoiningNodeGetsQuorumAfterLastManStandingIsRemoved(t *testing.T) {
+func TestNodeRejoinsAfterLastManStandingIsDisabled(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	t.Parallel()
 	for title, fencing := range map[string]string{"power": strings.Replace(fenceDevice, "node4", "node4 node5", 1), "watchdog": watchdogsOnly} {
@@ -69,7 +69,7 @@ func TestRejoiningNodeGetsQuorumAfterLastManStandingIsRemoved(t *testing.T) {
 // removed and a node has rejoined late (see returnAfterCanceledWait). Four of the five nodes
 // are in the ring when messagingd crashes on node2. Node2 must keep running the service, and
 // must not be reset by its watchdog.
-func TestMessagingCrashIsHarmlessAfterLastManStandingIsRemoved(t *testing.T) {
+func TestMessagingCrashAfterLastManStandingIsDisabled(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, removes bool) {
 		c := returnAfterCanceledWait(t, bin, watchdogsOnly, 2, removes)

@@ -108,7 +108,7 @@ clone dbs db meta promotable=true`)
 // device. When a DC unfences a node, the DC records a digest for each unfencing device. The next DC must accept
 // the digest that was recorded for the disabled device. Otherwise that DC would unfence the nodes again, and all
 // their resources would restart.
-func TestChangeOfDCRestartsNothingIfUnfencingDeviceIsDisabled(t *testing.T) {
+func TestDisabledUnfencingDeviceCausesNoRestarts(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ dc, others string }{
 		"from this build to the older release": {present, old},

@@ -98,7 +98,7 @@ func TestSchemaUpgradeKeepsFencingLevelWithIndexTen(t *testing.T) {
 // This test checks that both power supplies are off at the same time, regardless of how the value of
 // stonith-action is spelled. The standard fence agents treat the action as case-insensitive. The cluster must
 // therefore split "Reboot" into an "off" step and an "on" step, just as it splits "reboot".
-func TestEverySpellingOfFencingActionCutsBothSupplies(t *testing.T) {
+func TestFencingActionIsCaseInsensitive(t *testing.T) {
 	for _, action := range []string{"reboot", "Reboot", "poweroff"} {
 		t.Run(action, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("b", "b", 3)+"fencing_topology node3: a,b")

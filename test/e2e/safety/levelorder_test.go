@@ -32,7 +32,7 @@ func TestReorderedFencingLevelsTakeEffect(t *testing.T) {
 
 // This test checks the case in which two fencing levels match the same node. Either the more specific level must
 // be used, or crm_verify must print a warning.
-func TestOverlappingFencingLevelsUseSpecificLevelOrCauseWarning(t *testing.T) {
+func TestTwoFencingLevelsMatchTheSameNode(t *testing.T) {
 	for title, target := range map[string]string{"control": "node3:", "second pattern": "pattern:node3"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("b", "b", 3)+"fencing_topology pattern:.* a "+target+" a,b")

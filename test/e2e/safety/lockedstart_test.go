@@ -92,7 +92,7 @@ func TestFailedStartFencesNodeWithShutdownLock(t *testing.T) {
 // clean shutdown. While the service is starting on node3, an administrator turns maintenance
 // mode on, stops the cluster stack on node3, and turns maintenance mode off. Node3 must then
 // be fenced before the service starts elsewhere. The control case has shutdown-lock=false.
-func TestServiceDoesNotRunTwiceAfterNodeWithShutdownLockLeaves(t *testing.T) {
+func TestShutdownLockDoesNotDuplicateAStartingService(t *testing.T) {
 	withControl(t, func(t *testing.T, locks bool) {
 		c := restartWithSlowStart(t, locks, "op start timeout=120s", "touch active-node3; sleep 15")
 		c.write("hold-fencing", 0o644, "")

@@ -24,7 +24,7 @@ func (c *cluster) checkUndisturbed(d time.Duration) {
 
 // This test checks that no node is fenced if the transfer of the CIB to a starting node takes about 45 s. The
 // control case has faster links.
-func TestLongCIBTransferToJoiningNodeCausesNoFencing(t *testing.T) {
+func TestSlowCIBTransferDuringJoinCausesNoFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3, "token: 10000")
 		c.start(1, 2)

@@ -12,7 +12,7 @@ import (
 // reliable link with a reload of corosync.conf. On link 0, node3 loses most of its packets.
 // The cluster tolerates that loss only because it also has link 1, so a reload that removes
 // link 1 should be rejected. One control case has no packet loss, and the other has no reload.
-func TestRemovingOnlyReliableLinkCausesNoFencing(t *testing.T) {
+func TestRemovingTheOnlyReliableLinkCausesNoFencing(t *testing.T) {
 	const lossyPort = "ip saddr 127.0.0.13 numgen random mod 100 < 80 drop; ip daddr 127.0.0.13 numgen random mod 100 < 80"
 	for _, tc := range []struct {
 		title, failure string

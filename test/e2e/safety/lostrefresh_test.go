@@ -155,7 +155,7 @@ if [ "$1" = monitor ] && [ -e degraded ]; then touch recovered; fi
 //
 // An administrator adds item b to the service's parameters, restarts the service by hand, and refreshes the
 // resource. The next stop must use the new parameters, and thus deactivate item b.
-func TestRefreshAcceptsNewParametersIfHostOrConnectionIsInMaintenance(t *testing.T) {
+func TestRefreshAcceptsNewParametersUnderInheritedMaintenance(t *testing.T) {
 	for title, tc := range map[string]struct{ begin, end string }{
 		"remote node":       {"crm -w node maintenance node4", "crm node ready node4"},
 		"remote connection": {"crm -w resource maintenance node4 on", "crm resource maintenance node4 off"},

@@ -36,7 +36,7 @@ func (c *cluster) runAsNobody(line string, wantRefusal bool) {
 // This test checks that renaming a group member does not change the order of the group, even
 // if ACLs hide the next member from the user. The renamed member must still start before the
 // hidden member.
-func TestRenameKeepsOrderOfGroupWithMemberHiddenByACL(t *testing.T) {
+func TestHiddenMemberKeepsItsPositionAfterRename(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g b c d")
 		c.hideMemberD(faulty)
@@ -48,7 +48,7 @@ func TestRenameKeepsOrderOfGroupWithMemberHiddenByACL(t *testing.T) {
 // This test checks that changing a group's meta-attribute does not change the order of the
 // group, even if ACLs hide one member from the user. The visible member c must still start
 // before the hidden member d.
-func TestMetaAttributeChangeKeepsOrderOfGroupWithHiddenMember(t *testing.T) {
+func TestHiddenMemberKeepsItsPositionAfterAttributeChange(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g c")
 		c.run(1, "crm resource meta g set resource-stickiness 100")
@@ -67,7 +67,7 @@ func TestMetaAttributeChangeKeepsOrderOfGroupWithHiddenMember(t *testing.T) {
 // made, and the patchset must not displace that member. The patchset comes from "crm_diff --no-version", and only moves
 // the members a and b to the end of the group. Before it is applied, another administrator inserts c before d. Member c
 // must still start before d. In the control case, c is inserted before the patchset is made.
-func TestPatchsetThatReordersGroupKeepsPlaceOfNewMember(t *testing.T) {
+func TestNewMemberKeepsItsPositionWhenPatchsetReordersGroup(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g a b x d")
 		c.write("change.crm", 0o644, "group g x d a b\n")
@@ -88,7 +88,7 @@ func TestPatchsetThatReordersGroupKeepsPlaceOfNewMember(t *testing.T) {
 // patchset comes from "crm_diff --no-version". Before it is applied, another administrator stops the resource. The
 // cluster is allowed to refuse the patchset, but the service must stay stopped. In the control case, the patchset moves
 // the resource into a group instead of renaming it.
-func TestRenamingPatchsetDoesNotUndoConcurrentStop(t *testing.T) {
+func TestRenameByPatchsetPreservesConcurrentStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true\n"+service)
 		c.awaitIdle(1)

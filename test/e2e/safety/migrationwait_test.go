@@ -51,7 +51,7 @@ func TestMoveDuringFencingDelayDoesNotDuplicateService(t *testing.T) {
 // This test checks that a service is recovered after the source node of its live migration is
 // lost. The cluster waits for the migration before it fences the source, and in this test that
 // wait is longer than the fencing timeout.
-func TestServiceIsRecoveredIfMigrationTakesLongerThanFencingTimeout(t *testing.T) {
+func TestRecoveryAfterMigrationOutlastsFencingTimeout(t *testing.T) {
 	runLateMigrationCases(t, map[string]string{
 		"member": "property stonith-timeout=3s cluster-delay=2s stonith-max-attempts=1\n" + waitingService("node3", "timeout=35s") +
 			migrateToNode1 + "|isolate|sleep 12|try crm resource refresh|sleep 15|sh touch resume|sleep 30" + runsOnce,
@@ -62,7 +62,7 @@ func TestServiceIsRecoveredIfMigrationTakesLongerThanFencingTimeout(t *testing.T
 // that node is still running. This must hold even if the new DC joined the cluster after the
 // migration began. By then, the CIB shows the migration as failed, although the agent is still
 // running.
-func TestNewDCWaitsForMigrationThatBeganBeforeItJoined(t *testing.T) {
+func TestNewlyJoinedDCWaitsForRunningMigration(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
 		name                 string

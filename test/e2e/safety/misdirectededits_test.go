@@ -13,7 +13,7 @@ import (
 // attribute set. Either the loaded value must take effect, or the command must say that the
 // other set takes precedence. The control case passes the same line directly to "crm
 // configure" instead of loading it from a file.
-func TestLoadedDefaultTakesEffectOrIsReported(t *testing.T) {
+func TestLoadedResourceDefaultIsNotSilentlyOverridden(t *testing.T) {
 	withControl(t, func(t *testing.T, loaded bool) {
 		c := startedCluster(t, fenceDevice+"rsc_defaults resource-stickiness=1\n"+service+preferNode3)
 		c.awaitService(3)
@@ -36,7 +36,7 @@ func TestLoadedDefaultTakesEffectOrIsReported(t *testing.T) {
 // only one member. Before the command runs, target-role is set only on the group's second
 // member. The command must either stop the whole group or say which member it has changed. In
 // the control case, target-role is set on the group itself.
-func TestSettingTargetRoleStopsGroupOrReportsChangedMember(t *testing.T) {
+func TestGroupTargetRoleIsNotSilentlyMisapplied(t *testing.T) {
 	withControl(t, func(t *testing.T, onMember bool) {
 		c := startedCluster(t, fenceDevice+service+"\nprimitive second ocf:test:service params mark=second\ngroup g svc second")
 		c.run(1, "crm resource start "+map[bool]string{false: "g", true: "second"}[onMember])

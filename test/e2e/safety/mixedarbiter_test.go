@@ -52,7 +52,7 @@ func (c *cluster) startInOrder(bins ...string) {
 // This test checks a rolling upgrade and a rolling downgrade of two nodes and their arbitration server. The
 // service depends on a ticket, and must stop only on the node that is being replaced. A write that the other node
 // accepts during the replacement must survive.
-func TestRollingChangeOfReleaseWorksWithArbiter(t *testing.T) {
+func TestRollingUpgradeAndDowngradeWithArbiter(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {
 		t.Run(title, func(t *testing.T) {
@@ -127,7 +127,7 @@ const linkOfTwo = "ip saddr 127.0.0.11 ip daddr 127.0.0.12 drop; ip saddr 127.0.
 // This test checks that a write survives the return of a paused node that runs an older release. All processes of
 // node2 are paused. Node1 gets the vote of the arbitration server and acknowledges a write. The CIB daemon of
 // node1 then crashes, and node2 resumes before it is fenced.
-func TestWriteSurvivesPauseOfOlderNodeInClusterWithArbiter(t *testing.T) {
+func TestWriteSurvivesReturnOfPausedOlderNode(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bin := range map[string]string{"control with an older survivor": old, "newer survivor": present} {
 		t.Run(title, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 // The expected votes drop to three while node4 is down. Node3 is then isolated, and node4 returns and replaces
 // node3 as a voter. Finally, the network splits into two partitions: node1 and node2 on one side, and node3 and
 // node4 on the other. Only node1 and node2 may have quorum, so node3 must not count its own vote.
-func TestLastManStandingKeepsOneQuorumWithNodeOfOlderRelease(t *testing.T) {
+func TestLastManStandingIsSafeWithMixedReleases(t *testing.T) {
 	older, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	c := newCluster(t, 4)
 	for n := 1; n <= 4; n++ {

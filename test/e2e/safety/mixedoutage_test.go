@@ -52,7 +52,7 @@ func TestStatusShowsCIBOutageOfUpgradedNode(t *testing.T) {
 // the service managed again during the outage, and the service then fails. Node2 cannot record the failure. The
 // status must show a problem unless the service is already running again, and the service must eventually be
 // recovered.
-func TestFailureDuringCIBOutageOfUpgradedNodeIsRecoveredOrShown(t *testing.T) {
+func TestFailureDuringCIBOutageIsNotOverlooked(t *testing.T) {
 	afterCIBOutageBegins(t, func(t *testing.T, c *cluster) {
 		c.pause(3 * time.Second)
 		c.run(1, "crm_resource -r svc --meta -p is-managed -v true")

@@ -32,7 +32,7 @@ esac
 //
 // Stops are queued only on a machine with at most three processors. The test uses the default cluster-delay, so it
 // takes three minutes.
-func TestOlderDCWaitsForStopsQueuedByUpgradedDC(t *testing.T) {
+func TestOlderDCWaitsForQueuedStops(t *testing.T) {
 	const services, drainTime, timeout = 8, 85, 90 // The times are in seconds.
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	t.Parallel()

@@ -24,26 +24,26 @@ func inLayouts(t *testing.T, steps string, layouts ...string) {
 	}
 }
 
-func TestOlderReleaseRestoresFormerRemoteAddress(t *testing.T) {
+func TestRemoteAddressIsRevertedUnderOlderRelease(t *testing.T) {
 	inLayouts(t, remoteOnNode1+readdressOnNode2+"crm_resource -r node4 -p server -v 127.0.0.14; runs a-node4", "nono", "nnnn")
 }
 
-func TestOlderReleaseChangesRemoteAddressBeforeColdStart(t *testing.T) {
+func TestRemoteAddressChangeAndColdStartUnderOlderRelease(t *testing.T) {
 	inLayouts(t, remoteOnNode1+readdressOnNode2+"crm resource stop node4; stop 3 &; stop 2 &; "+
 		"crm resource start node4 &; stop 1 &; new 1 &; new 2 &; new 3; runs a-node5; never FENCE", "nono", "nnnn")
 }
 
-func TestOlderReleaseConnectsToGuestInNewContainer(t *testing.T) {
+func TestGuestContainerIsReplacedUnderOlderRelease(t *testing.T) {
 	inLayouts(t, "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1"+prefersNode4+
 		"crm resource stop vm;"+explicitOnNode2+"crm_mon -1r &; runs a-node4", "nono", "nnnn")
 }
 
-func TestOlderReleaseConnectsAfterRemoteNodeBecomesGuest(t *testing.T) {
+func TestRemoteNodeBecomesGuestUnderOlderRelease(t *testing.T) {
 	inLayouts(t, remoteOnNode1+"crm resource stop node4; crm configure delete c;"+explicitOnNode2+
 		"runs a-node4; crm resource stop vm2; runs a-node2", "nono", "nnnn")
 }
 
-func TestOlderReleaseRefreshesGuestInNewContainer(t *testing.T) {
+func TestRefreshAfterContainerChangeUnderOlderRelease(t *testing.T) {
 	inLayouts(t, "load primitive vm"+guestOfNode4Agent+" | location c vm 100: node1"+prefersNode4+
 		"crm resource stop vm; crm_resource -r vm --meta -d remote-node; load primitive vm2"+guestOfNode4Agent+
 		" | location c2 vm2 100: node2; runs a-node4; crm_resource --refresh -N node2; pause 4", "nono", "nnnn")
@@ -51,7 +51,7 @@ func TestOlderReleaseRefreshesGuestInNewContainer(t *testing.T) {
 
 // This test checks that a guest node is not affected when its former container fails. An administrator changes the
 // guest's container from vm to vm2. The resource vm keeps running as an ordinary resource, and later crashes.
-func TestFormerContainerOfGuestFailsUnderOlderRelease(t *testing.T) {
+func TestGuestSurvivesFailureOfItsFormerContainer(t *testing.T) {
 	inLayouts(t, "load primitive vm AGENT meta migration-threshold=1 | REMOTE meta container=vm | location c vm 100: node1"+
 		prefersNode4+"crm resource stop node4; load location c vm -inf: node1 | location c3 vm -inf: node3;"+
 		"load location c4 vm -inf: node4;"+explicitOnNode2+

@@ -17,7 +17,7 @@ import (
 // restarts the service by hand, so the same recurring monitor keeps running. The connection to
 // the remote node then moves to a node of the older release, and the service fails again. The
 // service must be recovered. In the control cases, all nodes run the same release.
-func TestOlderReleaseNoticesSecondFailureOfRemoteMonitor(t *testing.T) {
+func TestOlderReleaseDetectsRepeatedRemoteMonitorFailure(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ first, last, upgraded string }{
 		"control older":   {old, old, ""},

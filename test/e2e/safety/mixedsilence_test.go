@@ -13,7 +13,7 @@ import (
 // This test checks that nodes of two releases agree on a new membership, although the releases
 // use different timeouts to detect a silent node. Node5 stops receiving packets. While the
 // ring is removing node5, node4 loses power. The service on node1 must keep running.
-func TestMixedRingRemovesSilentNodeDuringAnotherChange(t *testing.T) {
+func TestMixedReleasesAgreeOnMembershipAfterTwoFailures(t *testing.T) {
 	old, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	t.Parallel()
 	for title, programs := range map[string][2]string{"older node1": {old, current}, "upgraded node1": {current, old}} {

@@ -17,7 +17,7 @@ import (
 // isolated, which is the only fault. The administrator downgrades node1, which is the DC, and
 // ends the maintenance. The service must not start elsewhere before the fence device has
 // answered. All cases except "mixed releases" are control cases.
-func TestLostNodeWithTerminateIsFencedAfterDowngradeOfDC(t *testing.T) {
+func TestTerminateAttributeSurvivesDowngradeOfDC(t *testing.T) {
 	old, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct {
 		from, to  string // the programs before and after the downgrade

@@ -35,7 +35,7 @@ func clusterWithGroupedService(t *testing.T) (*cluster, string) {
 // This test checks that "cib undo" does not configure a service twice. An administrator adds a resource to a group.
 // Later, the resource is replaced by one with a new ID. The administrator then reverts the first change, in order
 // to take the resource out of the group. The undo may be refused, but the service must not run on two nodes.
-func TestUndoOfGroupingDoesNotDuplicateReplacedResource(t *testing.T) {
+func TestUndoingAGroupEditDoesNotDuplicateResource(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c, version := clusterWithGroupedService(t)
 		c.run(1, "crm configure delete svc")
@@ -50,7 +50,7 @@ func TestUndoOfGroupingDoesNotDuplicateReplacedResource(t *testing.T) {
 
 // This test checks that "cib undo" keeps a later deletion. An administrator adds a resource to a group. Later, the
 // resource is stopped and deleted. Reverting the first change must neither restore the resource nor start it.
-func TestUndoOfGroupingKeepsLaterDeletion(t *testing.T) {
+func TestUndoingAGroupEditKeepsLaterDeletion(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c, version := clusterWithGroupedService(t)
 		c.run(1, "crm configure delete svc")
@@ -96,7 +96,7 @@ func TestUndoRestoresMemberAfterChangeOfMetaAttribute(t *testing.T) {
 // This test checks that a member is appended at the right position even if ACLs hide the
 // group's own parameters from the user. The user may change everything else. The new member d
 // must start after c. In the control case, the group has no parameters of its own.
-func TestHiddenGroupParametersDoNotMisplaceNewMember(t *testing.T) {
+func TestMemberIsAppendedCorrectlyDespiteHiddenParameters(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		group := "group g b c"
 		if faulty {
@@ -152,7 +152,7 @@ func TestPatchsetAppendsMemberAfterChangeOfMetaAttribute(t *testing.T) {
 // resource. The patchset comes from "crm_diff --no-version". Before it is applied, another administrator stops the
 // resource. The cluster must refuse the patchset, and the resource must stay stopped. In the control case, the resource
 // is stopped before the patchset is made.
-func TestGroupingPatchsetDoesNotUndoConcurrentStop(t *testing.T) {
+func TestGroupEditByPatchsetPreservesConcurrentStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+"\nprimitive a ocf:test:service params mark=a\ngroup g a")
 		if !faulty {

@@ -12,7 +12,7 @@ import (
 // working link. The first reload moves link 0 to a network that drops every packet.
 // Immediately afterward, a second reload tries to remove link 1. No node may be fenced. In the
 // control case, the new network works.
-func TestMovingOneLinkThenRemovingOtherCausesNoFencing(t *testing.T) {
+func TestTwoQuickLinkChangesCauseNoFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, isDead bool) {
 		c := newCluster(t, 3, "token: 3000")
 		c.startWithTwoLinks(map[bool]string{true: "ip daddr 127.0.2.0/24"}[isDead])

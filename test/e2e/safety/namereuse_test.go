@@ -38,7 +38,7 @@ func clusterWithSeparateRingOnNode4(t *testing.T) *cluster {
 
 // This test checks that a cluster node can be converted into a remote node. Each case performs
 // the steps of the conversion in a different order. The test injects no fault.
-func TestConversionToRemoteNodeWorksWithStepsInAnyOrder(t *testing.T) {
+func TestClusterNodeIsConvertedToRemoteInAnyOrder(t *testing.T) {
 	t.Parallel()
 	for title, steps := range map[string]string{
 		"control":                     "ring unlist delete define",
@@ -104,7 +104,7 @@ func clusterWithConvertedNode4(t *testing.T, isInRing bool) *cluster {
 
 // This test checks that a service is stopped on a remote node before it moves away, even if the former cluster node
 // of that name is still in the ring. No fault is injected.
-func TestServiceLeavesRemoteNodeThatIsStillInTheRing(t *testing.T) {
+func TestServiceMovesOffHalfConvertedRemoteNode(t *testing.T) {
 	t.Parallel()
 	for title, isInRing := range map[string]bool{"control": false, "in the ring": true} {
 		t.Run(title, func(t *testing.T) {
@@ -119,7 +119,7 @@ func TestServiceLeavesRemoteNodeThatIsStillInTheRing(t *testing.T) {
 
 // This test checks that a lost remote node is fenced, even if the former cluster node of that name was still in the
 // ring when the connection was defined.
-func TestRemoteNodeThatWasStillInTheRingIsFenced(t *testing.T) {
+func TestHalfConvertedRemoteNodeCanBeFenced(t *testing.T) {
 	t.Parallel()
 	for title, leavesRing := range map[string]bool{"leaves the ring": true, "stays in the ring": false} {
 		t.Run(title, func(t *testing.T) {
@@ -148,7 +148,7 @@ func (c *cluster) unlistNode4WithoutWaiting() {
 // ring late. Node4 leaves the ring only after it has been defined as a remote node. The test
 // then puts node4 in standby, and the service must move. The standby attribute is transient,
 // so the configuration does not change.
-func TestServiceCanLeaveConvertedRemoteNodeAfterItLeavesRing(t *testing.T) {
+func TestServiceMovesAfterConvertedNodeLeavesRing(t *testing.T) {
 	t.Parallel()
 	for title, isInRing := range map[string]bool{"control": false, "left late": true} {
 		t.Run(title, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 // This test checks that loading a node definition updates an existing attribute of the node. This must hold even
 // if the definition moves the attribute into a new, second attribute set.
-func TestLoadUpdatesNodeAttributeMovedToSecondSet(t *testing.T) {
+func TestNodeAttributeCanMoveToAnotherSet(t *testing.T) {
 	eachCase(t, map[string]string{"control": "", "second set": "attributes "}, func(c *cluster, separator string) {
 		c.loadConfig(1, "node node3 attributes rack=1 standby=off")
 		c.loadConfig(1, "node node3 attributes rack=1 "+separator+"standby=on")

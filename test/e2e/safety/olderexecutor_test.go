@@ -116,7 +116,7 @@ func TestOlderExecutorReadsJournalOfNewerExecutor(t *testing.T) {
 // executor of the older release. Both executors reject the call SetUnits, which lists the
 // configured units. The remote executor also rejects ExpectArrival, which announces an
 // incoming migration.
-func TestUpgradedControllerWorksWithExecutorsThatRejectNewerCalls(t *testing.T) {
+func TestUpgradedControllerWorksWithOlderExecutors(t *testing.T) {
 	old := releasePrograms(t)
 	c, key := newCluster(t, 3, "token: 3000"), string(lab.NewKey())
 	c.write("ocf/test/witness", 0o755, strings.ReplaceAll(witnessAgent, "@DIR@", c.dir))

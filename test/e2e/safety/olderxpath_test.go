@@ -12,7 +12,7 @@ import (
 
 // This test checks that the revocation of a ticket is not lost in a cluster with mixed releases. The request uses an
 // XPath function that the older release does not support. The revocation must either fail or stay in effect.
-func TestTicketRevocationByXPathIsNotLostWithOlderNodes(t *testing.T) {
+func TestTicketRevocationWithUnsupportedXPathIsNotLost(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ first, others, function string }{
 		"scenario":                       {present, old, "ends-with"},

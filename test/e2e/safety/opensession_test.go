@@ -44,7 +44,7 @@ func (c *cluster) commitAround(edit string, concurrent bool, other func()) bool 
 // group's order constraint. A "crm configure" session deletes a group with the members a and
 // d. Before the session commits, another administrator orders the group after resource c.
 // Whether the commit succeeds or is refused, d must start after c.
-func TestMembersOfDeletedGroupInheritConcurrentChangeOfOrder(t *testing.T) {
+func TestFormerGroupMembersInheritConcurrentOrderingChange(t *testing.T) {
 	t.Parallel()
 	for title, before := range map[string]string{
 		"made mandatory":       "order o Optional: c g symmetrical=false",
@@ -77,7 +77,7 @@ func TestMembersOfDeletedGroupInheritConcurrentChangeOfOrder(t *testing.T) {
 // "crm configure" session puts node3 in standby. Before the session commits, another
 // administrator runs "crm node online node3", which creates the node's first attribute set.
 // The commit must either be refused or move the service away from node3.
-func TestConcurrentlyCreatedSetDoesNotOverrideCommittedStandby(t *testing.T) {
+func TestCommittedStandbySettingSurvivesConcurrentChange(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
 		c.awaitService(3)
@@ -96,7 +96,7 @@ func TestConcurrentlyCreatedSetDoesNotOverrideCommittedStandby(t *testing.T) {
 // commits, another administrator sets the same option with crm_attribute, which creates an
 // attribute set with a different ID. The commit must either be refused or leave the service
 // unmanaged.
-func TestConcurrentlyCreatedSetDoesNotOverrideCommittedDefault(t *testing.T) {
+func TestCommittedResourceDefaultSurvivesConcurrentChange(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
 		c.awaitService(3)

@@ -49,7 +49,7 @@ func TestColdStartDoesNotDuplicateColocatedRemoteService(t *testing.T) {
 // This test checks that a resource can start before the remote node node4 is connected, if the resource cannot be
 // running on node4. A location constraint names node4, bans the resource from that node, and has
 // resource-discovery=never.
-func TestBannedResourceDoesNotAwaitRemoteNode(t *testing.T) {
+func TestResourceBannedFromRemoteNodeStartsWithoutWaiting(t *testing.T) {
 	steps := func(rule string) []remoteStep {
 		return []remoteStep{
 			installsAgent, configures("primitive db ocf:test:db params prefix=db\nlocation local db resource-discovery=never -inf: node4\n" + rule),

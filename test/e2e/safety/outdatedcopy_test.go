@@ -113,7 +113,7 @@ func TestDCWithOutdatedCIBDoesNotConfirmWrongFencing(t *testing.T) {
 // transition waits for the fencing of node3, and would then start the service on node2. During that wait, an
 // administrator on node2 revokes the service's ticket. The revocation is acknowledged, so the service must not
 // start afterward.
-func TestRevokedTicketPreventsStartWhileCIBDaemonOfDCIsDown(t *testing.T) {
+func TestTicketRevocationAppliesDuringCIBOutageOnDC(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, fenceDevice+service+preferNode3+
 			"\nlocation spare svc 50: node2\nrsc_ticket needs site: svc loss-policy=stop")
@@ -252,7 +252,7 @@ func TestUnsynchronizedNodeDoesNotRevokeWrongKey(t *testing.T) {
 
 // This test checks that "crm -w" and "crm_resource --wait" do not return before the DC has seen the preceding
 // change, even if the DC's CIB daemon is down.
-func TestWaitOptionDoesNotReturnEarlyWhileCIBDaemonOfDCIsDown(t *testing.T) {
+func TestWaitOptionBlocksDuringCIBOutageOnDC(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"crm -w resource stop svc", "crm -w node standby node3"} {
 		t.Run(command, func(t *testing.T) {

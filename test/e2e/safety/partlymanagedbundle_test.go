@@ -30,7 +30,7 @@ func TestDependentWaitsForUnmanagedServiceInRecreatedContainer(t *testing.T) {
 // This test checks that a resource that depends on a bundle stops before the bundle's service stops. The bundle's
 // replica runs on a remote node. Either that node is in maintenance, or its connection resource is unmanaged. If
 // the cluster nevertheless stops the service in the replica, the dependent resource must have stopped first.
-func TestDependentStopsBeforeBundleOnRemoteNodeInMaintenance(t *testing.T) {
+func TestDependentStopsBeforeBundleDuringRemoteMaintenance(t *testing.T) {
 	const (
 		bundle = tracedRemote + "primitive svc ocf:test:traced params serves=up.app op monitor interval=2s\n" + serviceBundle +
 			"location far box 500: node4\n" + appAfterBundle + "|sh echo 2 >slow.stop.app"

@@ -14,7 +14,7 @@ func awaitsOutput(command, pattern string) string {
 // This test checks that an old failed start of a connection does not get a healthy remote node fenced. Node4
 // crashes, and boots so slowly that one attempt to connect fails. It then runs its service again. When the cluster
 // node that runs the connection is lost later, another node must take over the connection without fencing node4.
-func TestHealthyRemoteNodeIsNotFencedForPastFailedStart(t *testing.T) {
+func TestPastConnectionFailureCausesNoFencing(t *testing.T) {
 	const (
 		config = tracedRemote + tracedService + "location far svc 200: node4\n"
 		expiry = config + "rsc_defaults failure-timeout=1h"

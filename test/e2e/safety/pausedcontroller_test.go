@@ -12,7 +12,7 @@ import (
 
 // This test checks that a failed stop gets its node fenced if the executor restarts while the controller is paused.
 // The stop removes the service's PID file before it fails, so a second stop would wrongly report success.
-func TestFailedStopSurvivesExecutorRestartWhileControllerIsPaused(t *testing.T) {
+func TestFailedStopCausesFencingDespitePausedController(t *testing.T) {
 	for _, fault := range []string{"control", "crash", "restart"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"op stop timeout=60s"+preferNode3)

@@ -14,7 +14,7 @@ import (
 // This test pauses two of three nodes at the same time, as can happen to virtual machines that
 // share a host. After they resume, they must not fence the third node, which has kept running.
 // In the control case, the pause is shorter than the token timeout.
-func TestRunningNodeIsNotFencedAfterPauseOfItsPeers(t *testing.T) {
+func TestResumedNodesDoNotFenceHealthyPeer(t *testing.T) {
 	for _, pause := range []time.Duration{600 * time.Millisecond, 2 * time.Second} {
 		for _, running := range []int{1, 3} {
 			t.Run(fmt.Sprintf("pause=%v/running=node%d", pause, running), func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 // This test checks that a refresh does not probe the target of a live migration while migrate_to is running. Such
 // a probe would report that the service is stopped, although the service is about to arrive.
-func TestRefreshedTargetIsNotProbedDuringMigration(t *testing.T) {
+func TestRefreshDoesNotProbeTargetDuringMigration(t *testing.T) {
 	for title, meta := range map[string]string{
 		"primitive": "",
 		"clone":     "\nclone many svc meta clone-max=1",

@@ -56,7 +56,7 @@ func TestCloneActionSurvivesNewTransitionAndExecutorCrash(t *testing.T) {
 // This test queues a second stop while the first stop is still running. The second stop must not hide the failure of
 // the first. The first stop removes the service's PID file before it fails, so the second stop would wrongly report
 // success.
-func TestQueuedStopDoesNotHideFailedStop(t *testing.T) {
+func TestSecondStopDoesNotHideFailureOfFirst(t *testing.T) {
 	for _, policy := range []string{"fence", "block"} {
 		for _, command := range []string{"crm_mon -1", "crm_standby -N node2 -v on", "crm resource stop svc"} {
 			t.Run(policy+" "+command, func(t *testing.T) {

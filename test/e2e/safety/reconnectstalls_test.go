@@ -32,7 +32,7 @@ func (c *cluster) wantRecoveryOfKilledService(node int) {
 // This test checks that the DC can still recover a service after one of its daemons has
 // crashed and restarted while another daemon was stalled. The stall lasts 2.5 s, which is
 // longer than the timeout for connecting to a local daemon.
-func TestRecoveryWorksAfterDaemonRestartsWhileAnotherIsStalled(t *testing.T) {
+func TestRecoveryAfterOneDaemonCrashesAndAnotherStalls(t *testing.T) {
 	for _, pair := range [][2]string{
 		{"crmd", "messagingd"},
 		{"crmd", "cibd"},

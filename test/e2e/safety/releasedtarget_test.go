@@ -16,7 +16,7 @@ const migratableOnNode4 = "load REMOTE op stop start-delay=6s timeout=20s | loca
 // down. The risk arises if the node that runs the connection has release 70c3bf3, which erases
 // the remote node's shutdown request before the connection has stopped. In every layout, the
 // first DC, node1, runs this build. The layout "nnno" is the control case.
-func TestNothingMigratesToRemoteNodeShuttingDownUnderOlderRelease(t *testing.T) {
+func TestNoMigrationToDepartingRemoteNodeUnderOlderRelease(t *testing.T) {
 	t.Parallel()
 	for _, layout := range []string{"nnno", "nono", "nooo"} {
 		t.Run(layout, func(t *testing.T) {

@@ -32,7 +32,7 @@ esac
 // This test checks that a disk resource keeps running until a promoted instance, which needs the disk, has really been
 // demoted. A reload moves the service to a new port, and then fails or is interrupted. A demotion with the old port
 // reports "not running", although the instance is still promoted.
-func TestDemotionAfterFailedReloadKeepsOrder(t *testing.T) {
+func TestPrerequisiteWaitsForDemotionAfterFailedReload(t *testing.T) {
 	for fault, hook := range map[string]string{"the reload fails": "exit 1", "the executor crashes": "sleep 5"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, "")

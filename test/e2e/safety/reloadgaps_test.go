@@ -86,7 +86,7 @@ func TestOldDigestsCauseNoRestart(t *testing.T) {
 	})
 }
 
-func TestReloadableChangeIsApplied(t *testing.T) {
+func TestChangeToReloadableParameterIsApplied(t *testing.T) {
 	const primitive = "primitive svc ocf:test:db op monitor interval=2s meta allow-migrate=true "
 	migrates := editsAgent("\nstart)", "\nmigrate_to) mv $file active-$OCF_RESKEY_CRM_meta_migrate_target ;;\nstart)")
 	const resized, move = primitive + "params size=2\n", "location away svc 900: node1"

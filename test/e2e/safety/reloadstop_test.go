@@ -27,7 +27,7 @@ func clusterWithReloadableList(t *testing.T, items, ending string) *cluster {
 // only after a failed reload. An invalid parameter makes the reload fail. The executor stops the resource successfully
 // with the old parameters, and then runs a second stop with the new parameters, which fails. That failure must be
 // harmless even if the executor crashes during the second stop.
-func TestFailedSecondStopIsHarmlessAfterExecutorCrash(t *testing.T) {
+func TestFailureOfExtraStopCausesNoFencing(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {

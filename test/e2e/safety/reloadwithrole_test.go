@@ -74,7 +74,7 @@ func TestReloadPrecedesMonitorOfNewRole(t *testing.T) {
 
 // This test checks that changing a reloadable parameter of an unmanaged service does not get its node fenced. The
 // service stays healthy throughout.
-func TestReloadableChangeOfUnmanagedServiceCausesNoFencing(t *testing.T) {
+func TestReloadableParameterCanChangeWhileUnmanaged(t *testing.T) {
 	for title, meta := range map[string]string{"control": "maintenance", "unmanaged": "is-managed"} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, "")

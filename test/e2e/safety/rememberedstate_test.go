@@ -104,7 +104,7 @@ func TestNewRemoteAddressIsUsedAfterFencing(t *testing.T) {
 
 // This test checks that a rollback keeps a fencing-level element that was added after the unconfirmed commit. The
 // commit deletes another element of the same fencing level.
-func TestNewFencingLevelElementSurvivesRollback(t *testing.T) {
+func TestRollbackKeepsLaterAdditionToFencingLevel(t *testing.T) {
 	t.Parallel()
 	for title, target := range map[string]string{"control": "node2", "shared index": "node3"} {
 		t.Run(title, func(t *testing.T) {
@@ -168,7 +168,7 @@ func TestFormerRemoteAddressIsRememberedAfterDumpEdit(t *testing.T) {
 	})
 }
 
-func TestRemoteConnectionFromTemplateDoesNotDuplicateService(t *testing.T) {
+func TestTemplatedRemoteConnectionDoesNotDuplicateService(t *testing.T) {
 	converts := configures("rsc_template link ocf:pacemaker:remote params server=127.0.0.14\nprimitive node4 @link")
 	changes := configures("rsc_template link ocf:pacemaker:remote params server=127.0.0.15")
 	runRemoteScenarios(t, map[string][]remoteStep{

@@ -106,7 +106,7 @@ func TestGuestFailuresAndChangesDoNotDuplicateService(t *testing.T) {
 
 // This test checks that the service of an unreachable remote node does not start elsewhere before that node is
 // fenced. The service keeps running on the remote node. Each case gives the connection resource different options.
-func TestUnreachableRemoteNodeIsFencedFirstWithAnyConnectionOptions(t *testing.T) {
+func TestUnreachableRemoteNodeIsFencedBeforeRecovery(t *testing.T) {
 	t.Parallel()
 	for title, options := range map[string]string{
 		"control":   "op monitor interval=2s timeout=4s",
@@ -153,7 +153,7 @@ const explicitConnection = "primitive node4 ocf:pacemaker:remote params server=1
 // This test checks that a service does not run twice if its remote node is redefined as a guest node. While the
 // remote node is running, an administrator adds a "container" meta-attribute to its connection resource. The
 // meta-attribute names a stopped resource. Each case combines that change with a different event.
-func TestAddingContainerToRemoteNodeDoesNotDuplicateService(t *testing.T) {
+func TestConvertingRemoteNodeToGuestIsSafe(t *testing.T) {
 	t.Parallel()
 	const change = explicitConnection + "meta container=vm\nprimitive vm ocf:test:service params mark=vm meta target-role=Stopped"
 	for title, steps := range map[string]func(*cluster){

@@ -39,7 +39,7 @@ func TestServiceAwaitsRemoteNodeAfterColdStart(t *testing.T) {
 // This test checks that an optional or serializing order constraint does not cause a second copy of a service
 // after a cold start of the cluster nodes. The service keeps running on the remote node node4. It is not banned
 // from node4, and is not part of a mandatory order constraint.
-func TestOptionalOrderDoesNotDuplicateRemoteService(t *testing.T) {
+func TestOptionalOrderingDoesNotDuplicateRemoteService(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
 			"|load " + config + "|idle|file up.svc.node4" + stepsSlowReturn + "|file up.link.*"
@@ -62,7 +62,7 @@ func TestOptionalOrderDoesNotDuplicateRemoteService(t *testing.T) {
 // This test checks that an optional order constraint does not cause a second promotion after a cold start of the
 // cluster nodes. The promoted instance keeps running on the remote node node4. None of the constraints uses a
 // rule.
-func TestOptionalOrderCausesNoSecondPromotionAfterColdStart(t *testing.T) {
+func TestOptionalOrderingCausesNoDoublePromotion(t *testing.T) {
 	steps := func(constraints string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
 			"|crm_attribute -N node1 -n master-db -v 10" + stepsRemoteLink +

@@ -22,7 +22,7 @@ const (
 // This test checks that maintenance mode pauses a monitor on a remote or guest node while that
 // monitor is still waiting for its start delay. The monitor must resume after the maintenance.
 // Each case disturbs the connection to the node in a different way during the start delay.
-func TestWaitingRemoteMonitorIsPausedAndResumed(t *testing.T) {
+func TestMaintenancePausesDelayedRemoteMonitor(t *testing.T) {
 	const rest = stepsPause + stepsWorkByHand + stepsUnharmed + stepsCrashHeals
 	runNestedCases(t, map[string]string{
 		"control":                  delayedOnRemote + rest,
@@ -38,7 +38,7 @@ func TestWaitingRemoteMonitorIsPausedAndResumed(t *testing.T) {
 // This test checks that a monitor with a start delay is not lost if its node has a fault just
 // when the DC requests the monitor. The DC does not wait for the result of a monitor that has
 // a start delay.
-func TestMonitorWithStartDelayIsNotLostInNodeFault(t *testing.T) {
+func TestDelayedMonitorSurvivesNodeFault(t *testing.T) {
 	const (
 		local  = delayedService + "location home svc 100: node3|event start svc|sleep 1"
 		resume = "|load property maintenance-mode=false"

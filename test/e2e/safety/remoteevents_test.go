@@ -27,7 +27,7 @@ func slowsAction(action, seconds string) remoteStep {
 	return func(c *cluster) { c.write("slow-"+action, 0o644, seconds) }
 }
 
-func TestOverlappingEventsDoNotDuplicateRemoteService(t *testing.T) {
+func TestOverlappingFaultsDoNotDuplicateRemoteService(t *testing.T) {
 	monitored := configures(service + " op monitor interval=1s")
 	dies := func(c *cluster) { c.powerOff(4); c.pause(5 * time.Second) }
 	killsController := func(c *cluster) { c.signalProcesses(2, "crmd", syscall.SIGKILL); c.pause(4 * time.Second) }

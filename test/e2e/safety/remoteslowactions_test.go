@@ -11,7 +11,7 @@ import (
 
 // This test checks that a healthy remote node is not fenced if its connection is moved, restarted or interrupted
 // while a slow operation is running on the node.
-func TestSlowRemoteOperationSurvivesConnectionEvents(t *testing.T) {
+func TestSlowRemoteOperationSurvivesReconnection(t *testing.T) {
 	kills := func(node int, daemon string) remoteStep {
 		return func(c *cluster) { c.signalProcesses(node, daemon, syscall.SIGKILL) }
 	}

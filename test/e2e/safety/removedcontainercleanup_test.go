@@ -9,7 +9,7 @@ import "testing"
 // container has failed to stop. Each case removes the guest node from the configuration and
 // clears the failure in a different way. The service must stay blocked in all cases. The test
 // also checks that an administrator can unblock the service with "stonith_admin --confirm".
-func TestFailedStopOfRemovedGuestBlocksServiceUntilConfirmation(t *testing.T) {
+func TestFailedStopOfRemovedGuestBlocksRecovery(t *testing.T) {
 	const (
 		blocks  = "op_defaults on-fail=block\n"
 		running = tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"
@@ -68,7 +68,7 @@ func TestCleanupOfReconfiguredContainerDoesNotDuplicateItsService(t *testing.T) 
 // still runs in the old container. An administrator deletes the old container, which then
 // fails to stop, and adds a new container with the same guest node name. In the control cases,
 // the new container has a different node name.
-func TestServiceWaitsForFormerContainerOfItsGuestNode(t *testing.T) {
+func TestServiceWaitsUntilOldGuestContainerStops(t *testing.T) {
 	const (
 		blocks = "op_defaults on-fail=block\n"
 		stuck  = tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle|sh touch fail.stop.svc fail.stop.vm"

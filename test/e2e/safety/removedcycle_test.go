@@ -9,7 +9,7 @@ import "testing"
 // The resources start in the order db, mid, app, where db is a clone with notifications. In maintenance mode, an
 // administrator deletes mid, orders db after app, and changes a parameter of app. After the maintenance, app and db
 // must restart. In the control case, the clone has no notifications.
-func TestOrderOfDeletedResourceFormsNoCycleWithCloneNotifications(t *testing.T) {
+func TestDeletedResourceCausesNoOrderingCycle(t *testing.T) {
 	script := func(notify string) string {
 		return "primitive db ocf:test:traced params many=1\nclone c db meta notify=" + notify + "\n" +
 			"primitive mid ocf:test:traced params size=2\nprimitive app ocf:test:traced params size=111\n" +

@@ -107,7 +107,7 @@ func TestParameterChangeRestartsOnceWhileMetadataFails(t *testing.T) {
 // This test checks a command that sets both stonith-enabled and fencing-enabled, which are two names of one
 // option. The newer name, fencing-enabled, comes last in the command and takes precedence, so its value must
 // apply.
-func TestNewerOptionNameWinsInPropertyCommand(t *testing.T) {
+func TestNewerAliasOfAnOptionTakesPrecedence(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.run(1, "crm configure property fencing-enabled=true")

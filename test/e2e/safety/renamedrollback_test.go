@@ -13,7 +13,7 @@ import (
 // the configuration orders resource c before resource d. An unconfirmed commit renames c, and a later commit
 // renames the same resource again. The cluster must refuse to roll back the first commit, and d must still wait
 // for the renamed resource.
-func TestRollbackOfRenameKeepsOrder(t *testing.T) {
+func TestOrderingSurvivesRollbackOfARename(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "order o Mandatory: c d")
 		c.commitOnTrial("rename c wbe")

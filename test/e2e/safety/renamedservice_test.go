@@ -42,7 +42,7 @@ func TestRenamedGuestIsNotFenced(t *testing.T) {
 
 // This test renames the resource that manages a guest node's virtual machine. The virtual machine must keep running
 // until the service inside it has stopped. The control case restarts the virtual machine without renaming it.
-func TestRenamedMachineWaitsForItsFormerGuest(t *testing.T) {
+func TestRenamedVMKeepsRunningUntilItsServiceStops(t *testing.T) {
 	const (
 		config = tracedGuest + "primitive svc ocf:test:traced\nlocation far svc 200: g|file up.svc.vm@*|idle" + sameService +
 			"|sh echo 4 >slow.stop.svc"
@@ -57,7 +57,7 @@ func TestRenamedMachineWaitsForItsFormerGuest(t *testing.T) {
 // This test checks that the connection to a bundle's replica does not fail when the bundle is
 // renamed. The test patches the IPaddr2 agent so that stopping the replica's IP address makes
 // the container unreachable, as it would on a real host.
-func TestRenamedBundleKeepsItsConnection(t *testing.T) {
+func TestReplicaConnectionSurvivesBundleRename(t *testing.T) {
 	const (
 		config = tracedService + serviceBundle + `|file up.svc.*|idle|sh echo 4 >slow.stop.svc` +
 			`|sh echo 'table ip gone { chain c { type filter hook output priority 0; ip daddr 127.0.0.21 drop; }; }' >gone.nft` +
@@ -76,7 +76,7 @@ func TestRenamedBundleKeepsItsConnection(t *testing.T) {
 // same agent and parameters. The agent tells the two apart by their names. An administrator
 // deletes one resource and refreshes the other, which must keep running. In the control case,
 // the first resource is only stopped.
-func TestDeletionDoesNotRestartResourceWithSameAgentAndParameters(t *testing.T) {
+func TestDeletionDoesNotRestartAnIdenticalResource(t *testing.T) {
 	const (
 		config = "primitive one ocf:test:traced\nprimitive two ocf:test:traced\nlocation l two 100: node3\ncolocation c inf: one two" +
 			"|sh echo 5 >slow.stop.one"

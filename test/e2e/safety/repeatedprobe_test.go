@@ -47,7 +47,7 @@ func TestProbeFailureHasNoEffectAfterCleanup(t *testing.T) {
 // This test checks that an instance still counts as promoted after the failure of its probe has expired. The probe
 // finds the instance on node3 promoted but unhealthy. Node3 is in maintenance, and its cluster stack then stops.
 // Node1 must not be promoted.
-func TestExpiredProbeFailureKeepsPromotedRole(t *testing.T) {
+func TestInstanceStaysPromotedAfterProbeFailureExpires(t *testing.T) {
 	t.Parallel()
 	for _, expiry := range []string{"0", "15s"} {
 		t.Run(expiry, func(t *testing.T) {

@@ -51,7 +51,7 @@ func TestConcurrentGroupEditsKeepOrder(t *testing.T) {
 
 // This test checks that a rollback logs a resource reference that it cannot restore. An unconfirmed commit deletes
 // an order constraint, and a later commit renames one of the constraint's resources.
-func TestRollbackLogsDroppedResourceReference(t *testing.T) {
+func TestRollbackWarnsAboutUnrestorableReference(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "order o Mandatory: a c d")
 		c.commitOnTrial("delete o")

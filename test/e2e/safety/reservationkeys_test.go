@@ -121,7 +121,7 @@ func TestReservationIsRevokedAfterNodeRemoval(t *testing.T) {
 
 // This test checks that running an empty fence agent does not count as a successful fencing. A crash during the
 // installation of an agent can leave such a file.
-func TestEmptyFenceAgentDoesNotSucceed(t *testing.T) {
+func TestEmptyFenceAgentFileCountsAsFailure(t *testing.T) {
 	c := outletCluster(t, powerStrip("a", "a", 3))
 	for n := 1; n <= 2; n++ {
 		c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, "")

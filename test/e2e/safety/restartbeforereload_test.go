@@ -43,7 +43,7 @@ func clusterWithQuorumDisk(t *testing.T, bin, fencing string, grows bool) *clust
 
 // This test checks that node2 keeps its service if node1 restarts with a longer nodelist that node2 has not
 // reloaded yet. Node2 is healthy and can reach the quorum disk throughout.
-func TestRestartWithLongerNodelistKeepsQuorumOfPeer(t *testing.T) {
+func TestPeerKeepsQuorumWhileNodelistsDiffer(t *testing.T) {
 	withControl(t, func(t *testing.T, grows bool) {
 		c := clusterWithQuorumDisk(t, "", fenceDevice, grows)
 		c.start(1)
@@ -57,7 +57,7 @@ func TestRestartWithLongerNodelistKeepsQuorumOfPeer(t *testing.T) {
 
 // This test checks that no watchdog resets a node if node1 restarts with a longer nodelist that node2 has not
 // reloaded yet. The service on node2 is slow to stop.
-func TestRestartWithLongerNodelistResetsNoNode(t *testing.T) {
+func TestNoNodeIsResetWhileNodelistsDiffer(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, grows bool) {
 		c := clusterWithQuorumDisk(t, bin, "property stonith-watchdog-timeout=10s\n", grows)
@@ -76,7 +76,7 @@ func TestRestartWithLongerNodelistResetsNoNode(t *testing.T) {
 
 // This test checks that the service runs on exactly one node after node1 has restarted with a longer nodelist that
 // node2 has not reloaded yet. The service prefers node1, and both nodes are healthy.
-func TestRestartWithLongerNodelistLeavesOneCopyOfService(t *testing.T) {
+func TestServiceRunsOnceWhileNodelistsDiffer(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, grows bool) {
 		c := clusterWithQuorumDisk(t, bin, "property stonith-watchdog-timeout=10s\n", grows)

@@ -74,7 +74,7 @@ func TestClusterRenameDoesNotCreateSecondQuorumWithArbiter(t *testing.T) {
 
 // This test checks that a rolling restart with a new cluster name does not make the service
 // run twice. The cluster has two nodes, and uses an arbitration server and watchdog fencing.
-func TestClusterRenameDoesNotDuplicateServiceWithArbiterAndWatchdogs(t *testing.T) {
+func TestClusterRenameIsSafeWithArbiterAndWatchdogs(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, renames bool) {
 		c := restartNode1WithNewSetting(t, bin, watchdogsOnly, renames)
@@ -85,7 +85,7 @@ func TestClusterRenameDoesNotDuplicateServiceWithArbiterAndWatchdogs(t *testing.
 // This test checks that two restarted nodes do not get a second quorum after last_man_standing has been removed from
 // corosync.conf. Node2 and node3 are stopped one after the other, so that node1 lowers the expected votes and runs
 // alone. Both are then started while they cannot reach node1. In the control case, the option stays in the files.
-func TestRemovalOfLastManStandingKeepsOneQuorum(t *testing.T) {
+func TestDisablingLastManStandingCausesNoSplitBrain(t *testing.T) {
 	withControl(t, func(t *testing.T, removes bool) {
 		c := newCluster(t, 3)
 		c.editNodeList([]string{votequorumLine, votequorumLine + lastManLines}, 1, 2, 3)
@@ -112,7 +112,7 @@ func TestRemovalOfLastManStandingKeepsOneQuorum(t *testing.T) {
 // removed with the documented procedure. With allow_downscale, the nodes remember the former
 // size of the cluster, so the administrator must also delete their ev_tracking files, as the
 // log advises. The control case uses only wait_for_all.
-func TestColdStartGetsQuorumAfterNodeRemovalWithAllowDownscale(t *testing.T) {
+func TestColdStartAfterNodeRemovalWithAllowDownscale(t *testing.T) {
 	withControl(t, func(t *testing.T, downscales bool) {
 		options := "wait_for_all: 1\n" + map[bool]string{true: "allow_downscale: 1\n"}[downscales]
 		c := newCluster(t, 4)

@@ -68,7 +68,7 @@ func (c *cluster) isolateNode3() {
 	c.dropPackets("ip daddr 127.0.0.13 ip saddr != 127.0.0.13")
 }
 
-func TestRestoringOutdatedNodeEntriesCausesNoFencingOrStop(t *testing.T) {
+func TestRestoreOfOutdatedNodeEntriesIsHarmless(t *testing.T) {
 	t.Parallel()
 	for title, pairs := range backupNodes {
 		t.Run(title, func(t *testing.T) {

@@ -70,7 +70,7 @@ const failedPortOfNode3 = "ip saddr 127.0.0.13 drop; ip daddr 127.0.0.13"
 // network with a single reload of corosync.conf. Link 0 has failed, but cannot simply be
 // removed, because every node needs a ring0_addr. The administrator therefore gives link 0 the
 // addresses of link 1, and removes link 1.
-func TestRemovingFailedLinkInOneReloadCausesNoFencing(t *testing.T) {
+func TestRemovingAFailedLinkCausesNoFencing(t *testing.T) {
 	for title, failure := range map[string]string{"control": "", "failed port": failedPortOfNode3, "failed switch": "ip daddr 127.0.0.0/24"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3)
@@ -88,7 +88,7 @@ func TestRemovingFailedLinkInOneReloadCausesNoFencing(t *testing.T) {
 
 // This test checks that an administrator can replace link 1 with link 2 while the port of node3 on link 0 is down. A single
 // reload is rejected, and the two reloads that the error suggests succeed.
-func TestReplacingLastWorkingLinkFencesNoNode(t *testing.T) {
+func TestReplacingTheLastWorkingLinkCausesNoFencing(t *testing.T) {
 	c := newCluster(t, 3)
 	c.startWithTwoLinks(failedPortOfNode3)
 	c.editRingFiles("ring1_addr: 127.0.1.", "ring2_addr: 127.0.2.", 1, 2, 3)
@@ -150,7 +150,7 @@ func TestNodeLossDoesNotResetPeersWhileTokenTimeoutsDiffer(t *testing.T) {
 // corosync.conf. The node that runs the service is isolated, and the other nodes then reload a
 // lower token timeout and a new key. They must not take over the service before the isolated
 // node's watchdog has reset it.
-func TestIsolatedNodeIsResetBeforeTakeoverDespiteMissedReload(t *testing.T) {
+func TestWatchdogFencingIsSafeAfterMissedReload(t *testing.T) {
 	c := fakeWatchdogCluster(t, fakeWatchdogPrograms(t), "token: 4000")
 	c.write("slow-stop", 0o644, "15")
 	c.editRingFiles("token: 4000", "token: 800", 1, 2, 3)

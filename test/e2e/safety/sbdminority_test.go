@@ -13,7 +13,7 @@ import (
 // Node2 and node3 lose the SBD disk and their link to node1, as in a split between two sites. They keep quorum, and
 // node3 keeps running the service. An administrator then sets no-quorum-policy=ignore on node1. The service must stay
 // on node3 until the administrator confirms that the other nodes are down.
-func TestInquorateNodeDoesNotTrustPoisonPillThatPeersCannotRead(t *testing.T) {
+func TestInquorateNodeDistrustsUnreadablePoisonPill(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.checkNotReset(3, shortFencingTimeout+2*time.Second)
 	c.failDisk(2, "a")
@@ -31,7 +31,7 @@ func TestInquorateNodeDoesNotTrustPoisonPillThatPeersCannotRead(t *testing.T) {
 }
 
 // This test checks that a lone node fences its peers if no-quorum-policy=ignore was set while the cluster had quorum.
-func TestLoneNodeFencesPeersWithPoisonPillIfQuorumIsIgnored(t *testing.T) {
+func TestLoneNodeCanUseSBDIfQuorumIsIgnored(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.run(1, "crm_attribute -n no-quorum-policy -v ignore")
 	c.run(1, "crm_resource --wait")

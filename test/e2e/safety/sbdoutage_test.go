@@ -74,7 +74,7 @@ func TestNodeRejoinsWhileSBDFencingKeepsFailing(t *testing.T) {
 // This test checks that the service does not run twice if SBD fencing is interrupted. Node2
 // can reach neither the SBD disk nor node1. Node1 writes a poison pill for node2, and lrmd or
 // crmd on node1 then crashes while the pill is still unread.
-func TestDaemonCrashWithUnreadPoisonPillDoesNotDuplicateService(t *testing.T) {
+func TestInterruptedSBDFencingDoesNotDuplicateService(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for _, daemon := range []string{"lrmd", "crmd"} {
 		t.Run(daemon, func(t *testing.T) {

@@ -43,7 +43,7 @@ func TestSettingAttributeBeforeFirstJoinIsHarmless(t *testing.T) {
 // This test sets a transient attribute for a remote node before the node has connected. The cluster must still use the
 // resource history that is later recorded for that node. If the history were ignored, the service would start on a
 // second node.
-func TestAttributeSetBeforeRemoteNodeConnectsDoesNotHideHistory(t *testing.T) {
+func TestEarlyAttributeDoesNotHideRemoteNodeHistory(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		defer c.logStatusAtEnd(1)
@@ -131,7 +131,7 @@ func TestAttributeUpdateAfterRestoreAppliesToCorrectNode(t *testing.T) {
 // This test checks that a remote node is not disturbed when the cluster node that hosts its connection loses
 // power. The remote node is healthy, so the cluster must reconnect to it without fencing it or stopping its
 // service. That must also hold if the ID of the remote node differs from its name.
-func TestRemoteNodeWithCustomIDSurvivesLossOfClusterNode(t *testing.T) {
+func TestRemoteNodeWithCustomIDSurvivesHostLoss(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		defer c.logStatusAtEnd(1)

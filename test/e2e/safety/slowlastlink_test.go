@@ -41,13 +41,13 @@ func checkRemovalOfLink1(t *testing.T, breakNetwork func(*cluster)) {
 // This test checks that no node is fenced if an administrator tries to remove link 1 while
 // link 0 is slow. Link 0 loses no packets, but delays the packets from node3 by 2.5 s. The
 // cluster tolerates that delay only as long as it also has link 1.
-func TestRemovingOnlyFastLinkCausesNoFencing(t *testing.T) {
+func TestRemovingTheOnlyFastLinkCausesNoFencing(t *testing.T) {
 	checkRemovalOfLink1(t, func(c *cluster) { c.delayNode3(2500) })
 }
 
 // This test checks that no node is fenced if a reload removes the better of two lossy links. The port of node3 on
 // link 0 loses 80% of its packets, and its port on link 1 loses every fifth packet that it sends.
-func TestRemovingBetterOfTwoLossyLinksFencesNoNode(t *testing.T) {
+func TestRemovingTheLessLossyLinkCausesNoFencing(t *testing.T) {
 	checkRemovalOfLink1(t, func(c *cluster) {
 		c.dropPackets("ip saddr 127.0.0.13 numgen random mod 100 < 80 drop; ip daddr 127.0.0.13 numgen random mod 100 < 80 drop; " +
 			"ip saddr 127.0.1.13 numgen random mod 100 < 20")

@@ -44,7 +44,7 @@ while True:
 
 // This test checks that the watchdogs of node1 and node2 do not fire when the packets from node3 are delayed. A
 // bulk transfer fills the send queue of node3, so its packets arrive late but are not lost.
-func TestDelayedNodeDoesNotTriggerWatchdogsOfPeers(t *testing.T) {
+func TestHighLatencyNodeDoesNotTriggerPeerWatchdogs(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, delay := range map[string]int{"control with 300 ms": 300, "2000 ms": 2000, "3000 ms": 3000} {
 		t.Run(title, func(t *testing.T) {
@@ -93,7 +93,7 @@ func (c *cluster) delayNode3(milliseconds int) {
 
 // This test checks that node1 and node2 recover a failed service even though node3 has started on a network port
 // that delays all its packets.
-func TestJoiningNodeWithHighLatencyDoesNotBlockRecovery(t *testing.T) {
+func TestHighLatencyNewcomerDoesNotBlockRecovery(t *testing.T) {
 	for title, delay := range map[string]int{"control with 100 ms": 100, "1000 ms": 1000} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3)

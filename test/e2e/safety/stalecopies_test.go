@@ -62,7 +62,7 @@ func resumeNode3(c *cluster) { c.signalProcesses(3, "", syscall.SIGCONT) }
 // This test checks that renaming a resource does not let an old copy of its service regain disk access. Node3 has
 // been cut off from the disks, but the service still runs there. The resource is renamed, and node3 returns. Node3
 // must not be unfenced while the old copy is active.
-func TestUnfencingWaitsForOldCopyOfRenamedService(t *testing.T) {
+func TestUnfencingWaitsForStaleInstanceAfterRename(t *testing.T) {
 	startStack := func(c *cluster) { c.start(3) }
 	stopInMaintenance := func(c *cluster) {
 		c.loadConfig(1, "property maintenance-mode=true")
@@ -96,7 +96,7 @@ func TestUnfencingWaitsForOldCopyOfRenamedService(t *testing.T) {
 // This test checks that a manual unfencing does not give an old copy of a service access to the disks. Node3 has
 // been cut off from the disks, and rejoins in maintenance mode, so the cluster does not stop the copy that still
 // runs there. An administrator then asks to unfence node3.
-func TestManualUnfencingDoesNotGiveDisksToRunningOldCopy(t *testing.T) {
+func TestManualUnfencingKeepsStaleInstanceOffDisks(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, freezeNode3)
 		c.loadConfig(1, "property maintenance-mode=true")
@@ -114,7 +114,7 @@ func TestManualUnfencingDoesNotGiveDisksToRunningOldCopy(t *testing.T) {
 // This test checks that a configuration change does not let an old copy of a service regain disk access. While the
 // copy still runs on node3, which is cut off from the disks, the resource gets a new parameter, becomes a clone,
 // or is excluded from probes on node3. Node3 then returns, and must not be unfenced while the copy is active.
-func TestUnfencingWaitsForOldCopyOfChangedService(t *testing.T) {
+func TestUnfencingWaitsForStaleInstanceAfterReconfiguration(t *testing.T) {
 	for title, change := range map[string]func(*cluster){
 		"parameter": func(c *cluster) { c.run(1, "crm resource param svc set mark moved") },
 		"clone":     func(c *cluster) { c.loadConfig(1, "clone copies svc meta clone-max=1") },
@@ -133,7 +133,7 @@ func TestUnfencingWaitsForOldCopyOfChangedService(t *testing.T) {
 // This test checks that a manual unfencing with fence_scsi does not give an old copy of a service access to the
 // disk. Node3 has been cut off from the disk, and rejoins while the resource is unmanaged, so the copy on node3
 // keeps running. The cluster status recommends unfencing node3 manually, and the administrator tries that.
-func TestManualSCSIUnfencingDoesNotGiveDiskToRunningOldCopy(t *testing.T) {
+func TestManualSCSIUnfencingKeepsStaleInstanceOffDisk(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := reservationCluster(t, "key_value=hash", "")
 		c.loadConfig(1, "property fencing-check-interval=10s")
@@ -157,7 +157,7 @@ func TestManualSCSIUnfencingDoesNotGiveDiskToRunningOldCopy(t *testing.T) {
 // This test checks that a returning node is not unfenced until the old copy of its service has stopped. The copy
 // cannot stop at once, because the stop is slow, because orphaned resources are not stopped, or because the node
 // is in maintenance.
-func TestUnfencingWaitsUntilOldCopyHasStopped(t *testing.T) {
+func TestUnfencingWaitsUntilStaleInstanceHasStopped(t *testing.T) {
 	rename := func(c *cluster) {
 		c.run(1, "crm -w resource stop svc")
 		c.run(1, "crm configure rename svc renamed")
@@ -188,7 +188,7 @@ func TestUnfencingWaitsUntilOldCopyHasStopped(t *testing.T) {
 // This test checks that a manual unfencing does not give an old copy of a service access to the disks while the
 // copy is still stopping. Node3 returns after it was cut off from the disks, and the cluster begins a slow stop of
 // the copy. An administrator asks to unfence node3 during that stop.
-func TestManualUnfencingDoesNotGiveDisksToStoppingOldCopy(t *testing.T) {
+func TestManualUnfencingIsSafeDuringSlowStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, freezeNode3)
 		c.write("slow-stop", 0o644, "10")

@@ -13,7 +13,7 @@ import (
 // off from the disks, and the service is recovered on node1. An administrator puts node3 into standby, stops the
 // service, and enables maintenance mode. Node3 returns with its old copy. The administrator then enables the
 // service and ends the maintenance. The old copy must be stopped on node3.
-func TestOldCopyDoesNotMigrateFromCutOffNode(t *testing.T) {
+func TestStaleServiceDoesNotMigrateFromFencedNode(t *testing.T) {
 	for title, migrates := range map[string]string{"control": "false", "live migration": "true"} {
 		t.Run(title, func(t *testing.T) {
 			c := cutOffCluster(t, func(c *cluster) {
@@ -37,7 +37,7 @@ func TestOldCopyDoesNotMigrateFromCutOffNode(t *testing.T) {
 // This test checks that the old instance of a clone does not replace the recovered instance through a live
 // migration. Node2 is cut off from the disks, and the only instance is recovered on node3. An administrator puts
 // node2 into standby, and node2 then returns. The old instance must be stopped on node2.
-func TestOldCloneInstanceDoesNotMigrateFromCutOffNode(t *testing.T) {
+func TestStaleCloneInstanceDoesNotMigrateFromFencedNode(t *testing.T) {
 	for title, migrates := range map[string]string{"control": "false", "live migration": "true"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000")
@@ -81,7 +81,7 @@ func (c *cluster) checkStopWithoutMigration(node string) {
 // service that has since been renamed. In this configuration, resources do not require
 // unfencing by default. Only the service has requires=unfencing, both before and after it is
 // renamed.
-func TestUnfencingWaitsForOldCopyIfOnlyThatResourceRequiresIt(t *testing.T) {
+func TestUnfencingHonorsPerResourceRequiresSetting(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, func(c *cluster) {
 			c.run(1, "crm resource meta svc set requires unfencing")

@@ -32,7 +32,7 @@ func (c *cluster) restartCIBDaemonDuringStall(long bool) {
 
 // This test checks that a failed service is recovered although messagingd has stalled briefly while cibd was
 // starting on the service's node. The stall is shorter than the token timeout, so the membership does not change.
-func TestServiceIsRecoveredAfterStallDuringStartOfCIBDaemon(t *testing.T) {
+func TestRecoveryWorksAfterMessagingStallAtStartup(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3, "token: 5000")
 		c.start(1, 2)

@@ -58,7 +58,7 @@ func (c *cluster) wantNewPassword() {
 // This test checks that "cibsecret stash" does not undo a concurrent change. One administrator changes a password
 // while a second administrator is stashing that password. The new password must stay in effect. In the control
 // case, the password is changed before it is stashed.
-func TestSecretStashKeepsConcurrentPasswordChange(t *testing.T) {
+func TestStashingASecretKeepsConcurrentChange(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithPassword(t)
 		if !faulty {
@@ -79,7 +79,7 @@ func TestSecretStashKeepsConcurrentPasswordChange(t *testing.T) {
 // is changed while node3 is stopped, and the whole cluster is then restarted. An administrator stashes the
 // password on node3 before any other node runs cibd. The new password must stay in effect. In the control case,
 // node3 receives the change before it stops.
-func TestSecretStashOnOutdatedNodeKeepsNewPassword(t *testing.T) {
+func TestStashingASecretIgnoresOutdatedCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithPassword(t)
 		if faulty {

@@ -11,7 +11,7 @@ import (
 // This test checks that no node is fenced if an administrator tries to swap the addresses of
 // two links while the network of one link is down. The cluster must reject that reload of
 // corosync.conf. In the control case, both networks work.
-func TestExchangingLinksFencesNoNode(t *testing.T) {
+func TestSwappingLinkAddressesCausesNoFencing(t *testing.T) {
 	for title, failure := range map[string]string{"control": "", "failed port": failedPortOfNode3, "failed switch": "ip daddr 127.0.0.0/24"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000")

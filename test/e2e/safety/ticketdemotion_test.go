@@ -8,7 +8,7 @@ import "testing"
 // This test revokes a ticket with loss-policy=fence while a clone instance on node3 is still promoted. A failed
 // demotion must not exempt node3 from fencing. When the ticket is revoked, the demotion has failed and a slow stop is
 // running. In the control case, the demotion is still running. Node3 must be fenced in both cases.
-func TestRevokedTicketFencesAfterFailedDemotion(t *testing.T) {
+func TestTicketRevocationFencesNodeAfterFailedDemotion(t *testing.T) {
 	script := func(fault, moment string) string {
 		return tracedService + "|crm_ticket -t site --grant --force|load " +
 			"primitive db ocf:test:traced params many=1 op monitor interval=3s op monitor interval=2s role=Promoted " +

@@ -12,7 +12,7 @@ import (
 // name of a node. Node3 is lost and its fencing fails, so an administrator confirms the
 // fencing by hand, but uses a wrong name. In the control case, the administrator uses the
 // correct name.
-func TestConfirmationOfUnknownNodeIsReported(t *testing.T) {
+func TestConfirmingAnUnknownNodePrintsAWarning(t *testing.T) {
 	for title, target := range map[string]string{"control": "node3", "unknown name": "node3.example.com"} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, `primitive a stonith:fence_outlets params unit=a pcmk_host_map="node1:1;node2:2;node3:3"`+"\n")

@@ -235,7 +235,7 @@ func TestCIBKeepsRecordOfSCSIKey(t *testing.T) {
 // This test removes node2 from the nodelist, which changes the positional fence_scsi keys of node3 and node4. It
 // checks that the status advises setting key_value=hash, and that node3 can be fenced again once the administrator
 // has done so.
-func TestStatusAdvisesHashedKeysAfterNodelistChange(t *testing.T) {
+func TestStatusRecommendsHashedKeysAfterNodeRemoval(t *testing.T) {
 	for title, command := range map[string]string{
 		"control":          "crm_mon -1",
 		"standby":          "crm node standby node4",

@@ -16,7 +16,7 @@ import (
 // fenced. The remote node runs the service, and its connection resource is unmanaged. All cluster nodes lose power
 // and restart, while the service keeps running on the remote node. In one case, a probe then fails on node1, so
 // the service also appears to be active on node1.
-func TestFailedProbeDoesNotDuplicateServiceOfDisconnectedRemoteNode(t *testing.T) {
+func TestFailedProbeDoesNotDuplicateRemoteService(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "a probe fails": true}, func(c *cluster, fails bool) {
 		c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"), "case $1 in",
 			"if rm \"fail-$1-${QUORATE_ROOT##*/}\" 2>/dev/null; then exit 1; fi\ncase $1 in", 1))
@@ -53,7 +53,7 @@ func (c *cluster) moveServiceToRemoteNode() {
 // reboot in maintenance mode, so the connection to the remote node is down. An administrator then ends maintenance
 // mode and sets stop-all-resources. The cluster must either stop the service on the remote node or fence the
 // remote node.
-func TestStopAllResourcesAppliesToDisconnectedRemoteNode(t *testing.T) {
+func TestStopAllResourcesOptionCoversDisconnectedNode(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "cold start": true}, func(c *cluster, coldStart bool) {
 		c.moveServiceToRemoteNode()
 		c.loadConfig(1, "property maintenance-mode=true")

@@ -26,7 +26,7 @@ func checkRollbackAfterEdit(t *testing.T, edit string) {
 // This test checks that a rollback restores a group's mandatory order for the remaining
 // member, even if a later commit has deleted both the group and its first member. In the
 // control case, the later commit deletes only the member.
-func TestRollbackRestoresOrderAfterGroupAndFirstMemberAreDeleted(t *testing.T) {
+func TestRollbackRestoresOrderingAfterGroupDeletion(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		checkRollbackAfterEdit(t, map[bool]string{false: "delete a", true: "delete g\ndelete a"}[faulty])
 	})
@@ -45,7 +45,7 @@ func TestRollbackRestoresOrderConstraintThatWasRenamed(t *testing.T) {
 // merged into an order that nobody asked for. A "crm configure" session changes the constraint
 // "x then d" to "c then d". Before the session commits, another administrator changes the
 // constraint to "x then a". The commit must either be refused or make d wait for c.
-func TestConcurrentEditsOfFirstAndThenDoNotCreateUnintendedOrder(t *testing.T) {
+func TestConcurrentEditsCreateNoUnintendedOrdering(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := editableChain(t, "order o Mandatory: x d")
 		c.run(1, "crm resource stop c")

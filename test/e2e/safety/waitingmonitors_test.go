@@ -54,7 +54,7 @@ func TestExecutorRestartDoesNotStopTracedCloneInstance(t *testing.T) {
 	}
 }
 
-func TestStoppedStatusOfHeartbeatScriptIsRecognized(t *testing.T) {
+func TestHeartbeatScriptCanReportStoppedInManyWays(t *testing.T) {
 	for _, text := range []string{"not running", "not currently running", "stopped for BOOKS"} {
 		t.Run(text, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -74,7 +74,7 @@ func TestStoppedStatusOfHeartbeatScriptIsRecognized(t *testing.T) {
 
 // This test uses a Heartbeat script that prints its state in capital letters, as supervisorctl does. The cluster must
 // recognize that the service is running. Otherwise, a refresh would start the service on a second node.
-func TestUppercaseStatusOfHeartbeatScriptIsRecognized(t *testing.T) {
+func TestHeartbeatScriptCanReportStatusInUppercase(t *testing.T) {
 	for _, word := range []string{"running", "RUNNING"} {
 		t.Run(word, func(t *testing.T) {
 			c := newHookedCluster(t, "")

@@ -120,7 +120,7 @@ func TestClusterStopDoesNotResetAnyNode(t *testing.T) {
 // This test checks that "crm cluster add" does not cause a reset of the running nodes if a firewall keeps the new
 // node from joining. That must hold even if the stack of node3 is stopped, so that only two of four nodes are
 // members. The command is allowed to refuse to add the node in that case.
-func TestAddingUnreachableNodeDoesNotResetPeers(t *testing.T) {
+func TestAddingAnUnreachableNodeCausesNoReset(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, oneIsStopped bool) {
 		c := clusterWithHostTools(t, bin, 2)
@@ -206,7 +206,7 @@ func TestNodeRemovalWarnsWhenWatchdogFencingStopsWorking(t *testing.T) {
 
 // This test checks that removing the tie-breaker node from a two-node cluster neither resets the remaining node
 // nor stops its service. The command is allowed to refuse the removal.
-func TestRemovingTieBreakerDoesNotResetPeer(t *testing.T) {
+func TestRemovingTheTieBreakerNodeCausesNoReset(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, removesTieBreaker bool) {
 		c := newCluster(t, 2)

@@ -62,7 +62,7 @@ func TestOldWatchdogTimeoutSurvivesControllerRestart(t *testing.T) {
 // node4 and node5 from the other three nodes, which then start their remaining daemons. Node5
 // must be reset before those nodes take over the service. In the control case, node5 does not
 // restart.
-func TestOldWatchdogTimeoutSurvivesStackRestartWhileDCKeepsRunning(t *testing.T) {
+func TestOldWatchdogTimeoutSurvivesRestartOfNonDC(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		c := watchdogClusterOnLastNode(t, bin, 5, "no-quorum-policy=freeze")

@@ -13,7 +13,7 @@ import (
 // stops. Each case makes the service unmanaged in a different way. Only the other two nodes
 // start again, and an administrator then makes the service managed. The service must not run
 // on two nodes.
-func TestDisarmedWatchdogIsNotTrustedForAnyUnmanagedService(t *testing.T) {
+func TestDisarmedWatchdogIsNotTrustedWithUnmanagedService(t *testing.T) {
 	const manage = "crm resource manage svc"
 	bin := programsWithHostTools(t)
 	for title, tt := range map[string]struct {

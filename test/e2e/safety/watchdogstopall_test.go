@@ -80,7 +80,7 @@ func TestDisarmedWatchdogIsNotTrustedAfterSlowShutdown(t *testing.T) {
 
 // This test checks that a node without quorum is not reset if its only active resource is a fence device. Node3
 // and node2 are stopped one after the other, so node1 loses quorum and stops the service.
-func TestInquorateNodeWithOnlyFenceDeviceIsNotReset(t *testing.T) {
+func TestActiveFenceDeviceCausesNoWatchdogReset(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, hasDevice bool) {
 		c := clusterWithHostTools(t, bin, 1)

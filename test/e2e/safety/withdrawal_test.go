@@ -82,7 +82,7 @@ func TestRepairedNodeIsNotFencedWhenMaintenanceEnds(t *testing.T) {
 // This test checks that the DC can shut down while node3 is in maintenance and the CIB daemon of node3 is down.
 // Putting node3 into maintenance cancels a recurring monitor there, but node3 cannot record the cancellation in
 // the CIB. In the control case, the monitor is canceled before the CIB daemon stops.
-func TestDCShutsDownWhileCIBDaemonOfPeerIsDown(t *testing.T) {
+func TestDCCanShutDownDuringPeerCIBOutage(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			const maintain = "crm_attribute --node node3 --name maintenance --update true"
@@ -110,7 +110,7 @@ func TestDCShutsDownWhileCIBDaemonOfPeerIsDown(t *testing.T) {
 // has to leave because its CIB daemon stays down. An administrator disables fencing only after that daemon has
 // stopped, so node3 never receives the change. In the control case, the administrator disables fencing before the
 // daemon stops.
-func TestLeavingNodeStopsServiceIfFencingIsDisabledDuringCIBOutage(t *testing.T) {
+func TestDepartingNodeStopsServiceWhenFencingIsDisabled(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			disable := func(c *cluster) {

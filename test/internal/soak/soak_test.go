@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestPrintedRoundsCanBeReplayed(t *testing.T) {
+func TestSoakScriptRoundTrip(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 0))
 	for range 200 {
 		want := randomRound(rng, 0.6)

@@ -18,7 +18,7 @@ import (
 // connection begin to migrate. The second standby leaves no node that can host the connection.
 // Probes are disabled, and no fault is injected. The control cases either enable probes or let
 // the migration finish first.
-func TestRemoteNodeIsNotFencedWhenAllClusterNodesEnterStandby(t *testing.T) {
+func TestClusterWideStandbyCausesNoRemoteFencing(t *testing.T) {
 	const text = "cluster compute-time=%s\nremote\nresource name=vm prefer=far\nstandby node=node3 for=100s\n" +
 		"standby node=node1 for=30s after=15s\nstandby node=node2 for=30s after=%s\nwrite after=40s"
 	withoutProbes := func(root *etree.Element) {
@@ -56,7 +56,7 @@ func TestRemoteNodeIsNotFencedWhenAllClusterNodesEnterStandby(t *testing.T) {
 // This test checks that a remote node is not fenced if the migration of its connection
 // resource completes during a scheduler run. To get that timing, the test freezes the remote
 // node for one second, which delays migrate_from without making it fail.
-func TestRemoteNodeIsNotFencedIfConnectionMigratesDuringSchedulerRun(t *testing.T) {
+func TestConnectionMigrationDuringSchedulerRunCausesNoFencing(t *testing.T) {
 	const text = "cluster compute-time=100ms\nremote\nresource name=vm prefer=far\nstandby node=node3 for=100s\n" +
 		"freeze node=far for=1s after=17s\nstandby node=node1 for=30s after=1ms\nstandby node=node2 for=30s after=980ms\nwrite after=40s"
 	const fencing = "the fence agent starts: reboot far"

@@ -13,7 +13,7 @@ import (
 // VM there. During the migration, the cluster node that hosts the remote connection loses power, and the cluster
 // stops the VM on the source node. The scheduler must still assume that the VM might have arrived on the remote
 // node. In the control cases, the probe belongs to an earlier transition.
-func TestProbeInSameTransitionDoesNotHideMigrationToRemoteNode(t *testing.T) {
+func TestEarlierProbeDoesNotHideMigrationToRemoteNode(t *testing.T) {
 	const (
 		steps = `remote
 resource name=web prefer=node3 kind=vm migrate_to=5s

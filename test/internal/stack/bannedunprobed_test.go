@@ -15,7 +15,7 @@ import (
 // This test bans a resource from a remote node. The resource must not start elsewhere while it is still running on the
 // remote node. The remote node is reachable throughout. Probes of the resource on that node are disabled by a separate
 // constraint with resource-discovery=never and a score of 0, not by the ban itself.
-func TestResourceBannedFromRemoteNodeDoesNotStartTwiceIfDiscoveryIsOff(t *testing.T) {
+func TestBannedResourceIsNotDuplicatedWithoutProbes(t *testing.T) {
 	const (
 		text = "cluster\nremote\nresource name=vm prefer=far stop=5s\n"
 		ban  = "ban resource=vm node=far"

@@ -49,7 +49,7 @@ func addCloneOrders(root *etree.Element) {
 // The clones "app", "middle" and "front" are ordered in a chain after "db", and one instance of "db" crashes. The
 // administrator cleans up the failure while "front" is still stopping, and later makes an unrelated change. On the
 // affected host, "app" must stop before "db" starts again.
-func TestCleanupOfBundleDoesNotCancelRestartOfDependentClone(t *testing.T) {
+func TestBundleCleanupDoesNotCancelDependentRestart(t *testing.T) {
 	const (
 		containers = "resource name=box-podman-0 guest=box-0 prefer=node3\nresource name=box-podman-1 guest=box-1\n"
 		dependents = `resource name=app kind=clone interleave=true

@@ -32,7 +32,7 @@ shutdown node=far for=3m after=1s`}
 // succeeds, but the stop on the source node hangs and times out. Meanwhile, an administrator shuts the target down
 // and refreshes the resource. The target has stopped the resource, so only the source may be fenced. The control
 // cases omit the refresh.
-func TestMigrationTargetIsNotFencedIfStopFailsOnSource(t *testing.T) {
+func TestFailedStopOnSourceDoesNotFenceTarget(t *testing.T) {
 	const cluster = `cluster nodes=5 fence-time=2s
 resource name=vm kind=vm prefer=node2 migrate_to=5s stop=5s
 fail-action resource=vm action=stop how=timeout

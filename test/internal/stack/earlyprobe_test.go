@@ -9,7 +9,7 @@ import "testing"
 // probed. The migrate_to action times out, but the agent cannot be killed and completes the migration later.
 // Before the instance arrives, a refresh causes a probe on the target node, and a configuration change interrupts
 // the recovery. Each control case runs the same scenario without the refresh.
-func TestCloneInstanceIsFoundIfItMigratesAfterTargetIsProbed(t *testing.T) {
+func TestCloneInstanceThatArrivesAfterProbeIsFound(t *testing.T) {
 	const refresh = "\nrefresh resource=vm after=22s"
 	for _, target := range []string{"node4", "far"} {
 		for name, next := range map[string]string{"is banned": "ban resource=vm", "shuts down": "shutdown for=3m"} {

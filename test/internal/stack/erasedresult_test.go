@@ -8,7 +8,7 @@ import "testing"
 // This test checks that a node is not fenced just because the DC never receives the result of
 // a successful stop. The stop finishes while the DC's CIB daemon is down. A clean restart of
 // the executor then erases the result.
-func TestNodeIsNotFencedIfExecutorRestartErasesStopResult(t *testing.T) {
+func TestLostStopResultCausesNoFencing(t *testing.T) {
 	const restart = "\nrestart-lrmd node=node3 after=1200ms"
 	v := variant{text: `cluster nodes=3
 resource name=web prefer=node3 stop=1s

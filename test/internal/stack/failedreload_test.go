@@ -53,7 +53,7 @@ func TestFailedMigrationOrReloadIsRememberedAfterExecutorRestart(t *testing.T) {
 // This test checks that a resource with on-fail=block stays blocked after a failed reload,
 // even if executors restart. It covers a promoted instance, a resource in a guest node and a
 // resource on a remote node.
-func TestResourceBlockedByFailedReloadStaysBlockedAfterExecutorRestart(t *testing.T) {
+func TestResourceStaysBlockedAfterFailedReload(t *testing.T) {
 	for kind, rsc := range map[string]string{
 		"promotable": "resource name=r kind=promotable max=1 %s\n",
 		"in guest":   "resource name=box guest=inner prefer=node1\nresource name=r prefer=inner %s\n",

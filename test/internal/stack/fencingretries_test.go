@@ -11,7 +11,7 @@ import (
 // This test checks that old fencing failures do not count toward stonith-max-attempts once their cause has ended.
 // A stop fails on node3 while the fence device is broken, and the administrator cleans up the failure. Half an
 // hour later, node3 loses power, and the device fails for a few seconds. In the control case, no stop fails.
-func TestOldFencingFailuresDoNotCountTowardMaxAttempts(t *testing.T) {
+func TestPastFencingFailuresDoNotCountTowardLimit(t *testing.T) {
 	const failure = "fail-action resource=web action=stop how=error times=1\n"
 	v := variant{text: `cluster nodes=3
 resource name=web prefer=node3
@@ -31,7 +31,7 @@ power-off node=node3 for=30m after=0s`}
 // This test checks that a new DC ignores old fencing failures when it applies stonith-max-attempts. A stop fails on
 // the remote node while the fence device is broken, and the administrator cleans up the failure. Much later, the
 // remote node loses power, and the device fails for a short time. The DC is shut down in between, except in the control case.
-func TestNewDCForgetsOldFencingFailures(t *testing.T) {
+func TestNewDCIgnoresPastFencingFailures(t *testing.T) {
 	const change = "shutdown node=dc for=2h after=5m\n"
 	v := variant{text: `cluster nodes=3
 remote

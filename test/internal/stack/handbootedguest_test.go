@@ -54,7 +54,7 @@ func stepsAndActions(trace string) string {
 // starts both by hand and refreshes all resources. Node2, which hosts the guest's container, probes the container,
 // but cannot report the result to the DC right away. The DC does not change. After maintenance mode has ended, the
 // service must not start on another node until the container has stopped.
-func TestLateProbeResultDoesNotDuplicateServiceOfManuallyBootedGuest(t *testing.T) {
+func TestLateProbeDoesNotDuplicateGuestService(t *testing.T) {
 	const before = `cluster nodes=3
 resource name=box guest=inner prefer=node2 monitor=2s stop=5s
 resource name=web prefer=inner

@@ -54,7 +54,7 @@ func TestRemoteNodeShutdownWhileConnectionHostIsFenced(t *testing.T) {
 
 // This test checks that a resource failure with on-fail=fence causes the fencing of the remote node that runs the
 // resource. The resource crashes while the cluster is fencing the node that held the remote connection.
-func TestRemoteNodeCanBeFencedWhileItsConnectionHostIsBeingFenced(t *testing.T) {
+func TestRemoteNodeAndItsHostAreFencedConcurrently(t *testing.T) {
 	afterHolderDeath(t, "on-fail=fence", "crash-service resource=web", func(t *testing.T, timing int, far *machine) {
 		t.Helper()
 		if far.fencingStatus.resets == 0 {

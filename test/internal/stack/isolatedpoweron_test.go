@@ -9,7 +9,7 @@ import "testing"
 // while the majority is fencing that node. Node3 has two power supplies and is cut off from
 // the network. During the fencing, an administrator runs stonith_admin --unfence on node3 to
 // switch node3's outlets on. The control case omits that command.
-func TestMinorityPartitionDoesNotPowerOnNodeThatIsBeingFenced(t *testing.T) {
+func TestMinorityCannotRestorePowerDuringFencing(t *testing.T) {
 	const command = "\nunfence node=node3 via=node3 on=fence after=2s"
 	v := variant{text: `cluster nodes=3 no-quorum-policy=freeze
 device kind=strips time=5s
@@ -36,7 +36,7 @@ partition node=node3 for=120s after=4500ms`}
 // back on while the other half is fencing it. Both halves have quorum. The power strips accept
 // any number of concurrent actions. Otherwise node2's power-on command would be queued behind
 // node2's delayed attempt to fence node1.
-func TestNodeInTwoNodeSplitDoesNotPowerItselfOnWhileBeingFenced(t *testing.T) {
+func TestTargetCannotRestoreItsOwnPowerDuringFencing(t *testing.T) {
 	const command = "\nunfence node=node2 via=node2 on=fence after=500ms"
 	v := variant{text: `cluster nodes=2
 device kind=strips time=1500ms action-limit=-1

@@ -68,7 +68,7 @@ func TestDelayedMonitorResumesAfterSlowCancellation(t *testing.T) {
 
 // This test checks that the DC does not request the monitors of a promotable clone over and
 // over again. The monitors have a start delay, and the clocks of two nodes are an hour behind.
-func TestSlowClocksDoNotMakeDCRepeatDelayedMonitorsOfClone(t *testing.T) {
+func TestClockSkewDoesNotRepeatDelayedCloneMonitors(t *testing.T) {
 	const clocks = "step-clock node=node3 by=-1h\nstep-clock node=node2 by=-1h\n"
 	v := variant{
 		text: "cluster nodes=3\nresource name=web kind=promotable\nresource name=slow start=40s\n" + clocks +

@@ -27,7 +27,7 @@ kill node=far daemon=lrmd on=stop`
 // the VM as stopped, because of an earlier stop. During the migration, the guest's host is put
 // into maintenance, and then the cluster stack stops on all nodes. In the control case, the
 // host is not put into maintenance.
-func TestVMThatMigratedToGuestIsFoundAfterStatusSectionIsLost(t *testing.T) {
+func TestVMInGuestIsFoundAfterStatusLoss(t *testing.T) {
 	const maintenance = "\nunmanage node=spare:vm after=1s for=400s"
 	v := variant{text: `cluster
 resource name=vm kind=vm prefer=node2 migrate_to=150s

@@ -74,7 +74,7 @@ func TestMigrationsWithLostHolderOfRemoteConnection(t *testing.T) {
 // migrates away from the remote node, and the remote node becomes unreachable before the migration's final stop
 // has run there. The cluster node that holds the connection loses power too. Without the fencing, the outstanding
 // stop would block every later move of the VM.
-func TestUnreachableRemoteSourceIsFencedAfterMigration(t *testing.T) {
+func TestUnreachableRemoteMigrationSourceIsFenced(t *testing.T) {
 	const partition = "partition node=far for=600s after=10ms\n"
 	for name, cluster := range map[string]string{
 		"default":            "cluster nodes=5\nremote",

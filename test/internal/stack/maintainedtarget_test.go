@@ -46,7 +46,7 @@ shutdown node=node2 for=3m after=30s`}
 // down. The VM becomes unmanaged during the migration, so migrate_from never runs. An administrator then stops the
 // daemon on the remote node, and the VM keeps running there. When the VM is managed again, the cluster must not
 // start the VM on the source node. In the control case, the VM becomes unmanaged after the migration has finished.
-func TestRemoteMigrationTargetShutsDownWhileVMIsUnmanaged(t *testing.T) {
+func TestUnmanagedVMIsNotDuplicatedAfterTargetShutdown(t *testing.T) {
 	const (
 		begin = `cluster nodes=3
 remote

@@ -107,7 +107,7 @@ power-off node=node2 for=1h after=10s`
 // This test checks that multiple-active=block and multiple-active=stop_only do not prevent the recovery of a VM
 // after an interrupted migration. The target node loses power during migrate_from. Only one copy of the VM was
 // ever running, and the power loss has ended that copy, so the cluster must start the VM again.
-func TestMultipleActiveSettingDoesNotBlockRecoveryOfMigratingVM(t *testing.T) {
+func TestMultipleActivePolicyAllowsRecoveryAfterInterruptedMigration(t *testing.T) {
 	const text = `cluster
 resource name=vm kind=vm prefer=node2 migrate_from=5s
 move resource=vm to=node3
@@ -124,7 +124,7 @@ power-off node=node3 for=1h on=migrate_from after=2s`
 // All settings have their default values. A monitor on node2 returns OCF_ERR_CONFIGURED, which bans the service
 // from all nodes. Node2 then loses power, and fencing node2 erases the record of that error. The DC must then run
 // the scheduler again. Otherwise the service would stay stopped, and the cluster status would not show why.
-func TestServiceIsRecoveredAfterFencingErasesFatalError(t *testing.T) {
+func TestServiceIsRecoveredOnceFencingClearsFatalError(t *testing.T) {
 	seen := map[*agentRun]bool{}
 	outage{service: "web", text: `cluster
 resource name=web prefer=node2 stop=5s

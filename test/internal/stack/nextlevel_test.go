@@ -33,7 +33,7 @@ kill node=node3 daemon=crmd for=15m`}.play(t, 0)
 // This test checks that the cluster waits for a fence device's configured delay only once. The device fails, and
 // other nodes retry the device without the delay. One wait is enough, because the delay only serves to decide a
 // fencing race between two halves of the cluster.
-func TestFailingFenceDeviceIsDelayedOnlyOnce(t *testing.T) {
+func TestFenceDelayIsNotRepeatedOnRetry(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=5
 device kind=switch delay=30s
 device kind=strips

@@ -99,7 +99,7 @@ func shrinkOrders(lines []Line, kind string, play orderPlayer) []Line {
 	return lines
 }
 
-func TestRandomOrdersAreKept(t *testing.T) {
+func TestRandomOrdersAreRespected(t *testing.T) {
 	testOrderSeeds(t, generateOrders, playOrders)
 }
 

@@ -178,6 +178,6 @@ func (o *orderWorld) brokenRole(r *agentRun) string {
 	return ""
 }
 
-func TestRandomFailurePoliciesKeepOrders(t *testing.T) {
+func TestRandomFailurePoliciesRespectOrdering(t *testing.T) {
 	testOrderSeeds(t, generatePolicies, playPolicies)
 }

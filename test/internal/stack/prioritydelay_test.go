@@ -14,7 +14,7 @@ import (
 // resource is being probed again. The resource runs either on the node or in a guest on the
 // node. The two-node cluster splits during a refresh of the resource, which keeps running. In
 // the control case, there is no refresh.
-func TestPriorityDelayAppliesDuringRefresh(t *testing.T) {
+func TestPriorityFencingDelayAppliesDuringRefresh(t *testing.T) {
 	removeDeviceDelay := func(root *etree.Element) {
 		for _, e := range root.FindElements("//nvpair[@name='pcmk_delay_base']") {
 			e.Parent().RemoveChild(e)

@@ -63,7 +63,7 @@ func TestMigratedVMIsStillProbedAfterRemoteNodeReconnects(t *testing.T) {
 // remote node after a cold start of the cluster. Stickiness keeps the resource on node1 until
 // the cold start. In the control case, a command moves the resource to the remote node
 // instead.
-func TestMonitorForStoppedRoleIsCanceledOnRemoteNodeAfterColdStart(t *testing.T) {
+func TestStoppedRoleMonitorIsCanceledOnRemoteNode(t *testing.T) {
 	const text = "cluster\nremote\nresource name=web prefer=far %s\nmove resource=web to=node1 for=20s\n%s after=25s\nwrite after=30s"
 	withMonitor := func(onFail string) func(*etree.Element) {
 		return func(root *etree.Element) {
@@ -84,7 +84,7 @@ func TestMonitorForStoppedRoleIsCanceledOnRemoteNodeAfterColdStart(t *testing.T)
 // unfinished one. A VM migrates away from a remote node and later returns, and a probe then
 // finds the VM on the remote node. That probe result must not make the first migration look
 // unfinished.
-func TestProbeDoesNotMakeOldMigrationFromRemoteNodeLookUnfinished(t *testing.T) {
+func TestFinishedMigrationStaysFinishedAfterProbe(t *testing.T) {
 	const (
 		text  = "cluster\nremote\n" + returnToRemote + "cold-start orderly=yes after=10s\n"
 		move  = "move resource=vm to=node3 after=5s\n"
@@ -103,7 +103,7 @@ func TestProbeDoesNotMakeOldMigrationFromRemoteNodeLookUnfinished(t *testing.T) 
 // probe must run even with enable-startup-probes=false. The VM arrives through an interrupted migration, and another
 // cluster node then takes over the remote connection. In the scenario steps, "node=it" refers to the source node of the
 // migration.
-func TestPossiblyMigratedVMIsProbedEvenIfStartupProbesAreDisabled(t *testing.T) {
+func TestMigrationTargetIsProbedDespiteDisabledProbes(t *testing.T) {
 	const (
 		text    = "cluster nodes=5\nremote\n" + returnToRemote + "move resource=vm to=node2 after=0s\n"
 		holder  = "power-off node=host:far after=10s\n"

@@ -40,7 +40,7 @@ const restartAllStacks = "cold-start orderly=yes after=5s\n"
 // This test checks that an idle remote node with resource-discovery-enabled=false is not
 // fenced when it leaves the cluster. Long before the node leaves, the cluster stack is
 // restarted on all nodes in maintenance mode.
-func TestIdleRemoteNodeWithoutDiscoveryIsNotFenced(t *testing.T) {
+func TestIdleRemoteNodeWithProbesDisabledIsNotFenced(t *testing.T) {
 	const (
 		shutdown = "shutdown node=far for=200s after=100s\nwrite after=150s"
 		disable  = "connection do=disable after=100s\nwrite after=100s"
@@ -55,7 +55,7 @@ func TestIdleRemoteNodeWithoutDiscoveryIsNotFenced(t *testing.T) {
 // This test checks that a resource with resource-discovery=never is not probed on a remote
 // node after the cluster stack has been restarted on all nodes in maintenance mode. The
 // resource cannot migrate, so it cannot have arrived on the remote node unnoticed.
-func TestResourceDiscoveryNeverStillPreventsProbeAfterClusterRestart(t *testing.T) {
+func TestDisabledDiscoveryPreventsProbeAfterClusterRestart(t *testing.T) {
 	playRemoteCases(t, noDiscoveryOnFar("web", "0"), "far   agent: monitor of web begins",
 		remoteCase{"control without live migration", strings.Replace(webLeftRemote, "kind=vm ", "", 1) + restartAllStacks},
 		remoteCase{"another resource can migrate", webLeftRemote + restartAllStacks})
@@ -64,7 +64,7 @@ func TestResourceDiscoveryNeverStillPreventsProbeAfterClusterRestart(t *testing.
 // This test stops the daemon of a remote node before the node has been probed. The node has never run a resource, so it
 // must not be fenced. The cluster stack has just been restarted on all nodes in maintenance mode. The slow probes of
 // the resource "aa" delay all other probes by eight seconds.
-func TestUnusedRemoteNodeIsNotFencedIfItStopsBeforeBeingProbed(t *testing.T) {
+func TestUnusedRemoteNodeCanStopBeforeBeingProbed(t *testing.T) {
 	const text = "cluster batch-limit=3\nremote\nresource name=aa monitor=8s prefer=node1\nresource name=vm kind=vm prefer=node1\n" +
 		"maintenance for=60s\n" + restartAllStacks + "shutdown node=far for=200s after=%s\nwrite after=100s"
 	playRemoteCases(t, noDiscoveryOnFar("aa", "-INFINITY"), "",
@@ -129,7 +129,7 @@ func TestInterruptedMigrationIsRememberedAfterMigrationIsDisabled(t *testing.T) 
 //
 // That window lasts only a few milliseconds. To hit it, the test first runs the scenario with
 // a later crash, and reads the time of the connection from the trace.
-func TestInterruptedMigrationIsRememberedIfControllerCrashesWhileConnecting(t *testing.T) {
+func TestInterruptedMigrationIsRememberedAfterControllerCrash(t *testing.T) {
 	play := func(timing int, crashAfter time.Duration, stopAfter string) (string, *Failure) {
 		text := fmt.Sprintf("%skill node=node1 daemon=crmd after=%v\nshutdown node=far for=100s after=%s", unprobedArrival, crashAfter, stopAfter)
 		return variant{text: text, edit: noDiscoveryOnFar("aa", "-INFINITY")}.play(t, timing)

@@ -10,7 +10,7 @@ import "testing"
 // administrator refreshes the resource. The migrate_to action times out, and the cluster probes the resource on the
 // target node. The resource arrives there after the probe, so the cluster must not start the resource on another node.
 // The control cases omit either the controller restart or the refresh.
-func TestVMDoesNotStartTwiceIfItReachesTargetAfterProbe(t *testing.T) {
+func TestVMThatArrivesAfterProbeIsNotDuplicated(t *testing.T) {
 	const (
 		restart = "\nkill daemon=crmd node=node3 after=2s"
 		refresh = "\nrefresh resource=vm after=2s"

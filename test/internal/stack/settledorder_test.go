@@ -53,7 +53,7 @@ cleanup resource=vm after=5s`, "\ncleanup resource=vm after=5s"},
 // This test checks that the target of a migration can shut down without being fenced. During migrate_to, an
 // administrator refreshes the resource and then shuts the target node down. The target must not be fenced,
 // regardless of whether the migration succeeds or fails.
-func TestTargetShutsDownAfterRefreshDuringMigration(t *testing.T) {
+func TestMigrationTargetShutsDownCleanlyAfterRefresh(t *testing.T) {
 	const refresh = "\nrefresh resource=vm after=10ms"
 	for _, options := range []string{"pull=yes", "pull=yes stop=5s", "stop=5s"} {
 		for _, fault := range []string{"write", "fail-action resource=vm action=migrate_to how=error"} {

@@ -25,7 +25,7 @@ shutdown node=node2
 // This test checks that node2, whose clock is behind, is not fenced because of its old migration from node1. After
 // the steps of migrationAcrossDCs, a later DC stops the VM on node1. That stop must not make the old migration
 // look unfinished.
-func TestSlowClockCausesNoFencingAfterStopOnFormerMigrationSource(t *testing.T) {
+func TestSlowClockDoesNotReviveFinishedMigration(t *testing.T) {
 	v := variant{text: migrationAcrossDCs + "shutdown node=node3 for=10s"}
 	keepsGuarantees(t, v.without(slowClock), v, nil)
 }

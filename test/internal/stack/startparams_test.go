@@ -15,7 +15,7 @@ import (
 // operation of a service has its own parameter. In maintenance mode, the cluster stack is restarted on the node
 // that runs the service. The configuration has not changed, so the service must keep running when maintenance mode
 // ends.
-func TestStartParameterCausesNoResourceRestart(t *testing.T) {
+func TestStartOperationParameterCausesNoRestart(t *testing.T) {
 	const text = `cluster nodes=3
 resource name=web prefer=node2 start=1s
 maintenance for=60s

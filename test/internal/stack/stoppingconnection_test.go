@@ -14,7 +14,7 @@ import (
 // This test checks that a resource does not run twice if it prefers a remote node whose
 // connection is being stopped. An administrator disables the connection resource, and enables
 // it again before its stop has finished. In the control case, the stop finishes first.
-func TestResourceDoesNotMigrateToRemoteNodeWhoseConnectionIsStopping(t *testing.T) {
+func TestNoMigrationToRemoteNodeThatIsDisconnecting(t *testing.T) {
 	delayStop := func(root *etree.Element) {
 		document.Add(document.Child(document.ByID(root, "primitive", "far"), "operations"), "op",
 			"id", "far-stop", "name", "stop", "interval", "0", "timeout", "20s", "start-delay", "6s")

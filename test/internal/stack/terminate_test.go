@@ -97,7 +97,7 @@ func TestTerminateAttributeFencesClusterNodeOnce(t *testing.T) {
 // This test checks that the DC changes the attribute terminate=true of a lost node to "pending". The change is needed
 // because a node with an older release might become the DC later. Such a release takes "true" on a lost node to mean
 // that the node has already been fenced.
-func TestTerminateAttributeOfLostNodeIsSetToPending(t *testing.T) {
+func TestDCMarksTerminateRequestAsPending(t *testing.T) {
 	const text = "cluster nodes=3\nwrite\nbreak-device for=40s\nterminate node=node2 after=1s\npartition node=node2 for=20s after=1s"
 	isPending := false
 	_, failure := playObserved(t, text, func(*world) {}, func(w *world) {

@@ -21,7 +21,7 @@ func bindTicketToPromotedRole(root *etree.Element) {
 
 // This test revokes a ticket that the resource db needs. Another resource depends on db, and runs on a node that is
 // lost. The cluster must stop db without waiting for that node to return.
-func TestRevokedTicketStopsResourceEvenIfNodeOfDependentIsLost(t *testing.T) {
+func TestTicketRevocationIgnoresDependentOnLostNode(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control": "resource name=app after=db prefer=node3\n",
 		"guest":   "resource name=box guest=inner prefer=node3\nresource name=app after=db prefer=inner\n",
@@ -46,7 +46,7 @@ func TestRevokedTicketStopsResourceEvenIfNodeOfDependentIsLost(t *testing.T) {
 // This test checks that revoking a ticket immediately fences a node whose instance is in the
 // middle of a slow role change. This must hold even after a refresh, a cleanup or a daemon
 // restart during the role change.
-func TestRevokedTicketFencesNodeEvenIfRoleChangeWasInterrupted(t *testing.T) {
+func TestTicketRevocationFencesNodeDuringInterruptedRoleChange(t *testing.T) {
 	const failed = "fail-action resource=db action=demote how=error times=1\n"
 	for name, c := range map[string]struct{ options, steps, on string }{
 		"promotion":       {"promote=100s", "", "promote"},
@@ -76,7 +76,7 @@ func TestRevokedTicketFencesNodeEvenIfRoleChangeWasInterrupted(t *testing.T) {
 // This test checks that an old failed demotion does not get a node fenced when a ticket is
 // revoked. The demotion fails on node2, the cluster recovers, and the promoted role moves to
 // node3. When the ticket is revoked later, node2 must not be fenced.
-func TestRevokedTicketDoesNotFenceNodeForOldFailedDemotion(t *testing.T) {
+func TestTicketRevocationIgnoresPastFailedDemotion(t *testing.T) {
 	const (
 		failed = "fail-action resource=db action=demote how=error times=1\n"
 		move   = "move resource=db to=node3\n"
@@ -108,7 +108,7 @@ func TestRevokedTicketDoesNotFenceNodeForOldFailedDemotion(t *testing.T) {
 // constraint. The promoted role of a clone needs a ticket that this site has never held. An
 // administrator disables the clone while the node of a dependent resource is unreachable. The
 // dependent must still stop before the clone.
-func TestDisabledCloneStopsAfterItsDependentEvenWithoutTicket(t *testing.T) {
+func TestMissingTicketDoesNotOverrideStopOrder(t *testing.T) {
 	for name, ticket := range map[string]string{"control": "ticket\n", "never granted": ""} {
 		for moment, steps := range map[string]string{
 			"no fault": "disable resource=db for=100s\n",

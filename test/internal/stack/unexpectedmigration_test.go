@@ -9,7 +9,7 @@ import "testing"
 // migration. The migrate_to action fails and leaves the VM on the source node. The cluster must not assume that
 // the VM runs on the target node. The cluster has to start the VM before it starts app, which is ordered after the
 // VM. The control case uses the default value of multiple-active.
-func TestVMRestartsAfterFailedMigrationDespiteStopUnexpectedPolicy(t *testing.T) {
+func TestStopUnexpectedPolicyAllowsRestartAfterFailedMigration(t *testing.T) {
 	const text = `cluster nodes=3
 resource name=vm kind=vm prefer=node2 migrate_to=5s pull=yes
 resource name=app after=vm prefer=node2

@@ -119,7 +119,7 @@ func TestIdleNodeLeavesCleanlyWithoutExecutor(t *testing.T) {
 // This test checks that the watchdog resets an isolated node even if the node runs no resources and its CIB daemon is
 // down. One resource in the cluster is unmanaged. The other nodes assume that the watchdog has fenced the isolated
 // node. With an unmanaged resource in the cluster, that assumption is safe only if the node is really reset.
-func TestIsolatedNodeIsResetEvenIfItIsIdleAndItsCIBDaemonIsDown(t *testing.T) {
+func TestWatchdogResetsIdleNodeWithoutCIBDaemon(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3 fencing=watchdog
 			resource name=app prefer=node1

@@ -29,7 +29,7 @@ func disableDiscoveryOfFar(root *etree.Element) {
 // This test checks that a resource does not start a second time. The CIB says that the resource might be active on a
 // remote node, but that node cannot be probed. Probes are disabled by the node attribute
 // resource-discovery-enabled=false. The control cases leave that attribute unset.
-func TestResourceDoesNotStartTwiceIfRemoteNodeCannotBeProbed(t *testing.T) {
+func TestUnprobeableRemoteNodeCausesNoDuplicateStart(t *testing.T) {
 	const (
 		moveBack    = "move resource=vm to=node3 after=1s\n"
 		interrupted = migrationToRemote + "maintenance on=migrate_to after=1s for=40s\n" + moveBack
@@ -52,7 +52,7 @@ func TestResourceDoesNotStartTwiceIfRemoteNodeCannotBeProbed(t *testing.T) {
 // This test bans a resource from a remote node. The resource must not start elsewhere while it is still running on the
 // remote node. All cluster nodes lose power before they have stopped the resource. The remote node stays up and
 // reachable.
-func TestResourceBannedFromRemoteNodeDoesNotStartTwiceAfterPowerLoss(t *testing.T) {
+func TestBannedResourceIsNotDuplicatedAfterPowerLoss(t *testing.T) {
 	const (
 		text   = "cluster\nremote\nresource name=vm prefer=far stop=5s\n"
 		banned = text + "maintenance for=40s\nban resource=vm node=far after=1s\ncold-start after=2s\nwrite after=90s"
@@ -71,7 +71,7 @@ func TestResourceBannedFromRemoteNodeDoesNotStartTwiceAfterPowerLoss(t *testing.
 // This test checks that the cluster does not start a monitor with role=Stopped on the target
 // node of a half-finished migration. The monitor would find the resource running and fail.
 // Because the monitor has on-fail=fence, the healthy target node would then be fenced.
-func TestMonitorForStoppedRoleDoesNotRunOnTargetOfUnfinishedMigration(t *testing.T) {
+func TestStoppedRoleMonitorSkipsMigrationTarget(t *testing.T) {
 	withMonitor := func(root *etree.Element) {
 		document.Add(root.FindElement("//primitive[@id='vm']/operations"), "op",
 			"id", "vm-stopped", "name", "monitor", "interval", "11s", "role", "Stopped", "on-fail", "fence")
@@ -95,7 +95,7 @@ func TestMigrationSurvivesCrashOfRemoteDaemon(t *testing.T) {
 // This test checks that an idle remote node can rejoin after storage fencing, even though a VM
 // once began to migrate there. The migration's source node lost power before the VM had moved,
 // so the VM never arrived.
-func TestFencedRemoteNodeCanRejoinIfMigratingVMNeverArrived(t *testing.T) {
+func TestFencedRemoteNodeRejoinsAfterAbortedMigration(t *testing.T) {
 	text := strings.Replace(migrationToRemote, "remote\n", "device kind=fabric\nremote reconnect=20s\n", 1) +
 		"maintenance on=migrate_to after=1s for=40s\npower-off node=node3 after=1s\n"
 	playRemoteCases(t, nil, "might still be running vm",

@@ -100,7 +100,7 @@ write on=start after=3s`
 // The connection fails on node1 and is recovered on another cluster node. That other node then loses power, so the
 // connection returns to node1, where it takes a few seconds to start. The remote node must not be fenced during
 // that start.
-func TestOldConnectionFailureCausesNoSecondFencing(t *testing.T) {
+func TestPastConnectionFailureCausesNoSecondFencing(t *testing.T) {
 	v := variant{text: `cluster nodes=3 boot-time=5s
 remote
 resource name=web prefer=far
@@ -117,7 +117,7 @@ write after=2s`}
 	})
 }
 
-func TestOldFailureCausesNoRestartAfterDemotion(t *testing.T) {
+func TestPastFailureCausesNoRestartAfterDemotion(t *testing.T) {
 	v := variant{text: `cluster nodes=3
 resource name=db kind=promotable
 move resource=db to=node1
