@@ -164,8 +164,9 @@ func Beside(its, ours Variables) (runs bool, remarks []string) {
 			"the watchdog timeout is half of stonith-watchdog-timeout, or 5s if that option is negative")
 	default:
 		say(unlessNo("SBD_PACEMAKER"), "SBD_PACEMAKER=yes has no effect: "+
-			"sbd cannot see this cluster, and resets even a healthy node that loses its disks; "+
-			"to avoid that, set SBD_DEVICE in /etc/default/quorate so that lrmd watches the disks instead")
+			"the sbd daemon cannot see the state of this cluster, so it resets any node that loses its SBD disks, "+
+			"even a healthy one; to avoid that, set SBD_DEVICE in /etc/default/quorate "+
+			"so that lrmd watches the disks instead")
 		say(unlessNo("SBD_SYNC_RESOURCE_STARTUP"),
 			"SBD_SYNC_RESOURCE_STARTUP=yes has no effect, because systemd already delays resources until sbd is running; "+
 				"set SBD_SYNC_RESOURCE_STARTUP=no and SBD_PACEMAKER=no")

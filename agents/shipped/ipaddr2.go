@@ -167,8 +167,8 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	if isVisible, err := a.matchesLink(link.Attrs().Index); err == nil && !isVisible {
 		// Refuse to add the address to this interface. The monitor and stop actions do not
 		// search this interface, so they would not find the address.
-		return c.fail(agents.GenericError, "the route to %s leads to %s, where monitor and stop would not find the address: "+
-			"set parameter nic", a.ip, nic)
+		return c.fail(agents.GenericError, "the route to %s uses interface %s, "+
+			"which the monitor and stop actions do not check: set parameter nic", a.ip, nic)
 	}
 	if _, err := a.interfaceLabel(nic); err != nil {
 		return c.failNotConfigured("%v", err)
@@ -210,8 +210,8 @@ func (c *Call) updateRecord(suffix, text string) {
 		return
 	}
 	if _, err := c.writeState(suffix, []byte(text)); err != nil {
-		c.log("cannot record which interface or namespace has the address; if either loses its name, "+
-			"the agent might not find the address: %v", err)
+		c.log("cannot record which interface or namespace has the address; the agent might not find the address if "+
+			"the interface is renamed or the namespace's name is deleted: %v", err)
 	}
 }
 

@@ -94,7 +94,8 @@ func (c *Class) changeHold(ctx context.Context, name string, change func(context
 	defer cancel()
 	err := change(ctx, name)
 	if err != nil && !errors.Is(err, errNoSystemd) {
-		c.cfg.Log.Warn("cannot update the order of the unit in a shutdown of the machine", "unit", name, "error", err)
+		c.cfg.Log.Warn("cannot update the systemd ordering that applies to this unit when the machine shuts down",
+			"unit", name, "error", err)
 	}
 	return err == nil
 }

@@ -103,7 +103,8 @@ func (c *Class) stopParts(ctx context.Context, name string, next func(unit) stri
 		if slices.Contains(stopped, part) {
 			return fmt.Errorf("systemd unit %s has ended, but its part %s did not stop; see systemctl status", name, part)
 		}
-		c.cfg.Log.Warn("stopping a part that systemd does not stop by itself, because a unit file is missing or invalid",
+		c.cfg.Log.Warn("a unit file is missing or invalid, so systemd does not stop a part of this unit; "+
+			"stopping that part directly",
 			"unit", name, "part", part)
 		waitErr := c.superviseStop(ctx, part, func() bool {
 			_, err = c.runJob(ctx, "stop", part)
@@ -215,7 +216,7 @@ func lostStopCommandResult(name, detail string) agents.Result {
 
 func failedStopResult(name string) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusDone,
-		"systemd unit %s may still be active because its stop command failed or was not seen to succeed; "+
+		"systemd unit %s may still be active because its stop command failed or has an unknown result; "+
 			"make sure that it is down, and then run systemctl reset-failed and a cleanup", name)
 }
 

@@ -275,7 +275,7 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 
 func deadPartResult(name string, u unit) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusDone,
-		"systemd unit %s runs nothing because its part %s has ended; see systemctl status", name, u.deadPart)
+		"systemd unit %s is not running any service, because its part %s has ended; see systemctl status", name, u.deadPart)
 }
 
 func leftoverPartResult(name string, u unit) agents.Result {

@@ -73,7 +73,7 @@ func TestSystemdTargetStaysHealthyIfUnmanagedWorkerIsStopped(t *testing.T) {
 			c.awaitMonitors()
 			// Start the worker again, as the administrator would after the maintenance.
 			c.run(node, "systemctl", "start", "worker")
-			if status := c.run(node, "crm_mon", "-1", "-f"); strings.Contains(status, "runs nothing") {
+			if status := c.run(node, "crm_mon", "-1", "-f"); strings.Contains(status, "is not running any service") {
 				t.Errorf("the target failed because of another resource:\n%s", status)
 			}
 			if c.succeedsOn(node, "systemctl is-active worker") && c.succeedsOn(c.Node(2), "systemctl is-active worker") {
