@@ -93,8 +93,8 @@ func (c *checker) checkLocations() {
 		at := place{rsc, strings.ToLower(node)}
 		if slices.Contains(scores[at], -n) && (n == infinity || n == -infinity) {
 			c.addHint(e,
-				"another location constraint gives %s the opposite score on %s: "+
-					"-INFINITY wins, so %s never runs there: remove one of the constraints",
+				"another location constraint gives %s the opposite score on %s, and -INFINITY overrides INFINITY, "+
+					"so %s never runs on that node: remove one of the constraints",
 				rsc, node, rsc)
 		}
 		scores[at] = append(scores[at], n)

@@ -23,8 +23,8 @@ func (c *checker) checkMountPoints() {
 		for set := range document.Children(primitive, "instance_attributes") {
 			dir := path.Clean(document.Get(document.ChildWith(c.resolveRef(set), "nvpair", "name", "directory"), "value"))
 			if owner := owners[dir]; owner != "" && owner != document.ID(primitive) && path.IsAbs(dir) {
-				c.addChosenHint(primitive, "%s is also the directory of %s, "+
-					"so either resource can unmount the file system of the other: use another directory, "+
+				c.addChosenHint(primitive, "%s is also the mount point of %s, so each resource can unmount the "+
+					"other's file system: use another directory, "+
 					"unless resource-discovery keeps the two resources on separate nodes", dir, owner)
 			}
 			owners[dir] = document.ID(primitive)

@@ -43,11 +43,12 @@ func (c *checker) checkNodeExpression(e *etree.Element) {
 	switch op := strings.ToLower(document.Get(e, "operation")); op {
 	case "ne", "not_defined":
 		c.addHint(e, "node attribute %s is always undefined here, "+
-			"because options and meta-attributes are evaluated without a node; "+
-			"the operation %s is therefore always true (it was always false before Pacemaker 2.1.8): "+
+			"because options and meta-attributes are not evaluated per node; an expression with operation=%s is "+
+			"therefore always true (it was always false before Pacemaker 2.1.8): "+
 			"remove the expression or the whole set", name, op)
 	default:
-		c.addHint(e, "this expression is never true, because options and meta-attributes are evaluated without a node and "+
-			"so node attribute %s is undefined: use a location constraint or the node's own attributes instead", name)
+		c.addHint(e, "this expression is never true, because node attribute %s is undefined here (options and "+
+			"meta-attributes are not evaluated per node): use a location constraint or the node's own attributes instead",
+			name)
 	}
 }

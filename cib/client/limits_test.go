@@ -151,7 +151,7 @@ func TestBulkChangesAreFast(t *testing.T) {
 		t.Errorf("%d elements were changed", n)
 	}
 	err := do(cib.OpApplyPatch, "", "diff", list(`<change operation="delete" path="/cib/configuration/resources/a[@id='x%d']"/>`))
-	if err == nil || !strings.Contains(err.Error(), "A patchset of 50000 changes is too expensive") {
+	if err == nil || !strings.Contains(err.Error(), "A patchset of 50000 changes would take too long to apply") {
 		t.Errorf("the patchset: %v", err)
 	}
 }

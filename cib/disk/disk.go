@@ -141,7 +141,8 @@ func (s *Store) Load() (*etree.Element, []Note) {
 func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Note) {
 	log := readChanges(s.dir, func(part int) {
 		s.damagedParts = append(s.damagedParts, part)
-		notes = append(notes, Note{partName(part), "a record of the change log is damaged; it and the later records of that file were skipped", ErrDamaged})
+		notes = append(notes, Note{partName(part), "a record of the change log is damaged; " +
+			"skipped that record and all later records in the same file", ErrDamaged})
 	})
 	list, err := changesSince(log, f.digest, latest)
 	if err != nil {

@@ -261,7 +261,8 @@ func (e *Engine) restartIfStale() bool {
 		return false
 	}
 	if err := e.saveAndRequestRestart(); err != nil {
-		e.cfg.Log.Error("postponing the restart that is needed to store the CIB, because a temporary copy of the CIB cannot be saved",
+		e.cfg.Log.Error("cibd must restart before it can store the CIB; postponing the restart because a temporary "+
+			"copy of the CIB cannot be saved",
 			"err", err)
 		return false
 	}
@@ -413,7 +414,7 @@ func (e *Engine) recoverDiscards() []*etree.Element {
 		roots = append(roots, root)
 	}
 	if failure != nil {
-		e.cfg.Log.Error("cannot recover a discarded configuration from the previous process", "err", failure)
+		e.cfg.Log.Error("cannot read a discarded configuration that cibd saved before it restarted", "err", failure)
 	}
 	return roots
 }

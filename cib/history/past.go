@@ -99,8 +99,8 @@ func Around(now *etree.Element, changes Changes, version cib.Version) (before, a
 		return after == version
 	}, false)
 	if err == nil && combined {
-		return nil, nil, fmt.Errorf("%w as a single change: this node caught up to version %d.%d in one step, so use the node "+
-			"where the change was made", ErrUnknown, version.AdminEpoch, version.Epoch)
+		return nil, nil, fmt.Errorf("%w as a single change: this node received version %d.%d together with other "+
+			"changes; run the command on the node where the change was made", ErrUnknown, version.AdminEpoch, version.Epoch)
 	}
 	if errors.Is(err, ErrUnknown) {
 		err = fmt.Errorf("%w: no logged change produced version %d.%d", err, version.AdminEpoch, version.Epoch)

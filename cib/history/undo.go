@@ -29,7 +29,8 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	}
 	reverse := merge.Diff(after, before)
 	if ids := reverse.RenamedTwice(now); len(ids) > 0 {
-		return nil, fmt.Errorf("%w: %s was renamed or replaced again, so the undo could run it twice", ErrConflict, ids[0])
+		return nil, fmt.Errorf("%w: %s was renamed or replaced again, so after the undo the resource could run twice",
+			ErrConflict, ids[0])
 	}
 	u.revertElement(conf(next), conf(before), conf(after))
 	if u.err != nil {
@@ -85,7 +86,7 @@ func (u *undoer) revertElement(now, before, after *etree.Element) {
 	u.revertAttributes(now, before, after, names...)
 	was, is, here := indexChildren(before), indexChildren(after), indexChildren(now)
 	if now.Tag == "group" && !restoresInPlace(was, is, here) {
-		u.recordConflict(now, "has other members now, so the position of a restored member is unknown")
+		u.recordConflict(now, "has different members now, so it is unclear where to insert the restored member")
 		return
 	}
 	for _, k := range is.keys {
@@ -212,7 +213,7 @@ func (u *undoer) revertOrder(now *etree.Element, was, is childList) {
 		return
 	}
 	if now.Tag == "group" && hasOwnMember(here, was, is) {
-		u.recordConflict(now, "has new members, whose positions in the restored order are unknown")
+		u.recordConflict(now, "has new members, and it is unclear where they belong in the previous order")
 		return
 	}
 	children := slices.Clone(now.Child)

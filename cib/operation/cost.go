@@ -43,8 +43,8 @@ func CheckCost(root *etree.Element, req cib.Request) error {
 	}
 	if n := len(diff.Child); n*longest > maxComparisons {
 		return &cib.Error{Code: cib.CodeUsage, Op: req.Op, Msg: fmt.Sprintf(
-			"A patchset of %d changes is too expensive for a CIB in which an element has %d children: "+
-				"replace that element instead", n, longest)}
+			"A patchset of %d changes would take too long to apply, because an element of the CIB has %d children: "+
+				"replace that element instead of patching it", n, longest)}
 	}
 	return nil
 }

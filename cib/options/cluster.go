@@ -229,7 +229,7 @@ var clusterOptions = []Option{
 		Default:   "0",
 		Documents: Controld,
 		UsedBy:    usedByController,
-		Text:      "How long until a node without quorum is certain to have been reset by its watchdog",
+		Text:      "How long to wait before assuming that a node without quorum has been reset by its watchdog",
 	},
 	{
 		Name:      "fencing-check-interval",
@@ -280,7 +280,8 @@ var clusterOptions = []Option{
 		Since:     "2.1.7",
 		Documents: Schedulerd,
 		UsedBy:    usedByScheduler,
-		Text:      "How long a node may be a member without a running controller before it is fenced; 0 means no limit",
+		Text: "How long to wait for the controller of a cluster member to start before fencing that node; " +
+			"0 means no limit",
 	},
 	{
 		Name:      "fence-remote-without-quorum",

@@ -18,8 +18,8 @@ var metaAttributes = []Option{
 		Default: "true",
 		Since:   "2.1.0",
 		UsedBy:  usedByScheduler,
-		Text: "Default influence of the resource's colocation constraints: " +
-			"whether it may cause the resources it is colocated with to move",
+		Text: "Default for the influence option of colocation constraints: whether the resources that this " +
+			"resource depends on may move to keep it running",
 	},
 	{
 		Name:     "target-role",
@@ -290,7 +290,8 @@ var operationAttributes = []Option{
 		Type:    Boolean,
 		Default: "true",
 		UsedBy:  usedByController,
-		Text:    "Whether a running monitor is recorded in the status; state changes and monitors with a start delay always are",
+		Text: "Whether a monitor is recorded as pending while it runs; operations that change a resource's " +
+			"state, and monitors with a start delay, are always recorded",
 	},
 }
 

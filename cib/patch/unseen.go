@@ -67,6 +67,7 @@ func checkMove(parent *etree.Element, from, to int, e *etree.Element, unseen map
 }
 
 func unseenMemberError(parent, e *etree.Element) error {
-	return fmt.Errorf("%w: the place of %s in %s depends on a member that you cannot read; ask an administrator to make this change",
+	return fmt.Errorf("%w: the position of %s in %s depends on another member, which you are not allowed to read; "+
+		"ask an administrator to make this change",
 		ErrMismatch, document.ID(e), document.ID(parent))
 }

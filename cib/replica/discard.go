@@ -58,7 +58,7 @@ func (c *Core) reportReplacement(root *etree.Element, ch choice, lost bool) {
 		c.notice(0, "replaced this node's CIB with a newer one from another node", fields...)
 		return
 	}
-	level, name := 0, "configuration replaced by that of another node"
+	level, name := 0, "configuration replaced with the configuration of another node"
 	switch {
 	case lost:
 		level, name = 1, "configuration changes of this partition are lost"

@@ -351,7 +351,7 @@ func (c *Core) onMembersLeft(before []messaging.MemberID, left []messaging.Membe
 			o.enough = !o.unconfirmed
 		default:
 			o.err = &cib.Error{Code: cib.CodeTimeout, What: cib.OutcomeMade, Msg: fmt.Sprintf(
-				"Change is in effect on a part of the cluster (%d of %d nodes) only, and may be lost when the cluster merges",
+				"Change is in effect on only %d of %d nodes, and may be lost when the cluster merges",
 				continuing, len(before))}
 		}
 	}

@@ -39,7 +39,8 @@ func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 		}
 		status.RemoveChild(state)
 		changed = true
-		c.notice(1, "forgot that a node was down, because it may have returned while this partition was isolated",
+		c.notice(1, "removed the record that a node is down, because the node may have returned while this "+
+			"partition was isolated",
 			"node", document.Get(state, "uname"))
 	}
 	return changed

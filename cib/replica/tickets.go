@@ -274,13 +274,15 @@ func (c *Core) revocationOf(ticket string, source statement) string {
 const (
 	noSnapshot     = "the node or its cluster stack was restarted, or cibd left no snapshot"
 	oldSnapshot    = "cibd was down for too long to use its snapshot"
-	ringChanged    = "the ring changed while cibd was down, so other nodes may have revoked it"
-	replicasAbsent = "cibd restarted, and another node's cibd, which may have revoked it, did not return in time"
-	otherStatus    = "the status section of another node was chosen, and does not grant it"
-	outdatedStatus = "the cluster continued without the nodes that held it, and may have revoked it"
-	deviceVoteLost = "quorum was lost, and the quorum device may have voted for absent nodes that revoked it"
+	ringChanged    = "the ring changed while cibd was down, so other nodes may have revoked the ticket"
+	replicasAbsent = "cibd restarted, and cibd on another node did not return in time; " +
+		"that node may have revoked the ticket"
+	otherStatus    = "the cluster adopted another node's status section, in which the ticket is not granted"
+	outdatedStatus = "the cluster may have revoked the ticket while the nodes that held it were absent"
+	deviceVoteLost = "quorum was lost; absent nodes may have received the quorum device's vote and revoked the ticket"
 
-	unorderedRevocation = "a client revoked it on nodes that did not know of the grant, possibly after the grant"
+	unorderedRevocation = "a client revoked the ticket on nodes that had not seen the grant, " +
+		"and the revocation may be newer than the grant"
 )
 
 // reportDroppedGrants logs a message for each ticket that is granted in the first argument but is not granted at

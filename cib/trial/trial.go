@@ -169,7 +169,8 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 		return nil, nil, fmt.Errorf("trial: read the rollback record: %w", err)
 	}
 	if ids := undo.RenamedTwice(root); len(ids) > 0 {
-		return nil, nil, fmt.Errorf("trial: %s was renamed or replaced again, so rolling back the commit could run it twice", ids[0])
+		return nil, nil, fmt.Errorf("trial: %s was renamed or replaced again, so after a rollback of the commit "+
+			"the resource could run twice", ids[0])
 	}
 	next, conflicts := undo.Apply(Without(root))
 	for _, c := range conflicts {
