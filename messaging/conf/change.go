@@ -242,7 +242,8 @@ func Disagreements(own, theirs []messaging.CmapEntry, node messaging.NodeID, lim
 		if len(out) == limit {
 			return append(out, "and more")
 		}
-		out = append(out, fmt.Sprintf("%s is %s here, %s on node %d", c.Key, cmp.Or(c.New, "not set"), cmp.Or(c.Old, "not set"), node))
+		out = append(out, fmt.Sprintf("%s is %s on this node, but %s on node %d",
+			c.Key, cmp.Or(c.New, "not set"), cmp.Or(c.Old, "not set"), node))
 	}
 	return out
 }

@@ -13,7 +13,7 @@ var (
 	}
 	ignoredKeys = map[string]string{
 		"resources.watchdog_device": "this daemon does not use a watchdog device; " +
-			"systemd restarts the daemon if it hangs, and uses the device itself if RuntimeWatchdogSec= is set",
+			"systemd restarts the daemon if it hangs; to have systemd use the watchdog device, set RuntimeWatchdogSec=",
 		"system.move_to_root_cgroup": "the daemon stays in the cgroup of its systemd unit",
 	}
 )

@@ -117,7 +117,7 @@ func (b *builder) warnOfSecondQuorum() {
 		},
 		{
 			q.Device.Model == ModelNet && q.Device.Net.Algorithm == "test", "device.net.algorithm",
-			"the algorithm test gives the vote to every partition; use ffsplit or lms",
+			"the 'test' algorithm gives the device's vote to every partition; use ffsplit or lms",
 		},
 		{
 			!c.isTwoNode() && tooLow, "expected_votes",

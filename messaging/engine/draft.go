@@ -127,13 +127,14 @@ func (e *Engine) validateDraft(d *Draft) (out []string) {
 	}
 	for _, id := range e.ringSet {
 		if len(c.Nodes) > 0 && !slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.ID == id }) {
-			out = append(out, fmt.Sprintf("node %d is a member of the ring and not in the new nodelist: stop it first", id))
+			out = append(out, fmt.Sprintf("node %d is missing from the new nodelist but is still a member of the "+
+				"ring: stop it first", id))
 		}
 	}
 	for _, id := range e.ringSet {
 		if losesLastLink(id, &e.cfg, c, e.links.States()) {
-			out = append(out, fmt.Sprintf("node %d is reliably reachable only over links that the new file removes or moves: "+
-				"first repair another link, or add one in a separate reload, and wait until it has worked for a while", id))
+			out = append(out, fmt.Sprintf("the new file removes or changes every reliable link to node %d: "+
+				"first repair another link or add one in a separate reload, and wait until that link is stable", id))
 		}
 	}
 	if err := e.checkRaisedVotes(c.Quorum); err != nil {
@@ -154,7 +155,8 @@ func (e *Engine) checkRaisedVotes(next quorum.Config) error {
 	}
 	endsTwoNode := slices.Contains(now.Flags, "2Node") && !next.TwoNode && next.Device.Name == ""
 	if endsTwoNode && now.Quorate && 2*now.TotalVotes <= want {
-		return fmt.Errorf("%w: with %d expected votes and without two_node, this partition of %d votes would lose quorum",
+		return fmt.Errorf("%w: the change turns off two_node and sets the expected votes to %d, "+
+			"so this partition of %d votes would lose quorum",
 			quorum.ErrVotes, want, now.TotalVotes)
 	}
 	return e.votes.CheckExpected(want)

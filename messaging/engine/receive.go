@@ -181,7 +181,7 @@ var refusalAdvice = map[auth.Reason]string{
 	auth.BadVersion:   "it uses another version of the protocol",
 	auth.OwnID:        "another machine uses this node's id",
 	auth.UnknownNode:  "its node id or address is not in the nodelist",
-	auth.WrongLink:    "the sender's address is configured for a different link than the one on which the packet arrived",
+	auth.WrongLink:    "the packet arrived on one link, but the sender's address is configured for another link",
 	auth.BadSeal:      "the packet was corrupted or forged",
 	auth.Malformed:    "not a packet of this protocol",
 }

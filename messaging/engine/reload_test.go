@@ -268,7 +268,7 @@ func TestLoneNodeCannotDisableTwoNodeMode(t *testing.T) {
 		l.Stop(2)
 		awaitAll(l, 1)
 		l.write(threeNodeConfig(), 1)
-		if err := l.reload(1); err == nil || !strings.Contains(err.Error(), "without two_node") {
+		if err := l.reload(1); err == nil || !strings.Contains(err.Error(), "turns off two_node") {
 			t.Errorf("a third node is added: %v", err)
 		}
 	})
@@ -284,7 +284,7 @@ func TestReloadRemovesOfflineNode(t *testing.T) {
 		l.write(f, 1, 2, 3)
 		err := l.reload(1)
 		if !errors.Is(err, messaging.ErrRefused) ||
-			!strings.Contains(err.Error(), "node 3 is a member of the ring and not in the new nodelist: stop it first") {
+			!strings.Contains(err.Error(), "node 3 is missing from the new nodelist but is still a member of the ring: stop it first") {
 			t.Fatalf("a member is removed: %v", err)
 		}
 		l.awaitExpectedVotes(3, 1, 2, 3)

@@ -144,8 +144,8 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 		case *quorum.Agreed:
 			e.saveAgreedDevice(a.Terms)
 		case *quorum.Unconfirmed:
-			e.cfg.Log.Warn("the quorum device or the cluster name has changed, and some nodes may still use the former one. "+
-				"While any of those nodes is absent, this partition might have no quorum. "+
+			e.cfg.Log.Warn("the quorum device or the cluster name has changed, and some nodes may still use the "+
+				"old setting. While any of those nodes is absent, this partition might have no quorum. "+
 				"Start those nodes with the same corosync.conf, or reload the configuration while they are present. If they are down, "+
 				"run 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1'", "nodes", plainIDs(a.Nodes))
 		case *quorum.Waiting:

@@ -58,7 +58,7 @@ func (e *Engine) absenceReason(id messaging.NodeID) string {
 		met = met || e.peers[id].counts[l.Link].ups > 0
 	}
 	if !met {
-		return "not heard since this node started"
+		return "no packets received from it since this node started"
 	}
 	return "no link since " + e.cfg.Clock.Wall().Add(-silence).Format(time.DateTime)
 }

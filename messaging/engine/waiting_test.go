@@ -33,7 +33,7 @@ func TestNodeWithoutQuorumListsMissingNodes(t *testing.T) {
 		}
 		l.Start(1)
 		l.Await(1, false, 1)
-		const never = "node2 (not heard since this node started), node3 (not heard since this node started)"
+		const never = "node2 (no packets received from it since this node started), node3 (no packets received from it since this node started)"
 		if got := waits("runtime.votequorum."); got != never {
 			t.Errorf("after the start %q", got)
 		}

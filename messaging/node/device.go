@@ -49,7 +49,7 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 	cfg.Lease = q.Lease.Millis(0)
 	if least := 3 * tokenHoldTime(cfg); cfg.Lease > 0 && cfg.Lease < least {
 		return fmt.Errorf("conf: %s: quorum.lease is %s, but must be at least %s "+
-			"(three times the hold time), or it would expire on an idle ring",
+			"(three times the token hold time); a shorter lease would expire while the ring is idle",
 			c.File, cfg.Lease, least.Round(time.Millisecond))
 	}
 	if cfg.Quorum.Tracking || cfg.Quorum.AllowDownscale {
@@ -60,8 +60,9 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 		}
 		cfg.Tracker, cfg.Quorum.Tracked = t, votes
 		if len(c.Nodes) > 0 && votes > cfg.Quorum.ExpectedVotes {
-			s.Log.Warn("this node expects more votes than are configured, because it remembers a larger cluster. "+
-				"If you have removed nodes, delete the file on all nodes and restart them",
+			s.Log.Warn("this node expects more votes than are configured, because it has saved the expected votes "+
+				"of a larger cluster. If you have removed nodes, delete the ev_tracking file on all remaining "+
+				"nodes and restart those nodes",
 				"remembered", votes, "configured", cfg.Quorum.ExpectedVotes, "file", t.path)
 		}
 	}
@@ -138,7 +139,8 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 		cfg.Device.Failover += checkLimit
 	}
 	if cfg.Device.Failover > cfg.Device.SyncTimeout {
-		s.Log.Warn("the quorum disk's failover time exceeds the membership change timeout: raise quorum.device.sync_timeout",
+		s.Log.Warn("the quorum disk can take longer to fail over than the cluster waits for it after a membership "+
+			"change: raise quorum.device.sync_timeout",
 			"failover", cfg.Device.Failover, "sync_timeout", cfg.Device.SyncTimeout)
 	}
 	every := d.Heuristics.Interval.Millis(3 * cfg.Device.Timeout)
@@ -264,7 +266,7 @@ func (t *trackFile) load() (uint32, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return 0, nil
 	case err != nil:
-		return 0, fmt.Errorf("node: read the tracked expected votes: %w", err)
+		return 0, fmt.Errorf("node: cannot read the file that stores the expected votes: %w", err)
 	case len(b) != 4:
 		return 0, fmt.Errorf("node: %s has %d bytes instead of 4: "+
 			"check that expected_votes in corosync.conf is correct, then delete this file",
@@ -276,7 +278,7 @@ func (t *trackFile) load() (uint32, error) {
 // Save writes the expected votes to the file. The value is durable when Save returns.
 func (t *trackFile) Save(votes uint32) error {
 	if err := atomicfile.WriteFile(t.path, binary.LittleEndian.AppendUint32(nil, votes), 0o600); err != nil {
-		return fmt.Errorf("node: save the expected votes: %w", err)
+		return fmt.Errorf("node: cannot write the file that stores the expected votes: %w", err)
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func TestReloadRequiresValidMatchingFilesOnAllNodes(t *testing.T) {
 	// If one node still has the old file, the reload must fail and report the setting that differs.
 	b.write(t, old)
 	_, err = a.Bus(1).Reload(t.Context())
-	want = "node 2: " + b.source.ConfPath + ": nodelist.node.2.name is not set here, node3 on node 1"
+	want = "node 2: " + b.source.ConfPath + ": nodelist.node.2.name is not set on this node, but node3 on node 1"
 	if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}

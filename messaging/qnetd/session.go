@@ -151,8 +151,8 @@ func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	for _, other := range slices.Clone(k.clients) {
 		if other.node == m.NodeID && !other.isAuthenticated() {
 			c.notice(other, true, "client replaced",
-				other.addr+" lacks the cluster's certificate, "+
-					"but "+cl.addr+" has the same node ID and presented the certificate")
+				other.addr+" has not presented the cluster's certificate, so it is replaced by "+cl.addr+
+					", which has the same node ID and has presented the certificate")
 			c.close(other, "another client with the same node ID has presented the certificate of this cluster")
 		}
 	}

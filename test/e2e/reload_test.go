@@ -68,7 +68,7 @@ func TestReloadChangesAllNodesOrNone(t *testing.T) {
 		c.configureNode(n, conf)
 	}
 	r = c.try(one, "corosync-cfgtool", "-R")
-	if r.Code != 1 || !strings.Contains(r.Stdout, "node 3 is a member of the ring and not in the new nodelist: stop it first") {
+	if r.Code != 1 || !strings.Contains(r.Stdout, "node 3 is missing from the new nodelist but is still a member of the ring: stop it first") {
 		t.Errorf("removing a running node from the nodelist was not rejected as expected: %v", r)
 	}
 	c.stop(three)

@@ -129,7 +129,7 @@ func TestColdStartAfterNodeRemovalWithAllowDownscale(t *testing.T) {
 		c.start(1, 2, 3)
 		c.awaitOnline(1, 2, 3)
 		if downscales {
-			c.awaitText("node1.log", "remembers a larger cluster")
+			c.awaitText("node1.log", "saved the expected votes of a larger cluster")
 			for n := 1; n <= 3; n++ {
 				c.check(os.Remove(c.path(fmt.Sprintf("node%d/var/lib/corosync/ev_tracking", n))))
 			}

@@ -59,7 +59,7 @@ func (c *cluster) startWithTwoLinks(failure string) {
 func (c *cluster) requireLastLinkKept() {
 	c.t.Helper()
 	out, err := c.try(1, "corosync-cfgtool -R")
-	if err == nil || !strings.Contains(out+err.Error(), "reachable only over links that the new file removes") {
+	if err == nil || !strings.Contains(out+err.Error(), "the new file removes or changes every reliable link") {
 		c.t.Fatalf("the reload was not rejected for the removed link: %v\n%s", err, out)
 	}
 }
