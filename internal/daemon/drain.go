@@ -40,7 +40,8 @@ func (e *Env) BeginDrain() (end func()) {
 		err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX) //nolint:gosec // A file descriptor fits in an int.
 	}
 	if err != nil {
-		e.Log.Warn("cannot lock a file, so the other daemons may stop before this node has been drained",
+		e.Log.Warn("cannot lock the drain lock file, so the other daemons may stop before this node's resources "+
+			"have moved away",
 			"file", e.drainLock(), "error", err)
 	}
 	return func() { _ = f.Close() }

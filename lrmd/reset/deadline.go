@@ -178,7 +178,8 @@ func (g *Guard) closeWatchdog() {
 		return
 	}
 	if err := g.Close(g.deadline - g.Clock.Now()); err != nil {
-		g.Log.Warn("cannot shorten the watchdog timeout to the remaining time; the reset may come late after lrmd exits",
+		g.Log.Warn("cannot shorten the watchdog timeout before lrmd exits; the watchdog may reset this node later "+
+			"than it should",
 			"error", err.Error())
 	}
 }

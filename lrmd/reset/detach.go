@@ -46,11 +46,11 @@ func (g *Guard) vacateIfDetached(ctx context.Context, s sbd.Settings) {
 	if _, err := os.Stat(g.Paths.Abs(detachedFile)); err != nil || reliedOn {
 		return
 	}
-	g.Log.Info("freeing this node's SBD slots, because resources might stay active while this node no longer checks the " +
-		"disks for a poison pill")
+	g.Log.Info("freeing this node's SBD slots, because the node will no longer check for a poison pill but might " +
+		"still run resources")
 	if err := disks.Vacate(ctx, g.Clock, s.Devices, s.Node); err != nil {
-		g.Log.Error("cannot free an SBD slot, so other nodes might count this node as fenced although it never reads the "+
-			"poison pill; start the cluster on this node before you end maintenance",
+		g.Log.Error("cannot free an SBD slot, so other nodes might write a poison pill that this node never reads, "+
+			"and wrongly count the node as fenced; start the cluster on this node before you end maintenance",
 			"error", err.Error())
 	}
 }

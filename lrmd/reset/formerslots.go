@@ -53,7 +53,8 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 	defer g.slotsMu.Unlock()
 	former, err := readSlots(g.Paths.Abs(slotsFile))
 	if err != nil {
-		g.Log.Error("cannot read which SBD slots this node has watched before", "file", g.Paths.Abs(slotsFile), "error", err.Error())
+		g.Log.Error("cannot read the list of SBD slots that this node previously watched",
+			"file", g.Paths.Abs(slotsFile), "error", err.Error())
 	}
 	g.savedSlots = former
 	abandoned := former.devicesNotIn(g.currentSlots())
@@ -63,7 +64,8 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 	g.Log.Info("freeing the SBD slots that this node no longer watches", "slot", former.Name, "devices", abandoned)
 	if err := disks.Vacate(ctx, g.Clock, abandoned, former.Name); err != nil {
 		g.Log.Error("cannot free an SBD slot that this node no longer watches, "+
-			"so a poison pill in that slot would wrongly count as delivered; make sure that no other node still uses that disk",
+			"so other nodes could write a poison pill to that slot and wrongly count this node as fenced; "+
+			"make sure that no other node still uses that disk",
 			"slot", former.Name, "error", err.Error())
 	}
 	if ctx.Err() == nil {

@@ -242,7 +242,7 @@ func (g *Guard) watcherOfLocked(slot string) string {
 	}
 	if slot != g.loggedSlot {
 		g.loggedSlot = slot
-		g.Log.Error("SBD cannot fence this node, because it watches a different slot than the fence devices write to",
+		g.Log.Error("SBD cannot fence this node, because the node watches one slot and the fence devices write to another",
 			"watched", g.settings.Node, "written", slot,
 			"remedy", `set SBD_OPTS="-n NAME" in /etc/default/quorate and restart the stack, or correct pcmk_host_map`)
 	}

@@ -21,7 +21,7 @@ func TestSlotNameCorrectionDoesNotFreePeerSlot(t *testing.T) {
 		c.stopPacemaker(2)
 		c.setSlotName(2, map[bool]string{true: "node3", false: "other"}[isCopied])
 		c.startPacemaker(2)
-		c.awaitText("node2.log", "it watches a different slot")
+		c.awaitText("node2.log", "the node watches one slot and the fence devices write to another")
 		c.awaitIdle(1)
 		c.stopPacemaker(2)
 		c.setSlotName(2, "node2")
