@@ -32,7 +32,7 @@ call-id="1" rc-code="6" op-status="0" transition-key="1:1:0:00000000-0000-0000-0
 	)
 	for name, c := range map[string]struct{ dc, constraint, history, format, want string }{
 		"failed prerequisite": {"1", "", failed, "text", "a has failed and has no node left to run on: start of b on n1"},
-		"cycle":               {"1", back, "", "html", "the orders form a cycle"},
+		"cycle":               {"1", back, "", "html", "the order constraints form a cycle"},
 		"cold start":          {"1", "", "", "text", ""},
 		"no DC":               {"", "", failed, "text", ""},
 		"XML":                 {"1", "", failed, "xml", ""},

@@ -85,7 +85,7 @@ func TestDependentResourceStartsOnlyAfterRemoteNodeReconnects(t *testing.T) {
 	c := withDependentOf(t, "r0")
 	upkeep{"far", "maintenance", "daemon stops"}.run(c)
 	c.nodes[2].lrm.end("r2")
-	if c.runFor(time.Minute); c.runningOn("r2") != "" || c.countLogged("until that node is connected") == 0 {
+	if c.runFor(time.Minute); c.runningOn("r2") != "" || c.countLogged("is not connected; until it is") == 0 {
 		c.fatalf("r2 runs on %q, or no warning says why it is stopped", c.runningOn("r2"))
 	}
 	c.setMeta("far", "maintenance", "false")

@@ -78,7 +78,7 @@ func TestOrderConstraintOnRemoteConnectionDoesNotBlockStartup(t *testing.T) {
 func TestWarningIfResourceMustStartBeforeItsGuest(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.modify("constraints", `<rsc_order id="ord" first="r1" then="vm"/>`)
-	if c.runFor(time.Minute); !c.isPlacedOnRemotes() || c.countLogged("r1 runs on inner but is ordered before") == 0 {
+	if c.runFor(time.Minute); !c.isPlacedOnRemotes() || c.countLogged("r1 runs on inner, but an order constraint makes it start before") == 0 {
 		c.fatalf("r1 runs on %q, or there was no warning", c.runningOn("r1"))
 	}
 	c.crashRemote(c.remote("inner"))

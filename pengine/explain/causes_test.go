@@ -338,7 +338,7 @@ func cloneCases() map[string]causeCase {
 		"clone-max": {
 			scenario{rsc: clone("clone-max=2"), running: "web@node1 web@node2"},
 			expectation{
-				"web@node3", "instance-limit", "all 2 instances of c",
+				"web@node3", "instance-limit", "clone-max limits c to 2 instance",
 				explain.Edit{Kind: explain.SetMeta, Resource: "c", Name: "clone-max", Value: "3"}, explain.EffectRuns,
 			},
 		},

@@ -31,8 +31,8 @@ func (x *search) checkCloneMax(t *sched.ResourceTrace, depth int) {
 	x.add(finding{
 		Cause{
 			Kind: string(sched.CauseInstances), ID: "clone-max", With: top.ID,
-			Text: "all " + strconv.Itoa(placed) + " instances of " + top.ID +
-				" that clone-max allows are already assigned to nodes",
+			Text: "clone-max limits " + top.ID + " to " + strconv.Itoa(placed) + " instance(s), " +
+				"which are already assigned to nodes",
 		},
 		x.limitEdits(top),
 	})

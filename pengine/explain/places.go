@@ -197,7 +197,7 @@ func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, 
 		x.add(finding{Cause: Cause{
 			Kind: KindTie, Node: p.Node, With: x.otherResourceID(t.Resource), Score: p.Score.String(),
 			Text: p.Node + ": " + id + " has the same score (" + p.Score.String() + ") here as on " + best.Node +
-				"; ties go to the node with fewer resources, then by node name",
+				"; a tie goes to the node with fewer resources, or else to the node whose name sorts first",
 		}})
 	} else {
 		x.add(finding{Cause: Cause{

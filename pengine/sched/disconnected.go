@@ -65,7 +65,8 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 		if len(n.Running) == 0 || !s.mayLoseUnmanaged(n) {
 			continue
 		}
-		warning := "resources that depend on a resource on " + n.Name + " are not started or promoted until that node is connected"
+		warning := "node " + n.Name + " is not connected; until it is, resources that depend on its resources are " +
+			"not started or promoted"
 		if s.endsGuest(n) {
 			warning = endingGuestWarning(n)
 		}
@@ -82,8 +83,8 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 }
 
 func endingGuestWarning(n *node) string {
-	return "resources that depend on an unmanaged resource on " + n.Name + " are not started or promoted, " +
-		"because the unmanaged resource will stop together with that guest node"
+	return "an unmanaged resource will stop together with guest node " + n.Name + ", so resources that depend on " +
+		"that resource are not started or promoted"
 }
 
 // avoidEndingGuests bans a resource from a guest node if an earlier scheduling round has blocked the resource's start

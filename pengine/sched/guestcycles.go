@@ -112,8 +112,8 @@ func (s *scheduler) warnOfOrdersAroundGuests() {
 				between := prerequisites[i].PrintableID()
 				s.c.Warnings = appendNew(s.c.Warnings, between+" is ordered after "+container.ID+" and before "+
 					inside.PrintableID()+", which runs on guest node "+n.Name+". If the guest node has to be fenced, "+
-					between+" stops first, against the order. To avoid that, "+
-					"add symmetrical=false to the constraint that orders it after "+container.ID)
+					between+" stops first, which violates the stop order. To avoid that, "+
+					"add symmetrical=false to the constraint that orders "+between+" after "+container.ID)
 			}
 		}
 	}

@@ -46,8 +46,9 @@ func (s *scheduler) orderAfterMinInstances(
 	met := s.pseudoAction("clone-one-or-more:" + id)
 	met.minRunnable = least
 	if firstTask == taskPromote && first.Is(status.Promotable) && least > first.PromotedMax && s.c.IsRunByQuorate() {
-		s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" can never be met, because it waits for clone-min instances of "+
-			first.ID+" to be promoted, and clone-min is greater than promoted-max; lower clone-min")
+		s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" can never be met: "+
+			"it waits until clone-min instances of "+first.ID+" are promoted, but promoted-max allows fewer "+
+			"than that; lower clone-min")
 	}
 	for _, k := range first.children {
 		s.addOrdering(ordering{

@@ -25,14 +25,15 @@ func (s *scheduler) banPrerequisites() {
 		if n.Connection == nil || n.Connection.InBundle() {
 			continue
 		}
-		why := s.cause(CauseHistory, "a resource that is ordered before the connection or container of "+n.Name+" cannot run there", nil)
+		why := s.cause(CauseHistory, "the resource cannot run on "+n.Name+", because it must start before that "+
+			"node's connection or container", nil)
 		for _, r := range needs.of(s.of[n.Connection]) {
 			switch a := r.allowed.get(n); {
 			case a == nil:
 			case n.Online && !n.Unclean && slices.Contains(r.Top(false).Nodes(false), n):
-				s.c.Warnings = appendNew(s.c.Warnings, r.top().ID+" runs on "+n.Name+" but is ordered before that "+
-					"node's connection or container; remove the order constraint, "+
-					"because otherwise a restart of the whole cluster can start a second copy of the resource")
+				s.c.Warnings = appendNew(s.c.Warnings, r.top().ID+" runs on "+n.Name+", but an order constraint "+
+					"makes it start before that node's connection or container; remove the constraint, "+
+					"or a restart of the whole cluster can start a second copy of the resource")
 			default:
 				a.set(-infinity, why)
 			}
@@ -164,7 +165,7 @@ func (s *scheduler) connectBeforeProbing() {
 	forEachStuck(func(_ *action, n *node) {
 		s.warnOfBlock("the connection to " + n.Name + " might be blocked, " +
 			"because its start waits for an action on that same node; " +
-			"ban the resources that are ordered before the connection from that node")
+			"if a resource must start before the connection, ban that resource from " + n.Name)
 	})
 }
 

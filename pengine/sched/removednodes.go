@@ -76,7 +76,7 @@ func (s *scheduler) warnAboutAbandonedResources() {
 				"to avoid fencing the node, either restore the connection, " +
 				"or turn the node off and run stonith_admin --confirm " + n.Name)
 		}
-		consequence := "forget them and start them a second time"
+		consequence := "lose track of those resources and start a second copy of them"
 		if n.IsRemote() && s.c.Options.StartupFencing {
 			consequence = "make it necessary to fence the node"
 		}

@@ -126,7 +126,7 @@ func (f causeFinder) causeOf(a *action) string {
 	var cause string
 	if f.waiting[a] {
 		// Store a provisional cause. It is reported only if the search finds a cycle that leads back to this action.
-		f.causes[a] = "the orders form a cycle through the " + a.describe()
+		f.causes[a] = "the order constraints form a cycle that includes the " + a.describe()
 		cause = f.causeOfWait(a)
 	} else {
 		f.causes[a] = ""

@@ -39,7 +39,7 @@ func TestWarningListsStalledActionsWithCause(t *testing.T) {
 		"failed prerequisite": {nodes + pair + failed, "a has failed and has no node left to run on: start of b on n1"},
 		"cycle": {
 			"node n1\n" + pair + "order back b a",
-			"the orders form a cycle through the start of a on n1: start of a on n1, start of b on n1",
+			"the order constraints form a cycle that includes the start of a on n1: start of a on n1, start of b on n1",
 		},
 		"cold start":            {nodes + pair, ""},
 		"disabled prerequisite": {nodes + "primitive a meta.target-role=Stopped\nprimitive b\norder o a b\n" + failed, ""},

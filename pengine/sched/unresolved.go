@@ -109,7 +109,8 @@ func (s *scheduler) withholdSurplusPromotions() {
 			continue
 		}
 		if s.c.Options.FencingEnabled || n.Online {
-			s.withhold(r.promotionsOfClone(), "promotions of "+r.PrintableID()+" are blocked until it can be demoted on "+n.Name)
+			s.withhold(r.promotionsOfClone(), "promotions of "+r.PrintableID()+" are blocked until the resource "+
+				"can be demoted on "+n.Name)
 		}
 	}
 }

@@ -102,7 +102,7 @@ func (c *Cluster) keepFormerContainer(r *Resource) {
 		return
 	}
 	c.warnf("%s becomes the guest node of %s only after the node's resources have stopped and the node has been "+
-		"disconnected; to do that, stop and start resource %s",
+		"disconnected; to complete the change, stop and start resource %s",
 		r.ID, configured, r.ID)
 	c.Postponed = append(c.Postponed, configured)
 	r.Meta["container"] = former

@@ -282,7 +282,8 @@ func (c *Cluster) OnFailOf(r *Resource, task string, intervalMS uint, meta map[s
 		switch f, ok := c.parseOnFail(r, v, has); {
 		case ok && f == OnFailIgnore && r.Is(IsConnection) && task != "lrm_delete" && task != "stop" && c.IsRunByQuorate():
 			c.warnf("on-fail=ignore has no effect on the connection %s, "+
-				"because no resource on the remote node can be monitored or stopped until a failed connection is recovered", r.ID)
+				"because the cluster must recover a failed connection before it can monitor or stop resources on "+
+				"the remote node", r.ID)
 		case ok && (f == OnFailFence || f == OnFailStandby) && r.Is(IsConnection) && task != "stop" && c.IsRunByQuorate():
 			c.warnf("on-fail=%s has no effect on the connection %s, "+
 				"because it would apply to the cluster node that holds the connection instead of the remote node", v, r.ID)
