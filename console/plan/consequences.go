@@ -184,7 +184,8 @@ func (b *builder) describeOutcome() {
 func (b *builder) reportRegressions() {
 	list, err := survival.Regressions(survival.Input{CIB: b.start, Now: b.Now, Canceled: b.Hurried}, b.simulated)
 	if err != nil && !errors.Is(err, survival.ErrNoNodes) {
-		b.Afterwards = append(b.Afterwards, "The analysis of later failures timed out. Run quorate survives to see it.")
+		b.Afterwards = append(b.Afterwards, "There was not enough time to check which failures the services would "+
+			"survive after this change. Run quorate survives for a full check.")
 	}
 	for i, r := range list {
 		if i == maxRegressions {

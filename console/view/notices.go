@@ -152,8 +152,8 @@ func (s *Scene) describeBlockedServices(n *Node) string {
 	if len(ids) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s %s for the fencing: until %s is known to be off, %s could run twice.", List(ids),
-		pluralize(len(ids), "is waiting", "are waiting"), n.Name, pluralize(len(ids), ids[0], "they"))
+	return fmt.Sprintf("%s %s for fencing. Until %s is known to be off, %s could run twice if started elsewhere.",
+		List(ids), pluralize(len(ids), "is waiting", "are waiting"), n.Name, pluralize(len(ids), ids[0], "they"))
 }
 
 // FenceAct is like [Scene.Act], but also disables the button if the user may not fence the

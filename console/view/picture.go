@@ -236,7 +236,7 @@ func (d pictureBuilder) failCount(r *status.Resource, n *status.Node) string {
 	case count >= status.Infinity:
 		return "failed; will not be retried here"
 	case r.MigrationThreshold > 0 && r.MigrationThreshold < status.Infinity:
-		return fmt.Sprintf("failed %d of %d allowed times", count, r.MigrationThreshold)
+		return fmt.Sprintf("fail count %d (migration-threshold is %d)", count, r.MigrationThreshold)
 	default:
 		return "failed " + Count(int(count), "time")
 	}

@@ -29,7 +29,7 @@ func powerCut(b *tab) {
 	defer survivors("rm -f /run/hold")
 	b.t.Log(b.sh(2, "crmadmin -D"))
 	b.Node(3).Kill()
-	b.awaitText("#notices", "node3 is being fenced", "shop is waiting for the fencing")
+	b.awaitText("#notices", "node3 is being fenced", "shop is waiting for fencing")
 	survivors("rm /run/hold")
 	b.awaitText("#verdict", allUp+", but node3 is offline")
 	b.press("nav", "Fencing")
@@ -81,7 +81,7 @@ func partition(b *tab) {
 		b.awaitText("[data-plan]:enabled", "^$")
 	}
 	b.visit(2, "/")
-	b.awaitText("#notices", "node2 can reach only node2 and node3", `Fencing node1 failed \d+ time`, "db and report are waiting for the fencing", "Try again")
+	b.awaitText("#notices", "node2 can reach only node2 and node3", `Fencing node1 failed \d+ time`, "db and report are waiting for fencing", "Try again")
 	b.auditPage("refused")
 	b.Node(1).Kill()
 	b.press("", "Confirm that node1 is off")
