@@ -71,7 +71,8 @@ func (b *Book) DCChanged() {
 		var why string
 		switch n := b.Peers.ByName(req.Target); {
 		case req.Action == "on":
-			why = "the DC changed before it answered; check the state of " + req.Target + ", and repeat the command if necessary"
+			why = "the DC changed before the request was answered; check the state of " + req.Target +
+				", and repeat the command if necessary"
 		case n != nil && req.Action == "reboot" && b.Record(n).Outlived(call.boot):
 			why = req.Target + " has restarted since the request, but no device confirmed the fencing"
 		default:

@@ -313,6 +313,6 @@ func (c *Core) replaceOlderDC() {
 		return
 	}
 	c.replacesDCUntil = v.Now.Mono + handoverInterval
-	v.Log(step.Info, "taking the dc role from a node of an older release, because no-quorum-policy is freeze")
+	v.Log(step.Info, "taking over the dc role, because the current DC runs an older release and no-quorum-policy is freeze")
 	v.Send(&wire.Message{NewRound: &wire.NewRound{Round: v.Cfg.NewID()}})
 }

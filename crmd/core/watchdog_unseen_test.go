@@ -43,7 +43,7 @@ func TestWatchdogCannotFenceNodeThatMissedMaintenance(t *testing.T) {
 			c.runFor(time.Minute)
 			c.startUnmanagedService("r0", c.nodes[2])
 			c.refreshAndEndMaintenance()
-			if on := c.runningOn("r0"); on != "node3" || c.countLogged("node3 has no watchdog that is armed") == 0 {
+			if on := c.runningOn("r0"); on != "node3" || c.countLogged("node3 does not appear to have an armed watchdog") == 0 {
 				c.fatalf("r0 runs on %q, or the log does not say why node3 cannot be fenced", on)
 			}
 		})
@@ -61,7 +61,7 @@ func TestWatchdogIsNotTrustedAfterInquorateMaintenance(t *testing.T) {
 	c.runFor(time.Minute)
 	c.refreshAndEndMaintenance()
 	c.boot(1)
-	if c.runFor(2 * time.Minute); c.countLogged("node3 has no watchdog that is armed") == 0 {
+	if c.runFor(2 * time.Minute); c.countLogged("node3 does not appear to have an armed watchdog") == 0 {
 		c.fatalf("the log does not say why node3 cannot be fenced")
 	}
 }

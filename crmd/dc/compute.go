@@ -43,7 +43,7 @@ func (t *transitions) maybeRunScheduler() {
 	}
 	if t.deferred > 0 && t.deferred <= t.Now.Mono {
 		t.deferred = 0
-		t.schedule("the backoff of a repeated failure has ended")
+		t.schedule("the retry delay after a repeated failure has ended")
 	}
 	t.scheduleAfterFencing()
 	if !t.pending {
@@ -106,7 +106,7 @@ func (t *transitions) blockedBy() string {
 	case t.writer.isWriting() || t.writer.isCIBBehind():
 		return "the CIB does not show the DC's writes yet"
 	case t.writer.hasRefusals():
-		return "the CIB has refused a write of the DC"
+		return "the CIB has refused an update from the DC"
 	case !t.joins.joinsSettled() || (t.State != fsa.PolicyEngine && t.State != fsa.TransitionEngine && t.State != fsa.Idle):
 		return "members are joining"
 	case graceLeft(t.Cluster) > 0:

@@ -116,7 +116,7 @@ func (s *nodeStates) moveDisplacedNodes() bool {
 		if to == "" {
 			continue
 		}
-		s.Log(step.Warn, "moving the records of an absent node to another ID because the node list has changed",
+		s.Log(step.Warn, "changing the ID of an absent node in the CIB because the node list has changed",
 			"node", document.Get(state, "uname"), "was", document.ID(state), "is", to)
 		for _, e := range append(state.ChildElements(), state) {
 			document.Set(e, "id", to)

@@ -403,7 +403,7 @@ func (f *fencer) onUnfenced(n *peer.Node, e fencing.Event) {
 	switch {
 	case e.ID != f.unfenceIDs[strings.ToLower(e.Target)]:
 	case e.Joined:
-		f.transitions.invalidate("the unfencing of " + e.Target + " belongs to an earlier transition")
+		f.transitions.invalidate("the unfencing of " + e.Target + " was requested by an earlier transition")
 		f.transitions.confirmFencing(e, true)
 	default:
 		f.transitions.noteUnfenced(e)

@@ -98,7 +98,8 @@ func (f *fencer) isMigrating(target string) bool {
 	resource, left := f.RunningMigration(uuid)
 	if end := f.Now.Mono + left; resource != "" && f.migrationLog[target] != end {
 		f.migrationLog[target] = end
-		f.Log(step.Warn, "delaying storage fencing until a live migration has ended, because the node could still complete it afterward",
+		f.Log(step.Warn, "delaying storage fencing until a live migration has ended, "+
+			"because the node could complete the migration even after it is cut off from storage",
 			"target", target, "resource", resource, "at_most", left.Round(time.Second))
 	}
 	return resource != ""

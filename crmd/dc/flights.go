@@ -81,7 +81,7 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {
-		t.schedule("new actions were waiting for running actions, which have now ended")
+		t.schedule("postponed actions can start now that earlier actions have ended")
 	}
 	if !r.lost {
 		t.Emit(step.Confirm{Confirm: transition.Confirm{ActionID: id, Failed: failed, CanFail: canFail, Quiet: quiet}})

@@ -43,7 +43,7 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 			// The DC cannot fence the machine with the old ID, because fence devices identify a node by name, and
 			// the name now refers to the new machine.
 			j.Log(step.Error, "a node has joined with a new ID while resources were active under its old ID; "+
-				"assuming that those resources either run on this node or are stopped",
+				"assuming that those resources are either stopped or running on the node that joined",
 				"node", n.Name, "was", document.ID(former))
 		}
 		j.writer.deleteStatus(document.ID(former), fmt.Sprintf("/cib/status/node_state[@id='%s']", xpathSafe(document.ID(former))), nil)

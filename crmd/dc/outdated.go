@@ -22,7 +22,7 @@ import (
 func (t *transitions) followCIBCheck() {
 	if distrusts := t.DistrustsCIB(); distrusts != t.distrusted {
 		t.distrusted = distrusts
-		t.invalidate("the DC has begun or ceased to suspect that its CIB is outdated")
+		t.invalidate("the result of the DC's check for an outdated CIB has changed")
 	}
 }
 

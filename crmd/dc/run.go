@@ -66,7 +66,7 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		// The DC exits at the end of a transition that contains its own shutdown action. The previous transition
 		// completed that action, but a new transition has replaced it before its end. The new graph omits completed
 		// actions, so the DC would never exit. Request another scheduler run, which plans the shutdown again.
-		t.schedule("the new transition lacks the shutdown of the DC")
+		t.schedule("the DC is shutting down, but the new transition does not include its shutdown")
 	}
 	if len(plan.Held) > 0 {
 		t.Log(step.Info, "postponing new actions for some resources until their running actions have finished",

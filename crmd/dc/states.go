@@ -195,5 +195,5 @@ func (s *nodeStates) retryWrites() {
 	for _, name := range slices.Sorted(maps.Keys(s.removing)) {
 		s.remove(name)
 	}
-	s.transitions.schedule("the CIB refused a write of the DC")
+	s.transitions.schedule("the CIB refused an update from the DC")
 }

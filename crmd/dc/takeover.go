@@ -60,7 +60,8 @@ func (t *transitions) forgetDoubtedRemotes() (found bool) {
 			// the CIBs of the partitions merge.
 			found = true
 			t.Log(step.Warn, "deleting the state of an idle remote node, "+
-				"because an absent node might have had the quorum device's vote and started resources on the remote node",
+				"because an absent cluster node might have started resources on it after gaining quorum through "+
+				"the quorum device",
 				"node", name)
 			// Make the DC trust the CIB over its in-memory node records. Otherwise the DC would restore the deleted
 			// entry.
@@ -82,7 +83,7 @@ func (t *transitions) markDoubtedNodesLost() (found bool) {
 		}
 		found = true
 		t.Log(step.Warn, "treating a node as lost although the CIB shows it as down, "+
-			"because the node might have been running with the quorum device's vote", "node", n.Name)
+			"because the node might have restarted and gained quorum through the quorum device", "node", n.Name)
 		// Make the DC trust the CIB over its in-memory node records. Otherwise the DC would mark the node as down
 		// again.
 		t.Nodes.Distrust()

@@ -57,7 +57,8 @@ func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 	case id == "":
 		return ""
 	case wasCutOff || unseen == "":
-		return id + " is still active on " + name + " and must not regain the disks; stop the resource there, or reboot the node"
+		return id + " is still active on " + name + " and must not regain access to the disks; " +
+			"stop the resource on that node, or reboot the node"
 	default:
 		return unseen + " has not joined and might have taken over " + id + "; if that node is off, " +
 			"run stonith_admin --confirm " + unseen

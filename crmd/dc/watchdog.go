@@ -39,7 +39,7 @@ func (s *nodeStates) whyDisarmed(n *peer.Node) string {
 	case n.Online() && s.joins.isFirstRelease(n.Member):
 		return "the node runs a release that does not arm a watchdog"
 	case !n.Online() && s.Record(n).Is(nodes.Detached, nodes.Stopped, nodes.Booting):
-		return "the node has shut down and has not armed its watchdog since"
+		return "the node has not armed its watchdog since it last shut down"
 	}
 	return ""
 }

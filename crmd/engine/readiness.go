@@ -38,9 +38,9 @@ func (e *Engine) Readiness() prometheus.Collector {
 	return readiness{
 		e: e,
 		proven: prometheus.NewDesc("quorate_fencing_proven_timestamp_seconds",
-			"Time of the last successful check of a way to fence the node, or 0 if there is none.", []string{"node"}, nil),
+			"Time when fencing of the node was last verified, or 0 if it is not verified.", []string{"node"}, nil),
 		broken: prometheus.NewDesc("quorate_fencing_impossible",
-			"Whether the node cannot be fenced by any device (1) or not (0).", []string{"node"}, nil),
+			"1 if no device can fence the node, otherwise 0.", []string{"node"}, nil),
 	}
 }
 

@@ -25,7 +25,8 @@ func (e *Engine) feed(x step.Feed) {
 	}
 	left := x.DecidedAt + feedLimit - e.cfg.Clock.Now()
 	if left <= 0 {
-		e.cfg.Log.Warn("not feeding the watchdog because the controller's decision to feed it is too old",
+		e.cfg.Log.Warn("not feeding the watchdog because too much time has passed since the controller checked "+
+			"that feeding it is safe",
 			"late_by", -left)
 		return
 	}

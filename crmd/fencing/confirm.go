@@ -36,6 +36,6 @@ func (l *Log) IsLapsed(e Event) bool {
 // [Log.IsLapsed].
 func (e Event) Lapsed() Event {
 	e.State, e.Cause = StateFailed, string(Withdrawn)
-	e.Why = "the cluster changed before it accepted the confirmation; confirm again if the node is still down"
+	e.Why = "the cluster's state changed before the confirmation was accepted; confirm again if the node is still down"
 	return e
 }

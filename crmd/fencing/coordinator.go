@@ -298,7 +298,7 @@ func (c *Coordinator) advance(m callContext, o *op) {
 			o.recordFailure(Answer{
 				Cause: OnTargetOnly,
 				Why: "device " + st.device.ID + " has to run on " + o.req.Target +
-					" itself, which is not a member or is banned from running it",
+					" itself, but that node is not a cluster member, or the device is banned from it",
 			})
 			o.skipStep()
 		case !ok:
@@ -479,8 +479,8 @@ func (c *Coordinator) finish(m callContext, o *op, why string) {
 			e.Cause = string(o.cause)
 		case c.hasMissedItsBoot(m, o, req):
 			e.Cause = string(Withdrawn)
-			e.Why = "an earlier fencing had already restarted " + req.Target + ", and no device has acted since; " +
-				"repeat the request to fence it again"
+			e.Why = "an earlier fencing operation had already restarted " + req.Target + " before this request, " +
+				"and no device has fenced the node since then; repeat the request to fence it again"
 		default:
 			e.State, e.Device, e.Back = StateSuccess, o.levels[0].decisiveDevice(), c.hasEscaped(m, o)
 		}

@@ -38,8 +38,9 @@ func warnPowerAfterStorage(levels [][]Device) []string {
 		case at >= 0:
 			storage = level[at].ID
 		case storage != "" && len(level) > 0:
-			return []string{fmt.Sprintf("%s is tried after %s, so a node that has lost its disks in a split can turn off the node "+
-				"that has them: put %[1]s in an earlier level of fencing-topology", level[0].ID, storage)}
+			return []string{fmt.Sprintf("%s is tried after %s, so after a network split, "+
+				"the node that was cut off from the disks can power off the surviving node: "+
+				"put %[1]s in an earlier level of fencing-topology", level[0].ID, storage)}
 		}
 	}
 	return nil
@@ -59,8 +60,8 @@ func missingLevelProblems(c *status.Cluster, devices []Device) []string {
 			level, _ := findDevices(devices, strings.Split(document.Get(l, "devices"), ","))
 			level = slices.DeleteFunc(level, func(d Device) bool { can, _ := d.Targets(n.Name); return !can || d.IsHeuristic() })
 			if len(level) > 1 {
-				list = append(list, fmt.Sprintf("%s has no fencing level, so it counts as fenced if only one of %s and %s succeeds: "+
-					"add the node to fencing-topology", n.Name, level[0].ID, level[1].ID))
+				list = append(list, fmt.Sprintf("%s has no fencing level, so it counts as fenced "+
+					"as soon as either %s or %s succeeds: add the node to fencing-topology", n.Name, level[0].ID, level[1].ID))
 				break
 			}
 		}
@@ -85,13 +86,15 @@ func ignoredLevelProblems(c *status.Cluster, devices []Device) []string {
 		isNamed := slices.ContainsFunc(matching, func(l *etree.Element) bool { return levelKind(l) == byName })
 		at := slices.IndexFunc(matching, func(l *etree.Element) bool { return levelKind(l) != levelKind(matching[0]) })
 		if at >= 0 && !isNamed {
-			list = append(list, fmt.Sprintf("the fencing level with %s is ignored for %s, because only the first matching pattern or attribute "+
-				"counts: give the node its levels by name", document.Get(matching[at], "devices"), n.Name))
+			list = append(list, fmt.Sprintf("the fencing level with %s is ignored for %s, "+
+				"because only the first pattern or attribute that matches a node is used: "+
+				"define levels that target the node by name", document.Get(matching[at], "devices"), n.Name))
 		}
 		for _, ids := range levelsFor(c.Root, n.Name) {
 			if level, complete := findDevices(devices, ids); complete && !canFence(level) {
-				list = append(list, fmt.Sprintf("the fencing level with only %s is ignored, because a heuristic fences nothing: "+
-					"add the real device to that level", strings.Join(ids, ",")))
+				list = append(list, fmt.Sprintf("the fencing level with only %s is ignored, "+
+					"because a heuristic agent cannot fence a node: add a real fence device to that level",
+					strings.Join(ids, ",")))
 			}
 		}
 	}
@@ -109,8 +112,9 @@ func rebootInLevelProblems(c *status.Cluster, devices []Device) []string {
 			switches := slices.DeleteFunc(level, func(d Device) bool { return d.IsHeuristic() || d.Unfences })
 			for _, d := range switches[:max(len(switches)-1, 0)] {
 				if d.Params["pcmk_off_action"] == "reboot" {
-					list = append(list, d.ID+": with pcmk_off_action=reboot, the devices of its level are never all off, "+
-						"so a node with several power supplies keeps running: remove that parameter")
+					list = append(list, d.ID+": with pcmk_off_action=reboot, this device restores power before the "+
+						"next device in its level cuts power, so a node with several power supplies keeps running: "+
+						"remove that parameter")
 				}
 			}
 		}
@@ -135,8 +139,9 @@ func oldPillProblems(c *status.Cluster, devices []Device) []string {
 			}
 			for _, d := range level {
 				if d.Agent == "fence_sbd" && (d.Options.Verb(action) != "reboot" || strings.EqualFold(d.Params["method"], "onoff")) {
-					list = append(list, d.ID+": fence_sbd can mistake an old poison pill for a completed fencing unless it reboots "+
-						"with method=cycle, and this configuration makes it switch nodes off: use fence_quorate_sbd instead")
+					list = append(list, d.ID+": this configuration makes fence_sbd switch nodes off instead of "+
+						"rebooting them with method=cycle, so it can mistake an old poison pill for a completed "+
+						"fencing: use fence_quorate_sbd instead")
 				}
 			}
 		}

@@ -242,7 +242,7 @@ func (l *Log) Lost(node string) {
 	}
 }
 
-func lostWhy(node string) string { return node + " was lost while it ran the device" }
+func lostWhy(node string) string { return node + " was lost while it was running the fence agent" }
 
 // attemptsOf returns the device runs of a fencing operation, in order.
 func (l *Log) attemptsOf(op string) []attempt {

@@ -38,9 +38,9 @@ const (
 // minorityWhy returns why a partition without quorum must not continue the operation.
 func (o *op) minorityWhy(m callContext) string {
 	if o.cutsOffAbsentNode(m) {
-		return "this partition has no quorum, and " + o.req.Target + " may be using its disks in one that has it"
+		return "this partition has no quorum, and " + o.req.Target + " may be using its disks in a quorate partition"
 	}
-	return "this partition has no quorum, and the node that made the request has left it"
+	return "this partition has no quorum, and the node that made the request has left the partition"
 }
 
 // cutsOffAbsentNode reports whether the current level revokes the storage or network access of a node outside this

@@ -54,7 +54,8 @@ func (d *Device) problems(c *status.Cluster) []string {
 	}
 	plugs := append(slices.Sorted(maps.Values(d.Options.HostMap)), d.Params["plug"], d.Params["port"])
 	if strings.EqualFold(d.Params["method"], "cycle") && strings.Contains(strings.Join(plugs, ""), ",") {
-		list = append(list, d.ID+": with method=cycle, the outlets of a node are never all off, so it keeps running: use method=onoff")
+		list = append(list, d.ID+": with method=cycle, a node's outlets are never all off at the same time, "+
+			"so the node keeps running: use method=onoff")
 	}
 	for _, name := range d.Options.HostList {
 		list = append(list, warnUnknownNode(c, d.ID+": pcmk_host_list", name)...)
@@ -93,8 +94,8 @@ func (d *Device) warnIgnoredHosts(c *status.Cluster) []string {
 			name := document.Get(pair, "name")
 			o, _ := fence.ParseOptions(map[string]string{name: document.Get(pair, "value")})
 			if at := slices.IndexFunc(o.Hosts(), d.Options.Excludes); at >= 0 {
-				return []string{fmt.Sprintf("%s is never used for %s, because only a set with a rule has that node in %s: "+
-					"define a separate device for it", d.ID, o.Hosts()[at], name)}
+				return []string{fmt.Sprintf("%s is never used for %s, because %s lists that node only in an "+
+					"attribute set that has a rule: define a separate device for the node", d.ID, o.Hosts()[at], name)}
 			}
 		}
 	}
@@ -174,7 +175,8 @@ func Hint(root *etree.Element, name string) string {
 		}
 		missing = append(missing, lacks...)
 	}
-	return "no level of fencing-topology has all of its devices: " + strings.Join(missing, ", ") + " missing or stopped"
+	return "no level of fencing-topology is usable, because these devices are missing or stopped: " +
+		strings.Join(missing, ", ")
 }
 
 func topologyProblems(c *status.Cluster, devices []Device) []string {

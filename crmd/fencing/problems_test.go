@@ -101,7 +101,7 @@ func TestHintForMissingDevice(t *testing.T) {
 	const level = `<fencing-level id="l%d" index="%d" target="node1" devices="%s"/>`
 	broken := fmt.Sprintf(level, 1, 1, "pdu,pdu2") + fmt.Sprintf(level, 2, 2, "ipmi")
 	for topology, want := range map[string]string{
-		broken:                                   "no level of fencing-topology has all of its devices: pdu2, ipmi missing or stopped",
+		broken:                                   "no level of fencing-topology is usable, because these devices are missing or stopped: pdu2, ipmi",
 		broken + fmt.Sprintf(level, 3, 3, "pdu"): "",
 	} {
 		if got := Hint(device(t, "", "<fencing-topology>"+topology+"</fencing-topology>"), "node1"); got != want {

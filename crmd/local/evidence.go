@@ -170,7 +170,7 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 		n.ID != l.Cfg.Self && (l.hasLeftResourcesBehind(n) || l.unmanaged.unseen[n.UUID()])
 	switch {
 	case denied && m == byWatchdog:
-		return fmt.Errorf("%s has no watchdog that is armed, as far as the cluster knows: start the cluster on that node, "+
+		return fmt.Errorf("%s does not appear to have an armed watchdog: start the cluster on that node, "+
 			"or confirm that it is down with stonith_admin --confirm", n.Name)
 	case denied:
 		return fmt.Errorf("%s does not watch the SBD disks. If the node is online, check SBD_DEVICE and the slot name there, "+

@@ -152,7 +152,7 @@ func (l *Node) runDelayed() {
 		run := &d.action.Run
 		why := cmp.Or(l.whyObsolete(run, d.action.Device), l.whyTargetEscaped(d))
 		if why == "" && d.hasExpired {
-			why = "the controller of " + l.name + " was paused until the fencing request had timed out"
+			why = "the fencing request timed out while the controller of " + l.name + " was paused"
 		}
 		if why == "" && d.mayUndoFencing {
 			why = l.whyNotUnfence(d)
@@ -230,7 +230,7 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 		// This node and the DC have different parameters for the device. With outdated parameters, the device
 		// could switch off the wrong machine and report success. The CIB versions cannot show which side is
 		// outdated, because writes in a partition without quorum also raise the version.
-		return l.name + " or the DC has an outdated configuration of device " + device.ID + "; check cibd on both nodes"
+		return l.name + " and the DC have different configurations of device " + device.ID + "; check cibd on both nodes"
 	case run.Action == "on" && !l.MayUnfence() && l.unfencingNeedsQuorum(run, device):
 		return "another partition might have fenced " + run.Target + "; restore quorum, " +
 			"start the absent nodes or confirm that they are down, and then try again"

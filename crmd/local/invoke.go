@@ -39,7 +39,8 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 	case (isActivating(a.Operation) || a.Operation == "migrate_to") && l.isFrozen():
 		l.ack(m.Key, "with fencing enabled, a node without quorum does not start, promote or migrate resources", cib.Version{})
 	case l.runsUnseenOp(a.Primitive.ID):
-		l.ack(m.Key, "the remote node is still running an operation that began before this connection", cib.Version{})
+		l.ack(m.Key, "the remote node is still running an operation that began before the current connection was "+
+			"established", cib.Version{})
 	default:
 		op := history.Operation(a, m.Key)
 		if l.precedesProbe(op) {
@@ -141,7 +142,7 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 	l.answers[t] = func(err error, _ int) {
 		if err == nil && l.leaving {
 			err = errors.New(l.name + " is leaving the cluster, " +
-				"so it could not probe the resource again after erasing the resource's history")
+				"so it cannot reprobe the resource after clearing its history")
 		}
 		if err != nil {
 			then(cib.Version{}, err)

@@ -45,7 +45,8 @@ func (l *Node) restoreReleased() {
 		if document.Get(state, attachmentAttr) != r.attachment || document.Get(state, "in_ccm") != "true" || l.heldElsewhere(name) {
 			continue
 		}
-		l.Log(step.Info, "recording a remote node as disconnected again because a CIB merge discarded that record", "node", name)
+		l.Log(step.Info, "a CIB merge discarded the record that a remote node is disconnected; writing the record again",
+			"node", name)
 		path := fmt.Sprintf("/cib/status/node_state[@id=%s and @%s=%s and @in_ccm='true']",
 			xpath.Literal(name), attachmentAttr, xpath.Literal(r.attachment))
 		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path + "/lrm", Data: document.Compact(r.history)}, nil)

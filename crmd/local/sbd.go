@@ -311,7 +311,8 @@ func (l *Node) checkSBDWatcher(d fencing.Device, target string, sawOrder bool) e
 		return err
 	}
 	if !sawOrder && l.mayPeersSurviveWithoutDisks() {
-		return fmt.Errorf("%s has no quorum, and %s keeps running if it has quorum and cannot read the SBD disks: "+
+		return fmt.Errorf("%s has no quorum, so it cannot rely on SBD to fence %s, which might have quorum and "+
+			"keep running without reading the SBD disks: "+
 			"restore quorum, or switch that node off and confirm that it is down with stonith_admin --confirm", l.name, target)
 	}
 	return nil

@@ -198,7 +198,8 @@ func (l *Node) whyNotProtected() string {
 	case !l.Quorum.Quorate && (l.watchdog.armed > 0 || l.wantedTimeout() > 0 && !l.watchdog.hasFailed()):
 		return l.name + " uses watchdog fencing and has no quorum"
 	case !l.Quorum.Quorate && ignoresQuorum && l.Options.Bool("stonith-enabled") && l.isReliedOn(byWatchdog):
-		return "the absent nodes rely on the watchdog of " + l.name + ", which cannot work without quorum: " +
+		return "the absent nodes rely on the watchdog of " + l.name +
+			", but watchdog fencing does not work without quorum: " +
 			"if the absent nodes are off and will stay off, set stonith-enabled=false"
 	case !l.Quorum.Quorate && !sbdIgnoresQuorum:
 	case l.Quorum.Quorate && !l.isArmed() && l.isReliedOn(byWatchdog):

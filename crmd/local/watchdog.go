@@ -450,14 +450,14 @@ func (l *Node) AwaitWatchdogs() {
 				l.watchdog.timedOutWaits = map[string]time.Duration{}
 			}
 			l.watchdog.timedOutWaits[w.run.Target] = w.away
-			ran.Why = "the watchdog of " + w.run.Target + " might need " + w.lasts.String() + " to reset that node, " +
-				"which is longer than this attempt could wait; the next attempt continues the wait"
+			ran.Why = "the watchdog of " + w.run.Target + " might need " + w.lasts.String() + " to reset that " +
+				"node, but this fencing attempt timed out first; the next attempt will wait for the remaining time"
 			if l.mayLackWrites() {
 				ran.Why = l.name + " cannot rely on the watchdog of " + w.run.Target + ", because " + whyOutdated
 			}
 			ran.Cause = string(fencing.TimedOut)
 		case !away && w.away > 0 && l.hasQuorum():
-			ran.Why = w.run.Target + " may have been reset, but it rejoined before the wait for its watchdog had ended"
+			ran.Why = w.run.Target + " may have been reset, but it rejoined before the watchdog fencing timeout had passed"
 			ran.Cause = string(fencing.NotItsTarget)
 		case !away && w.away > 0, n != nil && n.Ring && n.Online() && n.Member != w.told, l.Now.Mono >= w.until:
 			ran.Why, ran.Cause = w.run.Target+" is still in the ring, or the other nodes have no quorum without it", string(fencing.NotItsTarget)

@@ -40,7 +40,7 @@ func (c *Cluster) OutOfReach(n *peer.Node) string {
 	if n.Ring || c.Quorum.Quorate || c.ignoresQuorum() {
 		return ""
 	}
-	return "this partition has lost quorum, and " + n.Name + " may belong to one that has it"
+	return "this partition has lost quorum, and " + n.Name + " may belong to a quorate partition"
 }
 
 // The Recovered method checks whether a node still has to be fenced after an outage of its daemons. It returns the

@@ -169,8 +169,8 @@ func (r Record) Check(u Use) error {
 		switch {
 		case len(registered) == 0 || slices.Contains(registered, u.Key):
 		case r.hasMoved(u.Key):
-			return errors.New("the node's reservation key has changed with its position in the nodelist (set " +
-				"key_value=hash on the device)")
+			return errors.New("the node's reservation key has changed because " +
+				"its position in the nodelist has changed (set key_value=hash on the device)")
 		default:
 			return fmt.Errorf("the node's reservation key has changed from %s to %s since the node was unfenced",
 				registered[0], u.Key)

@@ -89,7 +89,7 @@ func TestServiceStopsBeforeNodeRegainsDiskAccess(t *testing.T) {
 	c.stop(3)
 	c.check(os.Remove(c.path("key-node3")))
 	c.start(3)
-	c.awaitOutput(2, "crm_mon -1", "svc is still active on node3 and must not regain the disks")
+	c.awaitOutput(2, "crm_mon -1", "svc is still active on node3 and must not regain access to the disks")
 	if log := c.read("fencing.log"); log != "" {
 		t.Errorf("the device acted in maintenance mode:\n%s", log)
 	}
@@ -110,7 +110,7 @@ func TestNodeWithoutDiskAccessRejoinsInMaintenanceMode(t *testing.T) {
 		c.stop(3)
 		c.start(3)
 		c.awaitOnline(3, 1, 2)
-		c.awaitOutput(3, "crm_mon -1", "svc is still active on node3 and must not regain the disks")
+		c.awaitOutput(3, "crm_mon -1", "svc is still active on node3 and must not regain access to the disks")
 	}
 	c.loadConfig(2, "property maintenance-mode=false")
 	c.checkUnfencedWithoutService()

@@ -61,7 +61,7 @@ func TestNodeWithDivergedCIBRefusesManualFencing(t *testing.T) {
 		_, err := c.try(1, "stonith_admin --reboot node3")
 		if log := c.read("outlets.log"); strings.Contains(log, "a reboot 4") {
 			t.Errorf("the request ended with the error %v after: %s", err, log)
-		} else if !strings.Contains(c.read("node2.log"), "outdated configuration") {
+		} else if !strings.Contains(c.read("node2.log"), "have different configurations") {
 			t.Errorf("node2 did not refuse the order: %v", err)
 		}
 	})

@@ -22,7 +22,7 @@ func TestInquorateNodeDistrustsUnreadablePoisonPill(t *testing.T) {
 	c.awaitOutput(1, "crm_mon -1", "WITHOUT quorum")
 	c.run(1, "crm_attribute -n no-quorum-policy -v ignore")
 	c.checkSplit(35*time.Second, 1, 2, 3)
-	c.awaitOutput(1, "crm_mon -1", "cannot read the SBD disks")
+	c.awaitOutput(1, "crm_mon -1", "keep running without reading the SBD disks")
 	c.powerOff(2)
 	c.powerOff(3)
 	c.run(1, "stonith_admin --confirm node2")

@@ -196,8 +196,8 @@ func TestFencingLevelRevokesAccessToEveryDisk(t *testing.T) {
 
 func TestUnprotectedDiskCausesWarning(t *testing.T) {
 	for want, config := range map[string]string{
-		"keeps the disks of shared": hashedDevice("other") + hashedDevice("shared"),
-		"has to unfence each node":  strings.Replace(hashedDevice("shared"), " meta provides=unfencing", "", 1),
+		"can still access the disks of shared": hashedDevice("other") + hashedDevice("shared"),
+		"has to unfence each node":             strings.Replace(hashedDevice("shared"), " meta provides=unfencing", "", 1),
 	} {
 		t.Run(want, func(t *testing.T) {
 			if out, _ := twoDiskCluster(t, config).try(1, "crm_verify -LV"); !strings.Contains(out, want) {

@@ -293,7 +293,7 @@ func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
 // showsUnarmedWatchdog reports whether fencing of a node failed because the node's watchdog was last known to be
 // unarmed. The fencing history must state that reason. The cluster cannot rely on a watchdog to reset such a node.
 func showsUnarmedWatchdog(m *machine, able []*machine) bool {
-	return m.fencingStatus.leftUnarmed && showsFencingFailure(able[0], m, m.name+" has no watchdog that is armed")
+	return m.fencingStatus.leftUnarmed && showsFencingFailure(able[0], m, m.name+" does not appear to have an armed watchdog")
 }
 
 // showsFencingFailure reports whether the latest completed fencing of the target has the given text in

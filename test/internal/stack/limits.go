@@ -93,7 +93,7 @@ func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
 		return limitRestartInSplit
 	}
 	abandoned := func(e crmd.FenceEvent) bool {
-		wasLeft := strings.Contains(e.Reason, "was lost while it ran") || strings.Contains(e.Reason, "for the operation has left")
+		wasLeft := strings.Contains(e.Reason, "was lost while it was running") || strings.Contains(e.Reason, "for the operation has left")
 		return e.Action != "on" && wasLeft && e.Completed.After(epoch.Add(startedAt))
 	}
 	if m.isHealthy() && slices.ContainsFunc(m.managingNode().controller.core.FenceHistory(m.name), abandoned) {
