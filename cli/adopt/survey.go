@@ -156,7 +156,7 @@ func (j *job) checkCIB() {
 	}
 	for _, action := range j.before.Actions() {
 		if j.before.Maintenance {
-			j.remarks = append(j.remarks, "pending until maintenance mode ends: "+action)
+			j.remarks = append(j.remarks, "this action is pending until maintenance mode ends: "+action)
 		} else {
 			j.obstacles = append(j.obstacles, "the cluster has pending actions (wait, or set maintenance-mode yourself): "+action)
 		}

@@ -183,7 +183,7 @@ func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Vers
 		if err != nil {
 			return cibsource.Failed("quorate cib: undo", err)
 		}
-		c.io.Printf("The change to %d.%d is undone; the configuration is %d.%d now\n",
+		c.io.Printf("Undid the change that produced version %d.%d; the configuration is now version %d.%d\n",
 			version.AdminEpoch, version.Epoch, res.Version.AdminEpoch, res.Version.Epoch)
 		return nil
 	}

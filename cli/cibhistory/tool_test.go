@@ -76,7 +76,7 @@ func TestChangeCanBeListedShownAndUndone(t *testing.T) {
 		{"log 0.3 --patch", 0, []string{`<change operation="modify"`}, "db"},
 		{"show 2", 0, []string{`type="web"/>`}, "db"},
 		{"undo --dry-run 3", 0, []string{`@type=web`}, "undone"},
-		{"undo 3", 0, []string{"The change to 0.3 is undone; the configuration is 0.5 now\n"}, ""},
+		{"undo 3", 0, []string{"Undid the change that produced version 0.3; the configuration is now version 0.5\n"}, ""},
 		{"show 5", 0, []string{`type="web"/>`, "db"}, "web2"},
 		{"undo 3", 105, []string{"are missing"}, ""}, // writes to CIB_file do not appear in the node's change log
 		{"log 99", 105, []string{"no matching change"}, ""},

@@ -45,8 +45,7 @@ func attrdUpdater(ctx context.Context, io *cli.IO, args []string) int {
 	fs.BoolVarP(&f.refresh, "refresh", "R", false, "(Advanced) Write all values that are still waiting for their "+
 		"delay to the CIB now")
 	fs.StringVarP(&f.delay, "delay", "d", "", "The time to wait (dampening) for further changes before writing to "+
-		"the CIB. With --update it applies to this update, and also to later ones if this update creates the "+
-		"attribute")
+		"the CIB. With --update, the delay applies only to this update, unless the update creates the attribute")
 	fs.StringVarP(&f.set, "set", "s", "", "(Advanced) The attribute set in which to place the value")
 	fs.StringVarP(&f.node, "node", "N", "", "Set or query the attribute of the named node (instead of the local one)")
 	fs.BoolVarP(&f.all, "all", "A", false, "Show values of the attribute for all nodes (query only)")

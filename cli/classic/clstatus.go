@@ -35,7 +35,8 @@ const (
 func runClStatus(ctx context.Context, io *cli.IO, args []string) int {
 	cmd := &cobra.Command{Use: "cl_status COMMAND [ARGUMENT]...", Short: clStatusShort, Long: clStatusLong}
 	normal := cmd.Flags().BoolP("normal", "n", false, "List only the members")
-	ping := cmd.Flags().BoolP("ping", "p", false, "List only the ping nodes; with hbparameter, the directive follows")
+	ping := cmd.Flags().BoolP("ping", "p", false, "List only the ping nodes; with hbparameter, "+
+		"-p precedes the name of the directive to show")
 	cmd.Flags().BoolP("message", "m", false, "Accepted for old scripts; the output is the same")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {

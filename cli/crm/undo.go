@@ -79,7 +79,7 @@ func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, m
 			continue
 		}
 		problem := "a commit that changes the constraint " + id + " is waiting for confirmation, " +
-			"and its rollback would not reach the constraints that this commit adds"
+			"and rolling it back would not affect the new constraints that you are adding"
 		if !mode.force && !sh.force {
 			return errors.New(problem + "; nothing was committed: confirm or undo that commit first")
 		}

@@ -93,7 +93,8 @@ func (o *options) defineFlags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.show.Timing, "timing-details", "t", false, "show the operation history with timing details")
 	o.sectionFlag(fs, "tickets", "c", statusview.SecTickets, "show cluster tickets")
 	fs.StringVarP(&o.fencing, "fence-history", "m", "1",
-		"fencing history to show: 0 none, 1 failed and pending, 2 also successful, 3 all without omitting repeats")
+		"fencing history to show: 0 for none, 1 for failed and pending actions, 2 to add successful actions, "+
+			"3 to add repeated actions")
 	fs.Lookup("fence-history").NoOptDefVal = "2"
 	fs.StringVarP(&o.bans, "neg-locations", "L", "",
 		"show negative location constraints, optionally only those whose ID starts with `prefix`")

@@ -156,8 +156,8 @@ func (k *invocation) probeIfUnmanaged(id string) {
 			return err
 		}
 		if len(k.o.overrides) > 0 {
-			k.io.Errorf("crm_resource: warning: the cluster does not know the parameters from the command line; " +
-				"before the cluster manages the resource again, " +
+			k.io.Errorf("crm_resource: warning: the parameters that you gave on the command line " +
+				"are not known to the cluster; before the cluster manages the resource again, " +
 				"stop the instance that you started or add the parameters to the configuration\n")
 		}
 		return c.Cleanup(ctx, crmd.CleanupRequest{Resource: status.StripInstance(id), Node: self.Node})

@@ -167,7 +167,8 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	do("stack", "A", "show the constraints, recursively")
 	do("digests", "", "show the digests that are used to detect parameter changes (needs -N)")
 	do("why", "Y", "show why resources are not running")
-	do("explain", "", "show why a resource is where it is, or (with -N) is not on a node, and what would change that")
+	do("explain", "", "explain a resource's placement and what would change it; with -N, "+
+		"explain why the resource is not on that node")
 	do("cleanup", "C", "clear the failures of a resource and probe it again")
 	do("refresh", "R", "clear the operation history of a resource and probe it again")
 	with("set-parameter", "p", "set a `parameter` (needs -v)")
@@ -182,8 +183,8 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	for _, v := range []string{"stop", "start", "promote", "demote"} {
 		do("force-"+v, "", v+" a resource on this node, bypassing the cluster")
 	}
-	maybe("validate", "ask an agent to validate the parameters of --resource, or of --class, --agent and --option, "+
-		"at an optional check `level`")
+	maybe("validate", "ask an agent to validate parameters, optionally at this check `level`; "+
+		"specify either --resource, or --class, --agent and --option")
 	maybe("force-check", "check a resource on this node, bypassing the cluster")
 	with("set-property", "S", "")
 	with("get-property", "G", "")

@@ -153,8 +153,8 @@ func exactPath(ticket *etree.Element) string {
 
 // warnOfLoss explains the consequences of losing a ticket.
 func (c *invocation) warnOfLoss() {
-	c.out.Complain("Without '%[1]s' the resources that depend on it are handled according to their loss-policy: "+
-		"stopped, demoted, frozen, or their nodes fenced.\n"+
+	c.out.Complain("If this site loses '%[1]s', the cluster applies the loss-policy of each dependent resource: "+
+		"it stops, demotes or freezes the resource, or fences its node.\n"+
 		"crm_ticket --ticket %[1]s --constraints lists those resources; crm_ticket --ticket %[1]s --standby stops them in "+
 		"an orderly way first.\n"+
 		"Use --force to proceed anyway.", c.ticket)

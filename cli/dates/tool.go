@@ -54,7 +54,8 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	fs.StringVarP(&o.date, "date", "d", "", "Read this `date`, as in '2019-09-24 00:30:00+01:00', 2019-040 or 2019-W07-1")
 	fs.StringVarP(&o.period, "period", "p", "", "Read this `interval`, as in 2005-040/2005-043 or 2005-040/P3D")
 	fs.StringVarP(&o.duration, "duration", "D", "", "Read this `duration`, as in P1M; with a date, show when it ends")
-	fs.StringVarP(&o.expected, "expected", "E", "", "Fail unless the date, or the end of the duration, is shown as this `text`")
+	fs.StringVarP(&o.expected, "expected", "E", "", "Fail unless the resulting date (with --duration, "+
+		"the end date) matches this `text`")
 	fs.BoolVarP(&o.seconds, "seconds", "s", false, "Show times as seconds since the beginning of year 1")
 	fs.BoolVarP(&o.epoch, "epoch", "S", false, "Show times as seconds since 1970")
 	fs.BoolVarP(&o.local, "local", "L", false, "Show times in their own time zone, not in UTC")

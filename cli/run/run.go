@@ -57,7 +57,7 @@ func runTool(ctx context.Context, io *cli.IO, args []string) int {
 	fs.StringVar(&o.libexec, "libexec", "",
 		"`directory` that contains the daemons (default: this program's directory, or else ../libexec/quorate)")
 	fs.StringVar(&o.metrics, "metrics", "",
-		"`host:port` of the controller's metrics; the other daemons use the following ports")
+		"`host:port` on which the controller serves metrics; the other daemons use the next higher port numbers")
 	fs.StringVar(&o.level, "log-level", "info", "lowest `level` that is logged")
 	fs.StringSliceVar(&o.only, "only", nil, "start only these `daemons`")
 	fs.DurationVar(&o.stopTimeout, "stop-timeout", 5*time.Minute, "how long the node may take to drain and stop")

@@ -41,7 +41,7 @@ func awaitFencing(ctx context.Context, s sbd.Settings) string {
 		}
 	}
 	if wait == 0 {
-		return "not waiting, because no fencing of this node was found to be in progress"
+		return "not waiting, because there is no sign that this node is being fenced"
 	}
 	pause(ctx, wait)
 	return "found a poison pill, and waited " + wait.String() + " for the fencing of this node to complete"

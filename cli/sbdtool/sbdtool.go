@@ -135,9 +135,10 @@ func (t *tool) create(ctx context.Context, path string) error {
 	}
 	t.Printf("%s has %d empty slots\n", path, sbd.MaxSlots)
 	if isDisruptive {
-		t.Errorf("warning: the timeouts of %s have changed, so a running node cannot use it until its stack restarts. "+
-			"With two_node or no-quorum-policy=ignore, such a node is reset when a peer stops. "+
-			"If such a cluster is running, restore the old timeouts, and stop all stacks before you change them.\n", path)
+		t.Errorf("warning: the timeouts of %s have changed, so a running node cannot use the disk until its "+
+			"cluster stack restarts. With two_node or no-quorum-policy=ignore, that node is reset when a peer "+
+			"stops. If a running cluster has one of these settings, restore the old timeouts now, "+
+			"and stop the cluster on all nodes before you change the timeouts again.\n", path)
 	}
 	return nil
 }

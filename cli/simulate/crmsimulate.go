@@ -98,7 +98,8 @@ func (f *flags) defineEventFlags(fs *pflag.FlagSet) {
 			"(`OPSPEC`, see below); the transition will normally stop at the failed action: "+
 			"save the result with --save-output and re-run with --xml-file")
 	fs.StringVarP(&f.date, "set-datetime", "t", "", "Set `DATETIME` (ISO 8601 format)")
-	fs.StringVarP(&i.Quorum, "quorum", "q", "", "Together with another event, set `QUORUM` ('1' or 'true': the cluster has it)")
+	fs.StringVarP(&i.Quorum, "quorum", "q", "", "Set to '1' (or 'true') to indicate that the cluster has `QUORUM`; "+
+		"takes effect only together with another simulated event")
 	fs.StringVarP(&i.Watchdog, "watchdog", "w", "", "Set to '1' (or 'true') to indicate that the cluster has an active watchdog `DEVICE`")
 	fs.StringArrayVarP(&i.Grant, "ticket-grant", "g", nil, "Simulate granting a `TICKET`")
 	fs.StringArrayVarP(&i.Revoke, "ticket-revoke", "r", nil, "Simulate revoking a `TICKET`")
@@ -124,7 +125,7 @@ func (f *flags) defineSourceFlags(fs *pflag.FlagSet) {
 		f.live, f.file = false, name
 		return nil
 	})
-	fs.BoolFuncP("xml-pipe", "p", "Retrieve XML from stdin, as without any of these options", func(string) error {
+	fs.BoolFuncP("xml-pipe", "p", "Retrieve XML from stdin (the default)", func(string) error {
 		f.live, f.file = false, "-"
 		return nil
 	})

@@ -24,7 +24,7 @@ func (v *View) writeBlockedRecovery(s sink) {
 	var items []string
 	if dc := v.Cluster.DC; dc != nil && dc.Attrs[crmd.AttrOutdatedCIB] != "" {
 		items = append(items, v.nodeName(dc)+": nothing is started, promoted or fenced, "+
-			"because nodes whose cibd is not running might have a newer configuration: "+
+			"because cibd is not running on some nodes and they might have a newer configuration: "+
 			"start the whole cluster stack on those nodes, or remove them if they are gone for good")
 	}
 	for _, n := range v.Cluster.Nodes {

@@ -76,7 +76,7 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	with("last", "h", "show when a `node` was last fenced")
 	do("list-registered", "L", "list the registered fence devices")
 	with("list", "l", "list the devices that can fence a `node`")
-	do("readiness", "", "show when fencing was last verified to be possible for each node")
+	do("readiness", "", "show when the cluster last verified that it can fence each node")
 	do("list-installed", "I", "list the installed fence agents")
 	with("list-targets", "s", "list the nodes that a `device` can fence")
 	with("query", "Q", "check from this node that a `device` responds")

@@ -51,7 +51,7 @@ func runSurvives(ctx context.Context, io *cli.IO, args []string) int {
 	fs.StringVarP(&o.ring, "config", "c", "",
 		"take votes and links from this `file` instead of the node's corosync.conf")
 	fs.StringSliceVarP(&o.require, "require", "r", nil,
-		"exit with 1 unless all failures of these `kinds` are survived: node, link, fence-device, disk, arbiter")
+		"exit with 1 unless the resources survive every failure of these `kinds`: node, link, fence-device, disk, arbiter")
 	fs.BoolVarP(&o.all, "all", "a", false, "also list failures that leave a resource unaffected")
 	fs.BoolVar(&o.json, "json", false, "print every outcome as JSON")
 	return cli.Execute(ctx, io, cmd, args)

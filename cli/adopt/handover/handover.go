@@ -110,15 +110,15 @@ func (s *State) Obstacles() []string {
 	for t := range document.All(s.root, "ticket_state") {
 		if document.Get(t, "granted") == "true" && document.Get(t, "expires") != "" {
 			out = append(out, "ticket "+document.ID(t)+" might expire during the migration, "+
-				"when no cluster stack is running to stop the resources that depend on it: move the ticket to another site first")
+				"and no cluster stack would be running to stop its resources: move the ticket to another site first")
 		}
 	}
 	if policy := options.Read(s.root, s.result.Cluster.Now).Text("no-quorum-policy"); policy == "suicide" || policy == "fence" {
 		out = append(out, "no-quorum-policy="+policy+" could reset the nodes that stop last: set it to stop during the migration")
 	}
 	if options.Read(s.root, s.result.Cluster.Now).Duration("stonith-watchdog-timeout") != 0 {
-		out = append(out, "stonith-watchdog-timeout could reset a node that runs services while that node waits for the "+
-			"other nodes: set the option to 0 during the migration")
+		out = append(out, "stonith-watchdog-timeout could reset a node, and so interrupt its services, "+
+			"while the node waits for the others to join: set the option to 0 during the migration")
 	}
 	return slices.Compact(out)
 }

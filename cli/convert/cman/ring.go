@@ -58,7 +58,7 @@ func (c *converter) convertTotem() {
 	for _, name := range totemOptions {
 		c.Ring.Set("totem."+name, c.text(e, name), "")
 	}
-	c.Ring.Set("totem.token_coefficient", 0, "cman's token did not grow with the number of nodes")
+	c.Ring.Set("totem.token_coefficient", 0, "under cman, the token timeout did not grow with the number of nodes")
 
 	e = c.section("cman")
 	c.Port = c.number(e, "port", 0)
@@ -103,7 +103,7 @@ func (c *converter) convertQuorumDisk(e *etree.Element) {
 	c.Ring.Set("quorum.device.model", "disk", c.withLocation(e, "quorumd"))
 	c.Ring.Set("quorum.device.votes", c.number(e, "votes", max(len(c.Nodes)-1, 1)), "")
 	c.Ring.Set("quorum.device.sync_timeout", max(4*lease, 30*second),
-		"must be longer than another node takes to acquire the quorum disk")
+		"must exceed the time that another node needs to take over the quorum disk")
 	c.Ring.Set("quorum.device.disk.path", path, "")
 	c.Ring.Set("quorum.device.disk.interval", lease/misses, "interval and tko")
 	c.Ring.Set("quorum.device.disk.misses", misses, "")
@@ -129,7 +129,7 @@ func (c *converter) convertHeuristics(disk *etree.Element) {
 	}
 	c.Ring.Set("quorum.device.heuristics.mode", "on", "")
 	c.Ring.Set("quorum.device.heuristics.interval", max(slices.Min(periods), 1)*second,
-		"interval multiplied by tko, because a single failure now fails a heuristic")
+		"interval multiplied by tko, because a heuristic now counts as failed after one failed run instead of tko runs")
 	if needed <= total-slices.Min(scores) {
 		c.Warnf(c.locationOf(disk),
 			"min_score has no effect: all heuristics must pass; to require only one of several commands, join them with ||")

@@ -35,7 +35,7 @@ func (c *converter) convertServices() {
 		if named[e.Tag+":"+name] != nil {
 			c.Errorf(c.locationOf(e), "more than one %s is named %q; names must be unique", e.Tag, name)
 		}
-		s := &plan.Service{ID: c.ID(name), Why: c.withLocation(e, "its resources in the order in which rgmanager started them")}
+		s := &plan.Service{ID: c.ID(name), Why: c.withLocation(e, "the service's resources, in rgmanager's start order")}
 		if s.ID != name && name != "" {
 			c.Warnf(c.locationOf(e), "%q is not a valid ID: the %s is now named %s", name, e.Tag, s.ID)
 		}
@@ -91,7 +91,7 @@ func (c *converter) convertRecovery(s *plan.Service, e *etree.Element) {
 		}
 	case "relocate":
 		s.Meta.Set("migration-threshold", 1,
-			"recovery=relocate; use clusvcadm -e or -r to allow the service again on a node where it failed")
+			"recovery=relocate; the service cannot return to a node where it failed until you run clusvcadm -e or -r")
 	case "disable":
 	default:
 		c.Errorf(c.locationOf(e), "recovery=%q: expected restart, relocate, disable or restart-disable", policy)

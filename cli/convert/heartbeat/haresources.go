@@ -64,8 +64,8 @@ func (c *converter) convertServices(failback bool, pings []plan.Location) {
 		for _, w := range words[1:] {
 			r := c.resource(w)
 			if line, twice := used[w.text]; twice && r.Type != "MailTo" && r.Type != "Delay" {
-				c.Warnf(w.at, "%s is also listed on line %d, so the two services will mistake each other's instance for "+
-					"their own and stop it: list the resource once, or make it a clone", w.text, line)
+				c.Warnf(w.at, "%s is also listed on line %d, so each service will mistake the other's instance for "+
+					"its own and stop it: list the resource once, or make it a clone", w.text, line)
 			}
 			used[w.text] = w.at.Line
 			s.Members = append(s.Members, r)

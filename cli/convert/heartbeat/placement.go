@@ -68,7 +68,8 @@ func addPlacement(s *plan.Service, home string, failback bool) {
 	} else {
 		s.Placement = "prefers node " + home + ", does not fail back"
 		s.Meta.Set("resource-stickiness", stickiness,
-			"auto_failback off: stickiness outweighs the preferred node, but not a ping node")
+			"auto_failback off: the service does not return to its preferred node, but still moves to a node that "+
+				"reaches more ping nodes")
 		handOver.Operation, handOver.Value = "eq", Takes
 	}
 	s.Locations = []plan.Location{{

@@ -124,8 +124,8 @@ func (w *cibWriter) service(s *Service) {
 		if s.Soft {
 			kind = "Optional"
 		}
-		w.add(w.section("constraints"), "the second service depends on the first, which may run on any node", "rsc_order",
-			"id", w.ids.next(s.ID, "after", s.After), "first", s.After, "then", s.ID, "kind", kind)
+		w.add(w.section("constraints"), "one service depends on the other, but they do not have to run on the same node",
+			"rsc_order", "id", w.ids.next(s.ID, "after", s.After), "first", s.After, "then", s.ID, "kind", kind)
 	}
 }
 

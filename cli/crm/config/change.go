@@ -96,7 +96,8 @@ func (c *Config) Set(path, value string) error {
 			return fmt.Errorf("%s is ambiguous, because %s is set in all of these objects: %s", path, rest, strings.Join(owners, " "))
 		}
 		if member := nv.Parent().Parent(); member != o.Element && grammar.IsResource(member) {
-			c.note("%s has no %s of its own, so the value changes only for %s", o.ID, rest, document.ID(member))
+			c.note("%s does not set %s itself, so the value changes only for its member %s",
+				o.ID, rest, document.ID(member))
 		}
 		c.statePair(nv, value)
 		return nil

@@ -128,7 +128,7 @@ func TestLoadWarnsIfAnotherSetOverridesResourceDefault(t *testing.T) {
 
 func TestSetCommandReportsTheChangedGroupMember(t *testing.T) {
 	c := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b meta target-role=Started;group g a b;set g.target-role Stopped")
-	if notes := fmt.Sprint(c.Notes()); !strings.Contains(notes, "only for b") {
+	if notes := fmt.Sprint(c.Notes()); !strings.Contains(notes, "only for its member b") {
 		t.Errorf("got the notes %s", notes)
 	}
 }

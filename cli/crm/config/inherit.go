@@ -81,7 +81,8 @@ func (c *Config) noteLostRestrictions(parent *etree.Element, members []string) {
 	} {
 		_, pair := rule.PrecedenceOf(c.root, parent, "meta_attributes").Source(option.name)
 		if v := document.Get(pair, "value"); option.restricts(v) {
-			c.note("%s=%s of %s stops applying to %s; set it there if you still need it",
+			c.note("the setting %s=%s of %s no longer applies to %s; if you still need it, "+
+				"set it on each resource directly",
 				option.name, v, document.ID(parent), strings.Join(members, ", "))
 		}
 	}

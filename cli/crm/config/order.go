@@ -40,7 +40,8 @@ func (c *Config) reorder(section *etree.Element, wanted []*etree.Element) {
 		return
 	}
 	if first := slices.Index(all, present[0]); !slices.Equal(all[first:first+len(present)], present) {
-		c.note("the sets in %s were not reordered, because the input omits a set that lies between the listed sets", section.Tag)
+		c.note("the sets in %s were not reordered, because another set lies between them and is not in the input",
+			section.Tag)
 		return
 	}
 	for i, e := range present {

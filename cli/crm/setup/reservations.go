@@ -41,8 +41,8 @@ func checkStableKeys(root *etree.Element, now time.Time) error {
 	}
 	for _, r := range derivedKeyDevices(root, cluster) {
 		if cluster.Params(r, nil)["key_value"] != "hash" {
-			return fmt.Errorf("%s derives its keys from positions in the node list, "+
-				"so it could no longer fence the nodes that follow the removed node: "+
+			return fmt.Errorf("%s derives each node's reservation key from the node's position in the node list, "+
+				"so after the removal it could not fence the nodes that come later in the list: "+
 				"stop the resources that use the device's disks, "+
 				"and run 'crm -w resource param %[1]s set key_value hash' while the device is started",
 				r.XMLID())

@@ -33,7 +33,8 @@ func Main() {
 
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	grace := fs.Duration("grace", 10*time.Second, "how long to wait for running operations at shutdown")
-	awaitReset := fs.Bool("await-reset", false, "run no agents; if the watchdog was left armed, reset the machine when it is due")
+	awaitReset := fs.Bool("await-reset", false, "run no agents; if the watchdog was left armed, "+
+		"reset the machine when the watchdog timeout expires")
 	return func(ctx context.Context, env *daemon.Env) error {
 		if *awaitReset {
 			dog := &reset.Watchdog{Root: env.Paths.Root}

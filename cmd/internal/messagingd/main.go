@@ -72,7 +72,8 @@ func run(ctx context.Context, env *daemon.Env, cfg engine.Config, locked bool) e
 		select {
 		case <-signaled:
 			e.PrepareToLeave(ctx, func() {
-				const why = "waiting for the quorum device to answer the other nodes, which need its vote when this node has left"
+				const why = "waiting for the quorum device to answer the other nodes, " +
+					"because they will need the device's vote after this node leaves"
 				env.Log.Info(why)
 				env.Stopping(why)
 			})
