@@ -61,7 +61,7 @@ func TestParseRejectsMalformedXML(t *testing.T) {
 		{`<a x="<"/>`, 1, 7, "not allowed in the value"},
 		{`<a x="&foo;"/>`, 1, 7, "entity foo is not defined"},
 		{`<a x="&#0;"/>`, 1, 7, "is not a valid XML character"},
-		{`<a x="& "/>`, 1, 7, "not followed by a valid character reference"},
+		{`<a x="& "/>`, 1, 7, "no character reference"},
 		{`<p:a/>`, 1, 1, "prefix p"},
 		{`<a p:x="1"/>`, 1, 1, "prefix p"},
 		{`<a:b:c xmlns:a="u"/>`, 1, 5, "white space"},

@@ -180,7 +180,7 @@ func (r *reader) parseReference(i int) (rune, int, error) {
 	s := r.s[i:min(len(r.s), i+maxReference)]
 	end := strings.IndexByte(s, ';')
 	if end < 2 {
-		return 0, 0, r.fail(i, "& is not followed by a valid character reference; write &amp; for a literal &")
+		return 0, 0, r.fail(i, "& begins no character reference")
 	}
 	name := s[1:end]
 	switch name {
@@ -268,7 +268,7 @@ func (r *reader) ncName(what string, at int) (string, error) {
 		r.i += size
 	}
 	if r.i == from {
-		return "", r.fail(r.i, "expected the name of an %s", what)
+		return "", r.fail(r.i, "name of an %s expected", what)
 	}
 	if r.i-at > r.lim.Name {
 		return "", r.fail(at, "name of an %s exceeds %d bytes", what, r.lim.Name)

@@ -132,7 +132,7 @@ func (v *validator) checkRule(e *etree.Element, counts map[string]int) {
 		v.fault(e, "expecting an expression or a rule, got nothing")
 	}
 	if v.v < v39 && !has(e, "score") && !has(e, "score-attribute") {
-		v.fault(e, "needs either a score or a score-attribute, but has neither")
+		v.fault(e, "needs exactly one of the attributes score, score-attribute, but has 0")
 	}
 }
 

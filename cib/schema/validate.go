@@ -261,7 +261,7 @@ func (v *validator) value(e *etree.Element, rule attr, val string) {
 		v.pattern(e, rule, val)
 	default:
 		if list := enumValuesIn(rule.kind, v.v); !slices.Contains(list, val) {
-			v.fault(e, fmt.Sprintf("%s=%q is not one of %s", rule.name, val, strings.Join(list, ", ")))
+			v.fault(e, fmt.Sprintf("%s=%q is none of %s", rule.name, val, strings.Join(list, ", ")))
 		}
 	}
 }
@@ -278,11 +278,11 @@ func (v *validator) number(e *etree.Element, rule attr, val string) {
 	n, err := strconv.ParseInt(strings.TrimPrefix(val, "+"), 10, 64)
 	switch {
 	case rule.kind == "int" && err != nil:
-		v.fault(e, fmt.Sprintf("%s=%q is not an integer", rule.name, val))
+		v.fault(e, fmt.Sprintf("%s=%q is no number", rule.name, val))
 	case rule.kind == "count" && (err != nil || n < 0):
 		v.fault(e, fmt.Sprintf("%s=%q is not a non-negative integer", rule.name, val))
 	case rule.kind == "index" && (err != nil || n < 1):
-		v.fault(e, fmt.Sprintf("%s=%q is not a positive integer", rule.name, val))
+		v.fault(e, fmt.Sprintf("%s=%q is no positive number", rule.name, val))
 	case rule.kind == "index" && n > maxLevel && v.v >= v40:
 		v.fault(e, fmt.Sprintf("%s=%q is more than %d", rule.name, val, maxLevel))
 	}

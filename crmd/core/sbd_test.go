@@ -54,7 +54,7 @@ func (c *cluster) wantSafeFromFencing(want ...bool) {
 }
 
 func TestPoisonPillRequiresSBDWatcherOnTarget(t *testing.T) {
-	for watcher, readiness := range map[string]string{"sbd": "was last verified", "": "does not watch the SBD disks"} {
+	for watcher, readiness := range map[string]string{"sbd": "last proven", "": "does not watch the SBD disks"} {
 		c := withSBD(t, fencedConfig(), watcher)
 		c.wantReadiness(readiness)
 		have := options.Read(c.dc().root, c.time().Wall).Bool("have-watchdog")

@@ -99,9 +99,9 @@ func TestRandomFaultsAreSafeWithWatchdogs(t *testing.T) {
 func TestPeriodicCheckDetectsABrokenFenceDevice(t *testing.T) {
 	c := formedCluster(t, 13, fencedConfig())
 	graphs := c.graphs
-	c.wantReadiness("has not verified that it can fence")
+	c.wantReadiness("is not proven")
 	c.runFor(2 * time.Minute)
-	c.wantReadiness("was last verified")
+	c.wantReadiness("last proven able to fence")
 	c.deadDevice = "fence"
 	c.runFor(12 * time.Minute)
 	c.wantReadiness("cannot be fenced: timed out")

@@ -50,10 +50,9 @@ func (r Readiness) Text(now time.Time) string {
 	case r.Fault != "":
 		return r.Node + " cannot be fenced: " + r.Fault
 	case r.Proven.IsZero():
-		return "the cluster has not verified that it can fence " + r.Node
+		return "fencing of " + r.Node + " is not proven"
 	}
-	return fmt.Sprintf("fencing of %s was last verified %.0f s ago, by %s",
-		r.Node, max(now.Sub(r.Proven).Seconds(), 0), r.By)
+	return fmt.Sprintf("last proven able to fence %s: %.0f s ago, by %s", r.Node, max(now.Sub(r.Proven).Seconds(), 0), r.By)
 }
 
 // Checked reports whether the cluster status has the result of any fence device check or watchdog
@@ -136,7 +135,7 @@ func deviceReadiness(c *status.Cluster, d Device, target *status.Node) Readiness
 		}
 		return Readiness{Proven: c.Now, By: document.Get(state, WatchdogNote)}
 	}
-	best := Readiness{Fault: "no other online node is allowed to run " + d.ID, foreign: true}
+	best := Readiness{Fault: "no other node that may run " + d.ID + " is online", foreign: true}
 	for _, n := range c.Nodes {
 		if !n.Online || n.Remote || n == target || d.Banned[n.Name] {
 			continue

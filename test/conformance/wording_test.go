@@ -62,7 +62,7 @@ var messageDifferences = []messageDifference{
 		"as in 2.1.5; the errors are shown without -V", 6,
 	},
 	{
-		"crm_simulate -S -x wrong.xml", `first-action="break" is not one of start, promote, demote, stop`, "repeats the validator's output for each schema",
+		"crm_simulate -S -x wrong.xml", `first-action="break" is none of start, promote, demote, stop`, "repeats the validator's output for each schema",
 		"reports each error once, with its location and the valid values", 4,
 	},
 	{

@@ -98,7 +98,7 @@ func (c *cluster) attachDisks(paths ...string) {
 func (c *cluster) awaitFenceable(on *lab.Node, target string) {
 	c.t.Helper()
 	for _, tool := range []string{"stonith_admin --readiness | cat", "crm_mon -1R"} {
-		c.awaitLine(on, tool, "fencing of "+target+` was last verified \d+ s ago`)
+		c.awaitLine(on, tool, "last proven able to fence "+target+`: \d+ s ago`)
 	}
 	c.awaitLine(on, fenceMetrics, `proven_timestamp_seconds.node="`+target+`". [1-9]`)
 }

@@ -42,7 +42,7 @@ func (p safePair) placeServiceOn(n *lab.Node) {
 	p.t.Helper()
 	p.crmConfigure(n, "location here web inf: "+n.Name)
 	p.awaitWebOn(n)
-	p.awaitLine(n, "stonith_admin --readiness", "fencing of "+n.Name+" was last verified")
+	p.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name)
 }
 
 // checkWatchdogFailover moves the web group to node n, makes the web server's stop action hang, and injects a

@@ -201,7 +201,7 @@ func TestDebianSBDInteroperatesWithQuorateSBD(t *testing.T) {
 		for i, watcher := range []string{"sbd", "lrmd"} {
 			n := c.Node(i + 1)
 			c.awaitLine(n, "cibadmin -Q", `uname="`+n.Name+`".* sbd="`+watcher)
-			c.awaitLine(n, "stonith_admin --readiness", "fencing of "+n.Name+" was last verified .* by "+id)
+			c.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name+".* by "+id)
 			c.crmConfigure(n, "location here "+webMembers[0]+" inf: "+n.Name)
 			c.awaitWebOn(n)
 			c.powerOn(c.hangActiveNode(id + " against " + watcher))

@@ -29,7 +29,7 @@ func TestWatchdogFencesHungNode(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	c.awaitVotes(3, c.members()...)
 	c.configure(one, options{"fencing-check-interval": "1s"}, fenceDevice)
-	c.awaitLine(one, "stonith_admin --readiness", "fencing of node2 was last verified .* by fence from node1")
+	c.awaitLine(one, "stonith_admin --readiness", "last proven able to fence node2: .* by fence from node1")
 	c.run(one, "sh", "-c", "printf '#!/bin/sh\nexit 1\n' >/usr/sbin/fence_lab")
 	c.awaitLine(one, "crm_mon -1", "node2 cannot be fenced")
 
