@@ -61,9 +61,9 @@ func dummy(id string) string {
 	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="pacemaker" type="Dummy">%s</primitive>`, id, fmt.Sprintf(monitored, id))
 }
 
-// TestReplanDuringEachKindOfAction replans while an operation is running. Resource
+// TestReplanningDuringEachKindOfAction replans while an operation is running. Resource
 // "b" is ordered after resource "a", and resource "x" is unrelated to both.
-func TestReplanDuringEachKindOfAction(t *testing.T) {
+func TestReplanningDuringEachKindOfAction(t *testing.T) {
 	const after = `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`
 	const afterPromotion = `<rsc_order id="o" first="c" first-action="promote" then="b" then-action="start"/>`
 	usual := dummy("a") + dummy("b") + dummy("x")
@@ -89,7 +89,12 @@ func TestReplanDuringEachKindOfAction(t *testing.T) {
 		"a move":         {first: ban("a", "node1"), running: "a_stop_0@node1"},
 		"a migrate_to":   {first: all(meta("a", "allow-migrate", "true"), ban("a", "node1")), running: "a_migrate_to_0@node1"},
 		"a migrate_from": {first: all(meta("a", "allow-migrate", "true"), ban("a", "node1")), running: "a_migrate_from_0@node2"},
-		"a promotion":    {resources: fmt.Sprintf(promotable, false, dummy("a")) + dummy("b"), constraints: afterPromotion, first: promotionScore("node1", "10"), running: "a_promote_0@node1"},
+		"a promotion": {
+			resources:   fmt.Sprintf(promotable, false, dummy("a")) + dummy("b"),
+			constraints: afterPromotion,
+			first:       promotionScore("node1", "10"),
+			running:     "a_promote_0@node1",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if tc.resources == "" {
@@ -184,8 +189,9 @@ func TestNewDCWaitsForPendingOperations(t *testing.T) {
 			first: meta("a", "target-role", "Stopped"), running: "a_stop_0@node1", event: meta("a", "target-role", "Started"), waitsFor: "a_start_0",
 		},
 		"a promotion": {
-			resources: fmt.Sprintf(promotable, false, dummy("a")) + dummy("b"), constraints: `<rsc_order id="o" first="c" first-action="promote" then="b" then-action="start"/>`,
-			first: promotionScore("node1", "10"), running: "a_promote_0@node1", waitsFor: "c_promoted_0",
+			resources:   fmt.Sprintf(promotable, false, dummy("a")) + dummy("b"),
+			constraints: `<rsc_order id="o" first="c" first-action="promote" then="b" then-action="start"/>`,
+			first:       promotionScore("node1", "10"), running: "a_promote_0@node1", waitsFor: "c_promoted_0",
 		},
 	} {
 		d := &simulatedDC{t: t, root: smallCluster(t, tc.resources, tc.constraints)}

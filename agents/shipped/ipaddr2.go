@@ -167,8 +167,8 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	if isVisible, err := a.matchesLink(link.Attrs().Index); err == nil && !isVisible {
 		// Refuse to add the address to this interface. The monitor and stop actions do not
 		// search this interface, so they would not find the address.
-		return c.fail(agents.GenericError, "the route to %s leads to %s, where monitor and stop would not find the address: "+
-			"set parameter nic", a.ip, nic)
+		return c.fail(agents.GenericError, "the route to %s uses interface %s, "+
+			"which the monitor and stop actions do not check: set parameter nic", a.ip, nic)
 	}
 	if _, err := a.interfaceLabel(nic); err != nil {
 		return c.failNotConfigured("%v", err)
@@ -210,8 +210,8 @@ func (c *Call) updateRecord(suffix, text string) {
 		return
 	}
 	if _, err := c.writeState(suffix, []byte(text)); err != nil {
-		c.log("cannot record which interface or namespace has the address; if either loses its name, "+
-			"the agent might not find the address: %v", err)
+		c.log("cannot record which interface or namespace has the address; the agent might not find the address if "+
+			"the interface is renamed or the namespace's name is deleted: %v", err)
 	}
 }
 
@@ -371,10 +371,10 @@ func (c *Call) removeAddress(a address, index int) error {
 	return nil
 }
 
-// promoteSecondaries enables the interface's promote_secondaries setting. Without that setting, deleting the
-// primary IPv4 address of a subnet also deletes the other addresses in the subnet. The setting stays enabled
-// afterwards, because a concurrent stop of another address might rely on it. An error is only logged, because a
-// failed stop would cause the node to be fenced.
+// promoteSecondaries enables the interface's promote_secondaries setting. Without that setting, deleting the primary
+// IPv4 address of a subnet also deletes the other addresses in the subnet. The setting is never turned off again,
+// because another resource might be deleting its address at the same time. An error is only logged, because a failed
+// stop would cause the node to be fenced.
 func (c *Call) promoteSecondaries(nic string) {
 	file := filepath.Join("/proc/sys/net/ipv4/conf", nic, "promote_secondaries")
 	if readText(file) == "1" {

@@ -49,7 +49,8 @@ func withNetworkNamespace(f action) action {
 			return c.failSyscall(err, "enter network namespace "+name)
 		}
 		if c.action == "start" {
-			c.updateRecord(namespaceState, id) // A start that fails may still leave the address there.
+			// Record the namespace first, because even a failed start can leave the IP address in the namespace.
+			c.updateRecord(namespaceState, id)
 		}
 		rc := f(ctx, c)
 		switch {
@@ -89,8 +90,8 @@ func (c *Call) checkFormerNamespace(ctx context.Context, name string) agents.Exi
 	case err != nil:
 		return c.fail(agents.GenericError, "%v", err)
 	case len(assigned) > 0:
-		return c.fail(agents.GenericError, "network namespace %s was deleted, but a process still uses the namespace, "+
-			"which still has address %s", name, a.ip)
+		return c.fail(agents.GenericError, "network namespace %s was deleted, but a process keeps it alive, "+
+			"and address %s is still assigned in it", name, a.ip)
 	}
 	return agents.OK
 }

@@ -301,7 +301,7 @@ func (h *hookedSystemd) job(ctx context.Context, verb, name string) (string, err
 	return h.fake.job(ctx, verb, name)
 }
 
-func TestDropInFileIsCreatedOnStartAndRemovedOnStop(t *testing.T) {
+func TestLifecycleOfTheDropInFile(t *testing.T) {
 	f := &fake{u: unit{load: "loaded", active: "active"}, jobResult: "done"}
 	c := class(t, f)
 	path := filepath.Join(c.cfg.DropInDir, "web.service.d", "50-pacemaker.conf")
@@ -334,7 +334,10 @@ func TestDropInFileIsCreatedOnStartAndRemovedOnStop(t *testing.T) {
 // This test checks that UnitName appends ".service" to a name that has no unit suffix, that List omits that
 // suffix, and that Metadata includes the description of the unit.
 func TestNamingListingAndDescribingUnits(t *testing.T) {
-	for in, want := range map[string]string{"web": "web.service", "web.service": "web.service", "x.socket": "x.socket", "a.b": "a.b.service", "t@i": "t@i.service"} {
+	for in, want := range map[string]string{
+		"web": "web.service", "web.service": "web.service", "x.socket": "x.socket",
+		"a.b": "a.b.service", "t@i": "t@i.service",
+	} {
 		if got := UnitName(in); got != want {
 			t.Errorf("%s is %s, not %s", in, got, want)
 		}

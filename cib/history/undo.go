@@ -29,7 +29,8 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	}
 	reverse := merge.Diff(after, before)
 	if ids := reverse.RenamedTwice(now); len(ids) > 0 {
-		return nil, fmt.Errorf("%w: %s was renamed or replaced again, so the undo could run it twice", ErrConflict, ids[0])
+		return nil, fmt.Errorf("%w: %s was renamed or replaced again, so after the undo the resource could run twice",
+			ErrConflict, ids[0])
 	}
 	u.revertElement(conf(next), conf(before), conf(after))
 	if u.err != nil {
@@ -40,7 +41,9 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	// resource by its ID.
 	_, conflicts := reverse.Apply(now)
 	isDeleted := func(c merge.Conflict) bool {
-		var tag string // An object of another kind may have taken the ID since. A remote node shares its ID with a resource.
+		// Match the object by its tag as well as its ID. An object of another kind might have taken the ID in the
+		// meantime, and a remote node has the same ID as its connection resource.
+		var tag string
 		was := cmp.Or(document.ByID(document.Section(after, "resources"), "", c.Object), document.ByID(conf(after), "", c.Object))
 		if was != nil {
 			tag = was.Tag
@@ -83,7 +86,7 @@ func (u *undoer) revertElement(now, before, after *etree.Element) {
 	u.revertAttributes(now, before, after, names...)
 	was, is, here := indexChildren(before), indexChildren(after), indexChildren(now)
 	if now.Tag == "group" && !restoresInPlace(was, is, here) {
-		u.recordConflict(now, "has other members now, so the position of a restored member is unknown")
+		u.recordConflict(now, "has different members now, so it is unclear where to insert the restored member")
 		return
 	}
 	for _, k := range is.keys {
@@ -131,8 +134,8 @@ func (u *undoer) revertAttributes(now, before, after *etree.Element, names ...st
 	}
 }
 
-// restoresInPlace reports whether an undo knows where to reinsert the members that a change removed from a group.
-// The positions are unknown if a later change has added other members to the group.
+// restoresInPlace reports whether an undo can put the removed members of a group back in their correct positions. The
+// undo cannot determine those positions if a later change has added other members to the group.
 func restoresInPlace(was, is, here childList) bool {
 	return !hasOwnMember(was, is, here) || !hasOwnMember(here, was, is)
 }
@@ -165,7 +168,9 @@ func (u *undoer) revertRemoval(now, here *etree.Element, was childList, i int) {
 		}
 		return
 	}
-	at, first, last := 0, 0, len(now.Child) // The indexes from first to last keep the order.
+	// Inserting the element at any index from first to last preserves its original order among the siblings with the
+	// same tag.
+	at, first, last := 0, 0, len(now.Child)
 	present := indexChildren(now)
 	for j, k := range was.keys {
 		sibling := present.at[k]
@@ -208,7 +213,7 @@ func (u *undoer) revertOrder(now *etree.Element, was, is childList) {
 		return
 	}
 	if now.Tag == "group" && hasOwnMember(here, was, is) {
-		u.recordConflict(now, "has new members, whose positions in the restored order are unknown")
+		u.recordConflict(now, "has new members, and it is unclear where they belong in the previous order")
 		return
 	}
 	children := slices.Clone(now.Child)

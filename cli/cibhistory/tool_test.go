@@ -68,12 +68,15 @@ func TestChangeCanBeListedShownAndUndone(t *testing.T) {
 		want []string
 		not  string
 	}{
-		{"log", 0, []string{"0.4  Thu Dec 24 10:00:00 2026 on node1 by root with cibadmin\n    added primitive db\n0.3  ", "    primitive web type=web2 (was web)\n", "added primitive web"}, ""},
+		{"log", 0, []string{
+			"0.4  Thu Dec 24 10:00:00 2026 on node1 by root with cibadmin\n    added primitive db\n0.3  ",
+			"    primitive web type=web2 (was web)\n", "added primitive web",
+		}, ""},
 		{"log -n 1", 0, []string{"added primitive db"}, "web"},
 		{"log 0.3 --patch", 0, []string{`<change operation="modify"`}, "db"},
 		{"show 2", 0, []string{`type="web"/>`}, "db"},
 		{"undo --dry-run 3", 0, []string{`@type=web`}, "undone"},
-		{"undo 3", 0, []string{"The change to 0.3 is undone; the configuration is 0.5 now\n"}, ""},
+		{"undo 3", 0, []string{"Undid the change that produced version 0.3; the configuration is now version 0.5\n"}, ""},
 		{"show 5", 0, []string{`type="web"/>`, "db"}, "web2"},
 		{"undo 3", 105, []string{"are missing"}, ""}, // writes to CIB_file do not appear in the node's change log
 		{"log 99", 105, []string{"no matching change"}, ""},

@@ -153,8 +153,8 @@ func exactPath(ticket *etree.Element) string {
 
 // warnOfLoss explains the consequences of losing a ticket.
 func (c *invocation) warnOfLoss() {
-	c.out.Complain("Without '%[1]s' the resources that depend on it are handled according to their loss-policy: "+
-		"stopped, demoted, frozen, or their nodes fenced.\n"+
+	c.out.Complain("If this site loses '%[1]s', the cluster applies the loss-policy of each dependent resource: "+
+		"it stops, demotes or freezes the resource, or fences its node.\n"+
 		"crm_ticket --ticket %[1]s --constraints lists those resources; crm_ticket --ticket %[1]s --standby stops them in "+
 		"an orderly way first.\n"+
 		"Use --force to proceed anyway.", c.ticket)
@@ -173,7 +173,9 @@ func (c *invocation) cleanup(ctx context.Context) error {
 	// Send the delete request even if this node's copy of the CIB has no state for the ticket. The local copy
 	// might be outdated.
 	path := "/cib/status/tickets/ticket_state[@id=" + xpath.Literal(c.ticket) + "]"
-	if !c.force { // another client may grant the ticket first
+	if !c.force {
+		// Delete the ticket's state only if "granted" is unchanged, because another client might have just granted the
+		// ticket.
 		path += "[string(@granted)=" + xpath.Literal(document.Get(states[0], "granted")) + "]"
 	}
 	if err := c.write(ctx, "clean up ticket", cib.Request{Op: cib.OpDelete, XPath: path}); err != nil {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
+// The simulation's checker reports an error if r1 starts on another node while r1 is still running in the guest.
 func TestRecoveryWaitsUntilDeletedUnprobedGuestStops(t *testing.T) {
 	erasures := map[string]func(c *cluster, inner *simNode){
 		"refresh of a failed container": func(c *cluster, _ *simNode) {
@@ -47,7 +47,7 @@ func TestRecoveryWaitsUntilDeletedUnprobedGuestStops(t *testing.T) {
 	}
 }
 
-func TestDeletingUnprobedResourceStopsService(t *testing.T) {
+func TestUnprobedResourceIsStoppedWhenDeleted(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node1", "r1")).bootAndSettle()
 	on := c.runningOn("r0")
 	c.schedulerDelay = 500 * time.Millisecond

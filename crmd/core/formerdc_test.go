@@ -86,7 +86,7 @@ func TestStaleFencingRecordDoesNotApplyToSecondCrash(t *testing.T) {
 	}
 }
 
-func TestDCOfMinorityDoesNotOverwriteRecordOfCleanShutdown(t *testing.T) {
+func TestMinorityDCPreservesRecordOfCleanShutdown(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedUnderNode1(t, seed)
 		alone, stopped := c.nodes[1], c.nodes[2]
@@ -153,7 +153,7 @@ func TestDaemonOutageCausesNoFencingDuringMaintenance(t *testing.T) {
 	c := formedUnderNode1(t, 2)
 	n := c.nodes[2]
 	n.handleEvent(step.CIBLost{})
-	n.last["cib"] = c.now + time.Hour // The node sees no more changes.
+	n.last["cib"] = c.now + time.Hour // Stop delivering CIB changes to the node.
 	c.runFor(8 * time.Second)
 	c.setClusterOption("maintenance-mode", "true")
 	c.runFor(time.Minute)

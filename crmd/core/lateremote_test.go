@@ -48,7 +48,7 @@ func remoteBesideStorageFencing(t *testing.T, size int) (c *cluster, dc *simNode
 // The DC begins to fence the remote node, and is isolated while it waits for the slow power switch to answer. The
 // other nodes complete the fencing, reconnect to the rebooted remote node and start r0 there. The partition then
 // heals. Only after that does the power switch answer the DC's original request.
-func TestDCIgnoresOutdatedFencingOfRemoteNodeAfterIsolation(t *testing.T) {
+func TestReturningDCIgnoresStaleResultForRemoteNode(t *testing.T) {
 	for name, size := range map[string]int{"three nodes": 3, "two_node": 2} {
 		t.Run(name, func(t *testing.T) {
 			c, dc := remoteBesideStorageFencing(t, size)
@@ -67,7 +67,9 @@ func TestDCIgnoresOutdatedFencingOfRemoteNodeAfterIsolation(t *testing.T) {
 			c.runFor(2 * time.Second)
 			c.dropMessage = nil
 			c.heal()
-			c.runFor(3 * time.Minute) // The simulation fails the test if r0 starts while it runs on the remote node.
+			// The simulation reports an error if r0 starts on a second node while r0 is still running on the remote
+			// node.
+			c.runFor(3 * time.Minute)
 		})
 	}
 }
@@ -77,9 +79,8 @@ func (c *cluster) fenceFailsOn(n *simNode) {
 	c.dropMessage = func(_, to *simNode, m *wire.Message) bool { return to == n && m.FenceRun != nil }
 }
 
-// announceAsFormerDC makes a node announce a successful fencing that is unknown to all other nodes. This imitates
-// a node that was the DC of another partition, and that receives the answer of a fence device just as the
-// partitions merge.
+// announceAsFormerDC makes a node announce a successful fencing that is unknown to all other nodes. This imitates the
+// former DC of another partition, when a fence device answers that DC just as the partitions merge.
 func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 	c.send(from, &wire.Message{FenceEvent: &wire.FenceEvent{
 		ID: "old", Target: target, Action: "reboot", Device: "fence", Client: "stonith_admin", Origin: from.name,
@@ -89,10 +90,11 @@ func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 
 // This test checks that a connected remote node keeps its resources when the DC of another partition announces an
 // old fencing result for that remote node.
-func TestOldFencingDoesNotApplyToConnectedRemoteNode(t *testing.T) {
+func TestConnectedRemoteNodeIgnoresStaleFencingResult(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.announceAsFormerDC(c.nodes[(c.dc().i+1)%3], "far")
-	c.runFor(time.Minute) // The simulation fails the test if r0 starts while it runs on the remote node.
+	// The simulation reports an error if r0 starts on a second node while r0 is still running on the remote node.
+	c.runFor(time.Minute)
 	if !c.isPlacedOnRemotes() {
 		c.fatalf("r0 runs on %q", c.runningOn("r0"))
 	}
@@ -103,7 +105,7 @@ func TestOldFencingDoesNotApplyToConnectedRemoteNode(t *testing.T) {
 // has no boot ID, so the cluster cannot tell that it is outdated. The member is then isolated
 // before it has stopped its resources. The cluster must not conclude that the member is down,
 // and must fence it.
-func TestNodeDepartureDoesNotConfirmOldFencing(t *testing.T) {
+func TestNodeLossDoesNotConfirmStaleFencingResult(t *testing.T) {
 	for name, config := range map[string]string{"power": fencedConfig(), "storage": withStorageFencing(fencedConfig())} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, config).bootAndSettle()

@@ -111,7 +111,9 @@ func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
 		for baseName, base := range bases {
 			for _, trigger := range []string{"disable", "standby", "failure", "power"} {
 				if k.name == "promoted-stop" && baseName == "primitive" && trigger == "power" {
-					continue // The surviving instances cannot stop, so the lost prerequisite has to start under them.
+					// Skip this combination, in which the order cannot be kept. The dependent instances are not allowed
+					// to stop, so they are still running when the lost prerequisite starts again.
+					continue
 				}
 				t.Run(k.name+"/"+baseName+"/"+trigger, func(t *testing.T) {
 					first := "bases"
@@ -157,7 +159,7 @@ func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
 
 // This test checks that the order "stop vm, then start batch" also applies if vm migrates instead of stopping. The
 // resource batch must not start on node1 until vm has left node1.
-func TestOrderedStartWaitsForOutgoingMigration(t *testing.T) {
+func TestDependentWaitsUntilResourceHasMigratedAway(t *testing.T) {
 	vm := func(migrates bool) string { return plainXML("vm", fmt.Sprint("allow-migrate=", migrates)) }
 	for _, symmetrical := range []string{"false", "true"} {
 		for _, top := range []string{"vm", "vms"} {

@@ -85,14 +85,14 @@ func TestDependentResourceStartsOnlyAfterRemoteNodeReconnects(t *testing.T) {
 	c := withDependentOf(t, "r0")
 	upkeep{"far", "maintenance", "daemon stops"}.run(c)
 	c.nodes[2].lrm.end("r2")
-	if c.runFor(time.Minute); c.runningOn("r2") != "" || c.countLogged("until that node is connected") == 0 {
+	if c.runFor(time.Minute); c.runningOn("r2") != "" || c.countLogged("is not connected; until it is") == 0 {
 		c.fatalf("r2 runs on %q, or no warning says why it is stopped", c.runningOn("r2"))
 	}
 	c.setMeta("far", "maintenance", "false")
 	c.waitFor("recovery of r2", time.Minute, c.allRunning)
 }
 
-func TestDependentResourceStopsWhenHostOfUnmanagedGuestDies(t *testing.T) {
+func TestDependentStopsAfterLossOfUnmanagedGuest(t *testing.T) {
 	c := withDependentOf(t, "r1")
 	stops := c.countLogged("stopped r2")
 	if (upkeep{"inner", "is-managed", "holder dies"}).run(c); c.countLogged("stopped r2") == stops {
@@ -104,7 +104,9 @@ func TestDependentResourceStopsWhenHostOfUnmanagedGuestDies(t *testing.T) {
 func TestUnmanagedRemoteNodeKeepsResourcesIfFencingIsDisabled(t *testing.T) {
 	for _, u := range upkeeps {
 		if u.node == "inner" && u.event == "holder stops" {
-			continue // Without fencing, everything on a cluster node that has left counts as stopped.
+			// Skip this case. Without fencing, the cluster assumes that a guest has stopped when the guest's host
+			// leaves.
+			continue
 		}
 		t.Run(u.String(), func(t *testing.T) {
 			c := withEditedRemotes(t)

@@ -44,7 +44,7 @@ func TestRemoteNodeSurvivesHostCrashWhileConnectionMigrates(t *testing.T) {
 
 // A remote node must not be fenced if its daemon stops cleanly, even while the cluster node that hosts its connection
 // is in maintenance.
-func TestStoppingRemoteDaemonCleanlyCausesNoFencing(t *testing.T) {
+func TestCleanStopOfRemoteDaemonCausesNoFencing(t *testing.T) {
 	withControl(t, "the holder is in maintenance", func(t *testing.T, maintained bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")
@@ -62,16 +62,17 @@ func TestStoppingRemoteDaemonCleanlyCausesNoFencing(t *testing.T) {
 		}
 		if maintained {
 			far.far.cut = false
-			c.modify("nodes", `<node id="`+holder.name[4:]+`"><instance_attributes id="upkeep"><nvpair id="upkeep-1" value="false"/></instance_attributes></node>`)
+			c.modify("nodes",
+				`<node id="`+holder.name[4:]+`"><instance_attributes id="upkeep"><nvpair id="upkeep-1" value="false"/></instance_attributes></node>`)
 			c.waitFor("a new connection", time.Minute, c.isPlacedOnRemotes)
 			c.checkRemoteWasLeftAlone()
 		}
 	})
 }
 
-// withAddressedRemote forms a cluster in which the connection resource of the remote node "far" has a server
-// address. The address is also copied to the parameter "state", so that a change of address restarts the
-// connection. The copy is needed because the simulated agents can reload every parameter except "state".
+// withAddressedRemote forms a cluster in which the connection resource of the remote node "far" has a server address. A
+// change of address must restart the connection, but the simulated agents reload every parameter except "state". The
+// function therefore copies the address to that parameter.
 func withAddressedRemote(t *testing.T) *cluster {
 	t.Helper()
 	return withEditedRemotes(t, `<instance_attributes id="far-p">`, `<instance_attributes id="far-p">`+
@@ -134,7 +135,7 @@ func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
 // still runs resources. The cluster node that hosts the connection crashes, so the resources on the old machine
 // cannot be stopped. An administrator then changes the remote node's address to that of another machine. When
 // another cluster node connects to the new address, it must refuse the new machine.
-func TestNewRemoteMachineIsRefusedWhileOldMachineIsActive(t *testing.T) {
+func TestActiveRemoteNodeCannotBeReplaced(t *testing.T) {
 	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
 		c := withAddressedRemote(t)
 		former := c.remote("far")
@@ -164,7 +165,7 @@ func TestUnmanagedRemoteNodeSurvivesLossOfConnectionHost(t *testing.T) {
 		c.runFor(5 * time.Second)
 		c.crash(c.holderOf(c.remote("far")))
 		c.runFor(time.Minute)
-		c.cleanUp(crmd.CleanupRequest{Resource: "r2", Node: c.dc().name}) // Any event leads to a new plan.
+		c.cleanUp(crmd.CleanupRequest{Resource: "r2", Node: c.dc().name}) // Trigger a scheduler run.
 		c.runFor(time.Minute)
 		c.checkRemoteWasLeftAlone()
 	})

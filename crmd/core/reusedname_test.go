@@ -11,7 +11,7 @@ import (
 // This test checks that reusing a resource name does not stop the service that had the name before. An
 // administrator removes r0 from the cluster but leaves its service running, and later creates a different resource
 // that is also named r0.
-func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
+func TestOldServiceKeepsRunningWhenItsNameIsReused(t *testing.T) {
 	withAndWithout(t, "restart", func(t *testing.T, restart bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
 		n := c.nodes[0]
@@ -33,7 +33,7 @@ func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
 			c.fatalf("the new resource was not probed")
 		}
 		delete(c.failures, "r0 monitor node1") // The old service must not affect later probes.
-		c.check.stop("r0", n.name)             // The old service is not a copy of the new resource.
+		c.check.stop("r0", n.name)             // Keep the checker from counting the old service as the new r0.
 		c.runFor(time.Minute)
 		if c.countLogged("node1 stopped r0") > 0 {
 			c.fatalf("the released service was stopped")

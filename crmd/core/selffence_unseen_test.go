@@ -62,7 +62,7 @@ func TestFencingTargetNeedsSBDDisksDespiteOutdatedCIB(t *testing.T) {
 // the other nodes. The cluster stack of node3 is then started and stopped again. The watchdog
 // must stay armed, because the other nodes still rely on it. The simulation fails the test if
 // r0 runs on two nodes.
-func TestWatchdogStaysArmedIfDisarmingIsRecordedOnlyLocally(t *testing.T) {
+func TestWatchdogIsNotDisarmedByLocalCIBAlone(t *testing.T) {
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }
 	c.pinToNode3()
@@ -108,9 +108,9 @@ func TestIsolatedNodeKeepsSBDWatcherAfterControllerRestart(t *testing.T) {
 // watcher, even with no-quorum-policy=ignore. The reason is that node3 cannot tell the other
 // nodes that a poison pill would not reset it.
 //
-// Node3 is not allowed to fence the other nodes here. So that only the missing watcher blocks
-// the start, an administrator switches those nodes off and confirms that they are down. In the
-// control case, node3 has a watcher and starts the resource.
+// In this test, node3 is not allowed to fence the other nodes, and that alone would block the start. An administrator
+// therefore switches those nodes off and confirms that they are down, which leaves the missing watcher as the only
+// obstacle. In the control case, node3 has a watcher and starts the resource.
 func TestIsolatedNodeStartsNothingWithoutSBDWatcher(t *testing.T) {
 	for _, tc := range []struct{ watcher, host string }{{"", ""}, {"lrmd", "node3"}} {
 		c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")

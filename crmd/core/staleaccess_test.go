@@ -79,7 +79,7 @@ func TestBlockedUnfencingDoesNotStopOtherResources(t *testing.T) {
 // This test checks that r0 is stopped on a returning node before the node is unfenced. The node is fenced from
 // storage while it runs r0, and rejoins before the DC has recorded the fencing in the CIB. The DC's late write
 // must not hide the fact that r0 still runs on the node.
-func TestLateFencingRecordDoesNotHideRunningService(t *testing.T) {
+func TestServiceStopsBeforeUnfencingDespiteLateCIBWrite(t *testing.T) {
 	c := diskCluster(t, 3, "freeze")
 	d := c.dc()
 	n := c.nodes[(d.i+1)%3]
@@ -110,7 +110,10 @@ func TestFencedNodeIsUsableAfterSwitchToPowerFencing(t *testing.T) {
 	c.crash(n.i)
 	c.runFor(20 * time.Second)
 	c.dc().write(0, func(o *simNode) (cib.Version, error) {
-		return o.apply(cib.Request{Op: cib.OpReplace, XPath: "//primitive[@id='fence']", Data: []byte(`<primitive id="fence" class="stonith" type="fence_sim"/>`)})
+		return o.apply(cib.Request{
+			Op: cib.OpReplace, XPath: "//primitive[@id='fence']",
+			Data: []byte(`<primitive id="fence" class="stonith" type="fence_sim"/>`),
+		})
 	})
 	c.runFor(5 * time.Second)
 	c.boot(n.i)

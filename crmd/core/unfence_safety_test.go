@@ -91,7 +91,8 @@ func TestNoSelfUnfencingAfterTwoNodeSplit(t *testing.T) {
 			// simulation imitates that behavior by delaying node2's attempt to fence node1.
 			c.configure("resources", deviceParameter("pcmk_delay_base", "node1:50s"))
 			c.configure("resources", deviceParameter("pcmk_action_limit", "-1"))
-			c.config = string(document.Compact(document.Child(loser.root, "configuration"))) // for the next boot
+			// Make the nodes use this configuration at their next boot.
+			c.config = string(document.Compact(document.Child(loser.root, "configuration")))
 			c.prefer(loser)
 			c.split(map[int]int{1: 1})
 			c.runFor(5 * time.Second)
@@ -109,7 +110,7 @@ func TestNoSelfUnfencingAfterTwoNodeSplit(t *testing.T) {
 
 // This test checks that node1 of a two-node cluster can be unfenced while node2 is absent, provided that node2 was
 // fenced, has shut down or was confirmed to be down.
-func TestLoneNodeOfTwoIsUnfencedIfPeerIsKnownToBeDown(t *testing.T) {
+func TestLoneNodeIsUnfencedIfPeerIsConfirmedDown(t *testing.T) {
 	for name, remove := range map[string]func(*cluster){
 		"peer is lost": func(c *cluster) { c.crash(1) },
 		"peer is lost as the device changes": func(c *cluster) {

@@ -101,7 +101,7 @@ func TestShutdownWarnsThatWatchdogIsNotArmed(t *testing.T) {
 // The cluster has two nodes and is in maintenance mode. Node2, which runs all resources, crashes. An administrator
 // confirms that node2 is down, and starts r0 on node1 by hand. Node1 then loses its network, and node2 boots and
 // gets the device's vote. The simulation fails the test if r0 runs on both nodes.
-func TestWatchdogProtectsManuallyStartedServiceAfterPeerIsFenced(t *testing.T) {
+func TestWatchdogStaysArmedIfFencedPeerCouldReturn(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config              string
 		confirms, refreshes bool
@@ -153,7 +153,9 @@ func TestWatchdogProtectsManuallyStartedServiceAfterPeerIsFenced(t *testing.T) {
 			second.handleEvent(cleanupOf("r0"))
 			c.runFor(10 * time.Second)
 			second.changeOption("maintenance-mode", "false")
-			if c.runFor(time.Minute); !first.up { // Node2 does not trust the watchdog of a node that it has not seen.
+			if c.runFor(time.Minute); !first.up {
+				// Node2 has not seen node1 since booting, so it does not rely on node1's watchdog. Confirm by hand that
+				// node1 is down.
 				second.handleEvent(step.ConfirmFenced{Token: 1 << 43, Node: first.name})
 			}
 			if c.runFor(time.Minute); c.runningOn("r0") != second.name {

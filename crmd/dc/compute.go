@@ -43,7 +43,7 @@ func (t *transitions) maybeRunScheduler() {
 	}
 	if t.deferred > 0 && t.deferred <= t.Now.Mono {
 		t.deferred = 0
-		t.schedule("the backoff of a repeated failure has ended")
+		t.schedule("the retry delay after a repeated failure has ended")
 	}
 	t.scheduleAfterFencing()
 	if !t.pending {
@@ -106,7 +106,7 @@ func (t *transitions) blockedBy() string {
 	case t.writer.isWriting() || t.writer.isCIBBehind():
 		return "the CIB does not show the DC's writes yet"
 	case t.writer.hasRefusals():
-		return "the CIB has refused a write of the DC"
+		return "the CIB has refused an update from the DC"
 	case !t.joins.joinsSettled() || (t.State != fsa.PolicyEngine && t.State != fsa.TransitionEngine && t.State != fsa.Idle):
 		return "members are joining"
 	case graceLeft(t.Cluster) > 0:
@@ -231,9 +231,9 @@ func runsServices(state *etree.Element) bool {
 // requires self-fencing, the result is a copy in which no-quorum-panic is set. A partition that is still starting
 // and has never had quorum does not count as having lost quorum.
 //
-// In the copy, idle nodes that joined after the loss of quorum are marked as exempt from self-fencing. Without the
-// exemption, a DC that cannot fence itself would reboot each node that returns, and the cluster would never regain
-// quorum.
+// Idle nodes that joined after the loss of quorum are marked in the copy as exempt from self-fencing. The exemption
+// matters if the DC cannot fence itself. That DC would otherwise reboot each node that returned, and the cluster would
+// never regain quorum.
 func (t *transitions) withLostQuorum(root *etree.Element) *etree.Element {
 	if t.Quorum.Quorate || !t.WasQuorate || !slices.Contains([]string{"fence", "suicide"}, t.Options.Text("no-quorum-policy")) {
 		return root

@@ -31,7 +31,8 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.states.syncNodeStates()
 	d.states.restoreRemoteStates()
 	d.joins.rejoinAll()
-	d.joins.recoverErasedHistories(diffs) // This covers the members that have not been admitted yet.
+	// rejoinAll handles the admitted members. This call handles the members that are still joining.
+	d.joins.recoverErasedHistories(diffs)
 }
 
 // CIBChanged handles one change of the CIB.
@@ -81,7 +82,7 @@ func (d *Controller) ControllerLost(n *peer.Node) {
 // CrashLoopChanged is called when a node's controller begins or ceases to crash repeatedly. It is also called when
 // the evacuation of the node's resources begins or ends.
 func (d *Controller) CrashLoopChanged(n *peer.Node) {
-	d.transitions.invalidate("the crash loop of the controller on " + n.Name + " began or ended")
+	d.transitions.invalidate("the controller on " + n.Name + " has started or stopped crashing repeatedly")
 	d.joins.offerNewcomers()
 	d.states.syncNodeStates()
 }
@@ -90,8 +91,8 @@ func (d *Controller) CrashLoopChanged(n *peer.Node) {
 func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messaging.Reason) {
 	d.joins.forgetMember(m)
 	if d.Record(n).Is(nodes.CrashLooping) {
-		// The current transition does not depend on a node whose controller keeps crashing. Do not abort it for yet
-		// another crash, because that would interrupt the recovery on other nodes.
+		// The current transition does not depend on a node whose controller keeps crashing. Do not abort the transition
+		// each time that controller crashes, because aborting would interrupt the recovery on other nodes.
 		d.transitions.failActionsOn(n)
 		d.fencer.onRunnerLost(n)
 	} else {

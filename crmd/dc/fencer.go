@@ -35,7 +35,9 @@ type fencer struct {
 	retries       []time.Duration   // the times at which the backoffs of failed fencings end
 	overtaken     overtakenFencings
 	held          []heldRequest
-	migrationLog  map[string]time.Duration // for each target, the end of the migration that was last logged as delaying its fencing
+	// migrationLog avoids repeated log messages about a migration that delays a fencing. For each fencing target, it
+	// holds the end time of the last migration that was logged.
+	migrationLog map[string]time.Duration
 }
 
 // fenceJoins lists the methods of [joins] that a [fencer] calls.
@@ -96,7 +98,8 @@ func (f *fencer) isMigrating(target string) bool {
 	resource, left := f.RunningMigration(uuid)
 	if end := f.Now.Mono + left; resource != "" && f.migrationLog[target] != end {
 		f.migrationLog[target] = end
-		f.Log(step.Warn, "delaying storage fencing until a live migration has ended, because the node could still complete it afterward",
+		f.Log(step.Warn, "delaying storage fencing until a live migration has ended, "+
+			"because the node could complete the migration even after it is cut off from storage",
 			"target", target, "resource", resource, "at_most", left.Round(time.Second))
 	}
 	return resource != ""

@@ -81,7 +81,7 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {
-		t.schedule("new actions were waiting for running actions, which have now ended")
+		t.schedule("postponed actions can start now that earlier actions have ended")
 	}
 	if !r.lost {
 		t.Emit(step.Confirm{Confirm: transition.Confirm{ActionID: id, Failed: failed, CanFail: canFail, Quiet: quiet}})
@@ -91,9 +91,9 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 // confirmByKey confirms the action with the given transition key. The action's ID may have
 // changed since it was fired.
 //
-// A transition can end while some of its actions are still running. If the scheduler is already computing the next
-// plan when such an action finishes, the method records the result in the ended transition. Otherwise the next
-// transition would treat the action as still running.
+// A transition can end while some of its actions are still running. Such an action might finish while the scheduler is
+// computing the next plan. The method then records the result in the transition that has ended, so that the next
+// transition does not treat the action as still running.
 func (t *transitions) confirmByKey(key graph.Key, err error) {
 	if r, id := t.findAction(key); r != nil {
 		t.confirm(id, err != nil, false, err != nil)

@@ -57,7 +57,8 @@ func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 	case id == "":
 		return ""
 	case wasCutOff || unseen == "":
-		return id + " is still active on " + name + " and must not regain the disks; stop the resource there, or reboot the node"
+		return id + " is still active on " + name + " and must not regain access to the disks; " +
+			"stop the resource on that node, or reboot the node"
 	default:
 		return unseen + " has not joined and might have taken over " + id + "; if that node is off, " +
 			"run stonith_admin --confirm " + unseen
@@ -67,9 +68,9 @@ func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 // unseenNode returns the name of a node that is subject to startup fencing, or "" if there is
 // none.
 //
-// No node may be unfenced while such an unseen node exists. The node to be unfenced might have
-// been fenced from storage before a cold start, which erases the record of that fencing. It
-// might then still run resources that the unseen node has taken over.
+// While such an unseen node exists, the cluster must not unfence any other node. The node to be unfenced might have
+// been fenced from storage before a cold start, which erases the record of that fencing. The unseen node might have
+// taken over that node's resources, while the old copies are still running.
 func (f *fencer) unseenNode() string {
 	listed := document.Section(f.Root, "nodes")
 	for _, n := range f.Peers.All() {

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// whyUnneeded returns a reason to cancel the run of a fence device, or "" if the device still
-// has to run. There are two possible reasons: the cause of the fencing has ended, or this
-// partition has lost the right to fence the target.
+// whyUnneeded returns a reason to cancel an order to run a fence device. It returns "" if the device still has to run.
+// There are two possible reasons: the cause of the fencing has ended, or this partition has lost the right to fence the
+// target.
 func (l *Node) whyUnneeded(run *wire.FenceRun) string {
 	return cmp.Or(l.whyCauseEnded(run), l.whyOutOfReach(run))
 }
@@ -56,10 +56,10 @@ func (l *Node) whyTargetEscaped(d delayedRun) string {
 // to vote in the DC election.
 const voteWait = time.Second
 
-// mayHaveReturned reports whether a fencing order might be obsolete because its target is rejoining. That is the
-// case if the target's controller is back but has not voted in the DC election yet. Only the vote shows whether
-// the target has rebooted. This situation can arise after this node was paused, when the order and the news of the
-// target's return arrive together.
+// mayHaveReturned reports whether a fencing order might be obsolete because its target is rejoining. That is the case
+// if the target's controller is back but has not voted in the DC election yet. Only the vote shows whether the target
+// has rebooted. This situation can arise after this node was paused, because the node then receives the order and
+// learns of the target's return at the same time.
 func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
 	n := l.Peers.ByName(run.Target)
 	return run.Action != "on" && n != nil && l.Record(n).Is(nodes.Member) && !l.Record(n).Working()

@@ -22,8 +22,8 @@ const (
 	timerKeys = "disk keys"
 	// keysPause is the time between two attempts to bring the CIB up to date with this node's keys.
 	keysPause = 2 * time.Second
-	// noDigest is the value with which this node overwrites the digests of its last unfencing. The value matches
-	// no real digest, so the scheduler unfences the node again.
+	// noDigest is a placeholder that this node writes over the parameter digests of its last unfencing. The value
+	// matches no real digest, so the scheduler unfences the node again.
 	noDigest = "none"
 )
 
@@ -110,9 +110,9 @@ func (l *Node) configuredKeys() []diskkeys.Use {
 	return l.keys.configured
 }
 
-// syncKeys writes this node's registered reservation keys to the CIB again if the CIB has lost them. If the keys
-// do not match the configuration of the fence devices, syncKeys requests an unfencing of this node. It makes the
-// request only once, because each unfencing restarts resources.
+// syncKeys repairs the CIB's record of this node's registered reservation keys if that record is missing or wrong. If
+// the keys do not match the configuration of the fence devices, syncKeys requests an unfencing of this node. It makes
+// the request only once, because each unfencing restarts resources.
 func (l *Node) syncKeys() {
 	if !l.Joined() || l.Root == nil || l.leaving || l.fenced || len(l.registeredKeys()) == 0 {
 		return
@@ -142,8 +142,8 @@ func (l *Node) requestUnfencing() {
 	if n == nil || slices.ContainsFunc(c.UnfencingDevices(), hasChanged) {
 		return
 	}
-	l.Log(step.Warn, "this node has to be unfenced again, because no fence device would revoke the reservation key that "+
-		"the node has registered", "keys", l.keys.registered.String())
+	l.Log(step.Warn, "this node has to be unfenced again, because its registered reservation key differs from the "+
+		"key that the fence devices would revoke", "keys", l.keys.registered.String())
 	for _, name := range []string{"#digests-secure", "#digests-all"} {
 		l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: l.name, Name: name, Value: noDigest}})
 	}

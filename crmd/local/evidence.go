@@ -157,8 +157,8 @@ func (l *Node) evidence(m method, uuid string) string {
 //     that time.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
-		// A node that was removed from the nodelist may still compute its quorum from the old nodelist, and so may
-		// keep feeding its watchdog.
+		// A node that was removed from the nodelist may still be using the old nodelist. That node may believe that it
+		// has quorum, and keep feeding its watchdog.
 		return notInNodelist(n.Name)
 	}
 	reported := l.reportedRecord(m, n.UUID())
@@ -170,7 +170,7 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 		n.ID != l.Cfg.Self && (l.hasLeftResourcesBehind(n) || l.unmanaged.unseen[n.UUID()])
 	switch {
 	case denied && m == byWatchdog:
-		return fmt.Errorf("%s has no watchdog that is armed, as far as the cluster knows: start the cluster on that node, "+
+		return fmt.Errorf("%s does not appear to have an armed watchdog: start the cluster on that node, "+
 			"or confirm that it is down with stonith_admin --confirm", n.Name)
 	case denied:
 		return fmt.Errorf("%s does not watch the SBD disks. If the node is online, check SBD_DEVICE and the slot name there, "+
@@ -186,10 +186,9 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 		"or confirm that it is down with stonith_admin --confirm", n.Name)
 }
 
-// checkClientTarget returns an error if a client has asked to fence a node that has stopped its cluster stack.
-// Such a node does not reset itself, although its self-fencing records are still set. The records promise a reset
-// only while the node runs resources. The client, however, might need a real reset, for example to end a program
-// that runs outside the cluster.
+// checkClientTarget returns an error if a client has asked to fence a node that has stopped its cluster stack. Such a
+// node does not reset itself. Its self-fencing records are still set, but they promise a reset only while the node runs
+// resources. The client, however, might need a real reset, for example to end a program that runs outside the cluster.
 func (l *Node) checkClientTarget(n *peer.Node) error {
 	isStopped := !n.Ring && l.Record(n).Is(nodes.Stopped, nodes.Detached) && !l.wasFenced(n)
 	if !isStopped || !l.Fences.ClientAsks(n.Name, func(string) bool { return true }) {
@@ -200,8 +199,8 @@ func (l *Node) checkClientTarget(n *peer.Node) error {
 }
 
 // isWaitingToArm reports whether a node runs no resources and has not tried to arm its watchdog yet. This happens if
-// the node has never had quorum, or joined while the configuration was empty. The node's self-fencing record is still
-// valid, because the record promises only that the watchdog is armed whenever the node runs resources.
+// the node has never had quorum, or joined while the configuration was empty. The node's self-fencing record is valid
+// even so, because the record promises an armed watchdog only while the node runs resources.
 func (l *Node) isWaitingToArm(uuid string) bool {
 	return document.Get(l.NodeState(uuid), fencing.WatchdogNote) == "" && !l.Runs(uuid) && !l.IsMigrationTarget(uuid)
 }
@@ -245,9 +244,9 @@ func (l *Node) timeoutOf(uuid string) time.Duration {
 	return max(fencing.WatchdogWait(l.Options)/2, fencing.Armed(l.NodeState(uuid)))
 }
 
-// waitWith returns how long a node must wait until it can assume that the target's watchdog has reset the target.
-// The argument ownLease is the length of the waiting node's watchdog lease. While the ring timeouts are being
-// changed, the target's lease can have a different length. The method uses the longer of the two leases.
+// waitWith returns how long a node must wait for the target's watchdog to reset the target. The argument ownLease is
+// the length of the waiting node's watchdog lease. While the ring timeouts are being changed, the target's lease can
+// have a different length. The method uses the longer of the two leases.
 func (l *Node) waitWith(target string, ownLease time.Duration) time.Duration {
 	recorded, _ := time.ParseDuration(l.storedRecord(byWatchdog, target)) // a value that is not a duration counts as 0
 	return max(recorded, resetTime(l.timeoutOf(target), max(ownLease, fencing.Lease(l.NodeState(target)))))

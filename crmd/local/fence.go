@@ -65,12 +65,11 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	l.runDelayed()
 }
 
-// FenceTargetRejected handles a fence device's answer that it does not control the target. If
-// the device run is still waiting out its delay, the run fails at once.
+// FenceTargetRejected handles a fence device's answer that it does not control the target. If the fencing order is
+// still waiting for its delay to expire, the order fails at once.
 //
-// A delay is meant to give an advantage only to the nodes that the device controls. If a
-// fencing of any other node also waited out that delay, both halves of a split cluster would
-// wait equally long, and neither would have the advantage.
+// A device's delay is meant to let the nodes that the device controls win a fence race. If the delay also applied to
+// other targets, both halves of a split cluster would wait equally long, and neither half would have an advantage.
 func (l *Node) FenceTargetRejected(ev step.FenceTargetRejected) {
 	if at := slices.IndexFunc(l.delayed, func(d delayedRun) bool { return d.action.Run.ID == ev.ID }); at >= 0 {
 		l.delayed = slices.Delete(l.delayed, at, at+1)
@@ -90,9 +89,8 @@ func (l *Node) OnFenceRecall(from messaging.MemberID, r *wire.FenceRecall) {
 // node later reports that ID together with the agent's result, as proof that the target is
 // fenced; see [fencing.RunReport].
 //
-// The method returns "" unless this node has joined a partition with quorum. If this node is
-// outside such a partition, other nodes could start resources on the target without fencing
-// this node first, so the agent's result would prove nothing.
+// The method returns "" unless this node has joined a partition with quorum. Otherwise the agent's result proves
+// nothing, because other nodes can start resources on the target without fencing this node first.
 func (l *Node) bootToReport(target string) string {
 	n := l.Peers.ByName(target)
 	if n == nil || !l.HasCurrentQuorum() || l.joined == 0 {
@@ -113,14 +111,14 @@ type delayedRun struct {
 	hasExpired bool                 // a pause of this controller has used up the order's timeout
 	boot       string               // the target's boot ID when the order arrived
 	witnesses  []messaging.MemberID // the controllers that have yet to acknowledge an unfencing
-	// mayUndoFencing is set for an "on" action that could undo a concurrent fencing of the
-	// same node, and so leave that node running and unfenced.
+	// mayUndoFencing is set for an "on" action that could undo a concurrent fencing of the same node. That node would
+	// then keep running as if it had not been fenced.
 	mayUndoFencing bool
 }
 
 const (
-	// maxLateness is the longest time by which a controller can overshoot the end of a fencing delay in normal
-	// operation. If the controller is later than that, it assumes that it was paused.
+	// maxLateness is how late a controller may notice the end of a fencing delay in normal operation. A controller that
+	// notices it any later assumes that it was paused.
 	maxLateness = 500 * time.Millisecond
 	// catchUpTime is how long a controller that was paused reads its queued events before it starts a fence agent.
 	catchUpTime = 2 * time.Second
@@ -154,7 +152,7 @@ func (l *Node) runDelayed() {
 		run := &d.action.Run
 		why := cmp.Or(l.whyObsolete(run, d.action.Device), l.whyTargetEscaped(d))
 		if why == "" && d.hasExpired {
-			why = "the controller of " + l.name + " was paused until the fencing request had timed out"
+			why = "the fencing request timed out while the controller of " + l.name + " was paused"
 		}
 		if why == "" && d.mayUndoFencing {
 			why = l.whyNotUnfence(d)
@@ -180,8 +178,8 @@ func (l *Node) runDelayed() {
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due+run.Timeout)
 		default:
 			if d.mayUndoFencing {
-				// Subtract the time spent waiting for acknowledgments, because the other nodes might count the
-				// timeout from the moment when they acknowledged the order.
+				// Subtract the time spent waiting for acknowledgments from the timeout. The other nodes might have
+				// started their timers when they acknowledged the order.
 				run.Timeout -= l.Now.Mono - d.due
 			} else if run.Action != "on" {
 				l.running[run.ID] = d
@@ -232,7 +230,7 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 		// This node and the DC have different parameters for the device. With outdated parameters, the device
 		// could switch off the wrong machine and report success. The CIB versions cannot show which side is
 		// outdated, because writes in a partition without quorum also raise the version.
-		return l.name + " or the DC has an outdated configuration of device " + device.ID + "; check cibd on both nodes"
+		return l.name + " and the DC have different configurations of device " + device.ID + "; check cibd on both nodes"
 	case run.Action == "on" && !l.MayUnfence() && l.unfencingNeedsQuorum(run, device):
 		return "another partition might have fenced " + run.Target + "; restore quorum, " +
 			"start the absent nodes or confirm that they are down, and then try again"
@@ -240,10 +238,9 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	return cmp.Or(l.whyUnneeded(run), l.Fences.WhyRecalled(run.ID))
 }
 
-// unfencingNeedsQuorum reports whether an "on" action needs quorum. Quorum gives this node the
-// certainty that no other partition has fenced the target or is fencing it. Two kinds of
-// client request need no quorum: switching on the only outlet of a node, and restoring the
-// access of a node that runs no resources.
+// unfencingNeedsQuorum reports whether an "on" action needs quorum. Only with quorum can this node be sure that no
+// other partition has fenced the target or is fencing it. Two kinds of client request need no quorum: switching on the
+// only outlet of a node, and restoring the access of a node that runs no resources.
 func (l *Node) unfencingNeedsQuorum(run *wire.FenceRun, device fencing.Device) bool {
 	return l.Fences.NeedsQuorum(run.Op, device) || l.restoresSharedOutlet(run) ||
 		l.Fences.Reconnects(run.Op, device) && l.mayRunResources(run.Target)
@@ -274,9 +271,9 @@ func (l *Node) mayRunResources(name string) bool {
 	})
 }
 
-// whyMissedChange returns a reason to distrust a fencing order, or "". An order is distrusted if the fence devices
-// or levels changed after the DC sent the order, and this node has not received the change. Without the change
-// itself, this node cannot tell whether the device in the order is affected.
+// whyMissedChange returns a reason to distrust a fencing order, or "". There is such a reason if the fence devices or
+// levels changed after the DC sent the order, and this node knows of the change but has not received it. This node then
+// cannot tell whether the change affects the device in the order.
 func (l *Node) whyMissedChange(run *wire.FenceRun) string {
 	isFencing := run.ID != "" && run.Action != "on"
 	if !isFencing || !l.FenceConfig.ChangedAfter(cib.Version{AdminEpoch: run.AdminEpoch, Epoch: run.Epoch}) {
@@ -301,9 +298,8 @@ const maxDeferredRuns = 256
 // It reports whether the order must wait. If the newer CIB never arrives, the order times out
 // on the DC.
 //
-// The "on" action that completes a reboot is not queued, because that would delay recovery.
-// Instead it is treated like an "off" action: the node refuses the order if the digest in the
-// order shows that the device has changed.
+// The "on" action that completes a reboot is not queued, because that would delay recovery. That action is checked in
+// the same way as an "off" action: the node refuses the order if the order's digest shows that the device has changed.
 func (l *Node) deferUntilConfigured(from messaging.MemberID, f *wire.FenceRun) bool {
 	if f.Action != "on" || f.To != l.Cfg.Self || l.hasConfigurationOf(f) || f.Digest != "" && l.Fences.IsReboot(f.Op) {
 		return false
@@ -341,8 +337,9 @@ func (l *Node) FenceRan(id, op string, err error) {
 	}
 	isEdited := func(d fencing.Device) bool { return d.ID == a.Device.ID && d.Digest() != a.Device.Digest() }
 	if err == nil && l.Root != nil && slices.ContainsFunc(l.Devices(l.Cfg.Name), isEdited) {
-		// The device was reconfigured while its agent ran, possibly to correct a wrong outlet number. Report a
-		// failure, because a later DC would not know which parameters the agent used.
+		// The device was reconfigured while its agent ran, possibly to correct a wrong outlet number. The agent might
+		// therefore have switched off the wrong machine. Report a failure, because a later DC cannot tell which
+		// parameters the agent used.
 		err = errors.New("device " + a.Device.ID + " was changed while its agent ran")
 	}
 	if why := l.whyMissedChange(&a.Run); err == nil && why != "" {
@@ -389,11 +386,10 @@ const straysWhy = "the cluster stack was restarted while resources kept running,
 // OnListedAsCutOff handles a peer's report that this node was cut off from its disks. It
 // normally calls [Node.OnCutOff], which may reset the machine.
 //
-// The report is ignored if it only repeats what this node told the cluster, namely that a
-// fence device answered "off" to this node's status query. That answer does not prove that the
-// node was fenced, because an administrator might have cleared the disk reservations. Instead
-// of a reset, the DC then probes the node's resources, and does not unfence the node while
-// they are active.
+// There is one exception. If this node has itself told the cluster that a fence device answered "off" to its status
+// query, the peer is only repeating that answer, and the report is ignored. That answer does not prove that the node
+// was fenced, because an administrator might have cleared the disk reservations. Instead of a reset, the DC then probes
+// the node's resources, and does not unfence the node while they are active.
 func (l *Node) OnListedAsCutOff() {
 	if !l.access.isNews {
 		l.OnCutOff()
@@ -401,18 +397,17 @@ func (l *Node) OnListedAsCutOff() {
 }
 
 // OnCutOff is called when this node learns that a fence device revoked its disk access while it was out of the cluster.
-// It resets the machine if resources from before the fencing are still running. The cluster unfences a node before it
-// probes the node's resources, so those resources could otherwise write to the disks again.
+// It resets the machine if resources from before the fencing are still running. Without the reset, those resources
+// could write to the disks again, because the cluster unfences a node before it probes the node's resources.
 func (l *Node) OnCutOff() {
 	if l.hasStrays() && l.usesUnfencing() {
 		l.resetAfterFencing(straysWhy)
 	}
 }
 
-// usesUnfencing reports whether the configuration enables unfencing. If unfencing is disabled,
-// the caller must ignore any record that this node was fenced from its storage. Nothing but an
-// unfencing clears such a record, so the node would otherwise count as cut off forever, even
-// after a reboot.
+// usesUnfencing reports whether the configuration enables unfencing. If unfencing is disabled, the caller must ignore
+// any record that this node was fenced from its storage. Only an unfencing clears such a record. If the caller honored
+// the record, the node would count as cut off forever, even after a reboot.
 func (l *Node) usesUnfencing() bool {
 	if slices.ContainsFunc(l.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {
 		return true

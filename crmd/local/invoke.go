@@ -39,7 +39,8 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 	case (isActivating(a.Operation) || a.Operation == "migrate_to") && l.isFrozen():
 		l.ack(m.Key, "with fencing enabled, a node without quorum does not start, promote or migrate resources", cib.Version{})
 	case l.runsUnseenOp(a.Primitive.ID):
-		l.ack(m.Key, "the remote node is still running an operation that began before this connection", cib.Version{})
+		l.ack(m.Key, "the remote node is still running an operation that began before the current connection was "+
+			"established", cib.Version{})
 	default:
 		op := history.Operation(a, m.Key)
 		if l.precedesProbe(op) {
@@ -70,11 +71,10 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 	}
 }
 
-// runsUnseenOp reports whether a remote node is still running an operation on the given
-// resource that began before this node connected. If so, the caller must not submit another
-// action for the resource, because the DC might have planned that action without knowing of
-// the running operation. Submitting the action would cause two problems: it would time out in
-// the executor's queue, and its pending record would hide the running operation from the
+// runsUnseenOp reports whether an operation of the given resource is still running on a remote node, and began before
+// this node connected to the remote node. If so, the caller must not submit another action for the resource, because
+// the DC might have planned that action without knowing of the running operation. Submitting the action would cause two
+// problems: it would time out in the executor's queue, and its pending record would hide the running operation from the
 // scheduler.
 func (l *machine) runsUnseenOp(rsc string) bool {
 	return l.on != 0 && l.lastRequested[rsc] == "" && len(l.runningOps(rsc)) > 0
@@ -142,7 +142,7 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 	l.answers[t] = func(err error, _ int) {
 		if err == nil && l.leaving {
 			err = errors.New(l.name + " is leaving the cluster, " +
-				"so it could not probe the resource again after erasing the resource's history")
+				"so it cannot reprobe the resource after clearing its history")
 		}
 		if err != nil {
 			then(cib.Version{}, err)
@@ -175,7 +175,7 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 
 // invokeOp runs an operation of a resource agent.
 func (l *machine) invokeOp(op lrmd.Op) {
-	if op.Interval == 0 && op.Action != "notify" { // A notification changes nothing, so it supersedes nothing.
+	if op.Interval == 0 && op.Action != "notify" { // A notification supersedes no earlier operation.
 		l.lastRequested[op.Resource] = op.UserData
 	}
 	op = l.addressInstance(op)
@@ -192,9 +192,9 @@ func (l *machine) migratesToRemote(op lrmd.Op) bool {
 	return op.Action == "migrate_to" && l.Remote(op.Params["CRM_meta_migrate_target"]) != ""
 }
 
-// checkRecordIsShared returns an error if another partition might take over the resources without seeing this
-// node's latest CIB writes. That can happen in two cases: this partition lacks quorum, or a lost node might still
-// be active and has not been fenced yet.
+// checkRecordIsShared returns an error if another partition might miss this node's latest CIB writes and take over the
+// resources. That can happen in two cases: this partition lacks quorum, or a lost node might still be active and has
+// not been fenced yet.
 func (l *machine) checkRecordIsShared() error {
 	if !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") != "ignore" {
 		return errors.New("cannot activate resources on a remote node, because this partition has no quorum")
@@ -205,11 +205,10 @@ func (l *machine) checkRecordIsShared() error {
 	return nil
 }
 
-// recordThenExecute runs an operation on a remote node only after the CIB has its pending record.
-// Otherwise this node could die after sending a start but before recording it. Fencing
-// this node does not stop the remote node, so the resource would keep running there while
-// the cluster started it on a second node. The same would happen if the record reached only
-// a partition that is about to be fenced.
+// recordThenExecute runs an operation on a remote node only after the CIB has its pending record. Without that order,
+// this node might die between sending a start and recording it. Fencing this node does not stop the remote node, so the
+// resource would keep running there, and the cluster would start a second copy elsewhere. The same risk exists if the
+// record reaches only a partition that is about to be fenced.
 func (l *machine) recordThenExecute(op lrmd.Op) {
 	l.prepare(op)
 	run := l.prepareExecute(op)
@@ -237,9 +236,8 @@ func (l *machine) recordThenExecute(op lrmd.Op) {
 // learn of running operations, so record-pending=false is ignored for everything except
 // monitors.
 //
-// The setting is also ignored for a monitor with a start delay. Transitions do not wait for
-// the result of such a monitor, so without the record each new transition would request the
-// monitor again.
+// Even a monitor is always recorded if it has a start delay. Transitions do not wait for the result of such a monitor,
+// so without the record each new transition would request the monitor again.
 func (l *machine) recordPending(op lrmd.Op) {
 	l.prepare(op)
 	record, said := value.Bool(op.Params["CRM_meta_record_pending"])

@@ -63,11 +63,10 @@ func (l *Node) usableLease() step.Lease {
 	return step.Lease{From: e.from, Until: min(e.until, e.from+min(leaseLength(l.Timeouts), e.limit))}
 }
 
-// inheritLease returns a lease that continues the lease of the previous controller process on
-// this node. A new lease requires echoes, and none return while the ring is forming. Without
-// the old lease, a controller that restarts at such a time could not feed the watchdog.
-// Continuing the old lease is safe, because the other nodes wait for that lease to expire
-// anyway.
+// inheritLease returns a lease that continues the lease of the previous controller process on this node. A controller
+// that restarts while the ring is forming needs the old lease to feed the watchdog. It cannot get a new lease, because
+// a new lease requires messages to travel around the ring. Continuing the old lease is safe, because the other nodes
+// wait for that lease to expire anyway.
 func inheritLease(old step.Lease) lease {
 	return lease{from: old.From, until: old.Until, limit: old.Until - old.From}
 }
@@ -138,11 +137,10 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	return l.hasValidLease() && !wasHeard
 }
 
-// noteDeliveredOrders is called when an echo returns. For each poison pill that this node has
-// sent, it determines whether the target must have received the fencing order through the
-// ring. As with the lease, that takes two echoes that were both requested after the order. The
-// argument is the time at which the previous echo was requested. The result is true if some
-// pill needs another echo.
+// noteDeliveredOrders is called when an echo returns. It checks each poison pill that this node has sent, and marks the
+// pill if its target has certainly received the fencing order through the ring. As with the lease, the proof consists
+// of two echoes. Both must have been requested after the order was sent. The argument is the time at which the previous
+// echo was requested. The result is true if some pill needs another echo.
 func (l *Node) noteDeliveredOrders(previousEcho time.Duration) (needsEcho bool) {
 	for i := range l.mailbox.pills {
 		if p := &l.mailbox.pills[i]; !p.sawOrder && p.ring == l.Quorum.Ring && l.Ring.Seq <= p.ring.Seq {

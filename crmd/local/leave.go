@@ -57,9 +57,9 @@ func (l *Node) leaveWith(why string, err error) {
 	l.continueDeparture()
 }
 
-// recordUnprobed records a failure for each resource whose history was erased although the resource might still be
-// active. This node cannot probe those resources after it has left. If no failure were recorded, the other nodes
-// would start a second copy of the resource.
+// recordUnprobed records a failure for each resource that might still be active but has not been probed since its
+// history was erased. This node cannot probe those resources after it has left. If no failure were recorded, the other
+// nodes would start a second copy of the resource.
 func (l *Node) recordUnprobed() {
 	agents := map[string]lrmd.Agent{}
 	for _, id := range l.strays {
@@ -110,16 +110,17 @@ func (l *Node) continueDeparture() {
 		return
 	}
 	if l.awaitsPeerRetraction() && l.mayHaveUnmanaged() {
-		l.Log(step.Error, "leaving although the CIB records that the remaining nodes have armed watchdogs, "+
-			"and those records could not be retracted; this node might later count those nodes as fenced while "+
-			"they run unmanaged resources",
+		l.Log(step.Error, "leaving the cluster without clearing the CIB records that show the other nodes' "+
+			"watchdogs as armed; this node might later treat those nodes as fenced while they still run unmanaged "+
+			"resources",
 			"remedy", "start the cluster stack on all nodes before the resources are managed again")
 	}
 	needsSBD = (needsSBD || l.mayMissArrivalWithSBD()) && !l.hasOutlastedPeers()
 	switch w := &l.watchdog; {
 	case needsSBD || needsWatchdog && (w.countsDown() || w.triedFeed):
-		l.Log(step.Error, "the watchdog stays armed and will reset this machine: resources might still be active here, "+
-			"and a partition that could fence this node might not know that the node is leaving")
+		l.Log(step.Error, "the watchdog stays armed and will reset this machine: resources might still be active "+
+			"here, and other nodes might not know that this node is leaving and might still rely on its watchdog "+
+			"for fencing")
 	case needsWatchdog:
 		l.Log(step.Error, "resources might still be active, and this node has not armed its watchdog; "+
 			"the other nodes might count this node as fenced and start the same resources")
@@ -141,8 +142,8 @@ func (l *Node) continueDeparture() {
 }
 
 // mayMissArrivalWithSBD reports whether this node must keep watching the SBD disks after it leaves, because of a
-// possible live migration. A resource could migrate here unnoticed, and another partition that has not seen this node
-// leave would rely on a poison pill to stop that resource.
+// possible live migration. A resource could migrate here unnoticed. If another partition misses this node's exit, that
+// partition relies on a poison pill to stop the resource.
 //
 // The result is false if this controller has never held a watchdog lease. Such a controller has never been in a
 // ring with quorum, so the DC cannot have planned a migration to this node.
@@ -155,10 +156,9 @@ func (l *Node) mayExitUnseen() bool {
 	return !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
 }
 
-// hasOutlastedPeers reports whether the cluster is being stopped cleanly, one node at a time,
-// and this node is among the last to stop. Such a node might be unable to retract its
-// self-fencing records. It might have lost quorum, or the CIB might refuse changes because the
-// stopped nodes still vote in the ring but run no CIB replicas.
+// hasOutlastedPeers reports whether the cluster is being stopped cleanly, one node at a time, and this node is among
+// the last to stop. Such a node might be unable to retract its self-fencing records. The node might have lost quorum.
+// Or the CIB might refuse changes, because the stopped nodes still vote in the ring but run no CIB replicas.
 //
 // The result is false if any node was lost rather than stopped cleanly. To detect nodes that
 // were lost before this controller started, the method also checks the node states in the CIB.

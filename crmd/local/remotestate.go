@@ -51,8 +51,9 @@ func (l *Node) writeRemoteState(r *remote) {
 		for _, res := range held {
 			l.record(res)
 		}
-		// Clear node_fenced last. The scheduler sees the connection's earlier failure until the new start has been
-		// recorded. If node_fenced were cleared before that, the scheduler would fence the remote node again.
+		// Clear node_fenced last. Until the connection's new start has been recorded, the scheduler still sees the
+		// connection's earlier failure. During that time, only node_fenced keeps the scheduler from fencing the remote
+		// node again.
 		if !r.leaving {
 			r.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
 		}
@@ -157,9 +158,10 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 		l.failBundleContainer(r)
 	}
 	r.ownWrite(statusUpdate(state), nil)
-	// Keep the transient attributes after a clean disconnect if resources still run and depend on them, as during a
-	// guest's live migration. The attributes are erased later if the node is fenced or turns out to have rebooted.
-	// For a node that is shutting down, see [Node.eraseAttrsOfDrained].
+	// After a clean disconnect, keep the remote node's transient attributes if resources are still running there. Those
+	// resources depend on the attributes, for example during a guest's live migration. The attributes are erased later
+	// if the node is fenced or turns out to have rebooted. For a node that is shutting down, see
+	// [Node.eraseAttrsOfDrained].
 	if !drained && (idle || !clean) {
 		r.ownWrite(l.attributeErasure(r.name), nil)
 	}
@@ -223,11 +225,10 @@ func (l *Node) noteFailedConnect(name string) {
 	}
 }
 
-// failBundleContainer records a failure of a bundle's container when the remote daemon in the container shuts
-// down. The container exits together with the daemon, but the container's monitor might take a minute to notice
-// the exit. If the failure were not recorded at once, one node after another would fail to connect during that
-// minute, and each would be banned from running the connection. In the end, no node would be allowed to connect to
-// the recovered container.
+// failBundleContainer records a failure of a bundle's container when the remote daemon in the container shuts down. The
+// container exits together with the daemon, but the container's monitor might take a minute to notice the exit. Without
+// an immediate failure record, one cluster node after another would try to connect during that minute. Each failed
+// attempt bans a node from running the connection, so in the end no node could connect to the recovered container.
 func (l *Node) failBundleContainer(r *remote) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {

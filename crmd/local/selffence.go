@@ -117,8 +117,8 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 // takes the same values as a self-fencing record, except that a duration stands for the
 // watchdog's timeout.
 //
-// A node that leaves with active resources retracts its promise at once. Such a node makes no
-// allowance for nodes that might miss the retraction; see [Node.mayHaveVotingRival].
+// A node that leaves with active resources retracts its promise at once. It does so even if other nodes might miss the
+// retraction; see [Node.mayHaveVotingRival].
 func (l *Node) wantedPromise(m method) string {
 	timeout := cmp.Or(l.watchdog.armed, l.watchdog.promised)
 	switch {
@@ -183,8 +183,8 @@ func (l *Node) writeRecord(key recordKey, value string) {
 // A node with quorum refuses starts if the other nodes rely on a self-fencing method that does
 // not work on this node.
 //
-// A node without quorum cannot retract its self-fencing records, so that rule does not apply.
-// The node follows no-quorum-policy instead, but still refuses starts in three cases:
+// A node without quorum follows no-quorum-policy instead, because such a node cannot retract its self-fencing records.
+// It still refuses starts in three cases:
 //
 //   - The node's watchdog is armed or is going to be armed.
 //   - The policy is "ignore", fencing is enabled, and the other nodes expect this node's watchdog to be armed. If they
@@ -198,7 +198,8 @@ func (l *Node) whyNotProtected() string {
 	case !l.Quorum.Quorate && (l.watchdog.armed > 0 || l.wantedTimeout() > 0 && !l.watchdog.hasFailed()):
 		return l.name + " uses watchdog fencing and has no quorum"
 	case !l.Quorum.Quorate && ignoresQuorum && l.Options.Bool("stonith-enabled") && l.isReliedOn(byWatchdog):
-		return "the absent nodes rely on the watchdog of " + l.name + ", which cannot work without quorum: " +
+		return "the absent nodes rely on the watchdog of " + l.name +
+			", but watchdog fencing does not work without quorum: " +
 			"if the absent nodes are off and will stay off, set stonith-enabled=false"
 	case !l.Quorum.Quorate && !sbdIgnoresQuorum:
 	case l.Quorum.Quorate && !l.isArmed() && l.isReliedOn(byWatchdog):
@@ -243,8 +244,8 @@ func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 	case l.hasLeftResourcesBehind(n), m == byWatchdog && l.retractsOnDeparture(n), isSet(stored) && l.wasUnseenInMaintenance(n):
 		return recordRetracted
 	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
-		// It is safe to set the self-fencing record of an absent node that runs nothing, because
-		// the node has to join before it starts anything.
+		// The node is absent and runs nothing. It is safe to set the node's self-fencing record, because the node has
+		// to join the cluster before it starts any resource.
 		if !isSet(stored) && !l.Runs(n.UUID()) && (m == bySBD || l.usesWatchdogFencing(n.Name)) {
 			return recordSet
 		}

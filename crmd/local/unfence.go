@@ -11,11 +11,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Before a DC fences a node, the DC waits for any fence agent that is still unfencing that node. Any controller
-// can become the DC, so every controller has to know of each running unfencing. Sending the unfencing order to all
-// nodes is not enough. The ring could deliver the order to the node that has to run the agent, and then break
-// before the other nodes receive the order. A node therefore starts the agent only after all other controllers
-// have acknowledged the order.
+// Before a DC fences a node, the DC waits for any fence agent that is still unfencing that node. Any controller can
+// become the DC, so every controller has to know of each running unfencing. Sending the unfencing order to all nodes is
+// not enough. The node that has to run the agent might receive the order, and the ring might then break before the
+// other nodes receive it. A node therefore starts the agent only after all other controllers have acknowledged the
+// order.
 
 // askWitnesses asks the other controllers to acknowledge an unfencing order, and returns those
 // controllers.
@@ -58,7 +58,8 @@ func (l *Node) whyNotUnfence(d delayedRun) string {
 // has discarded the original record. Any controller may write the record, not only the DC, because the DC might
 // come from the partition that missed the fencing.
 func (l *Node) RestoreCutOff(uuid, name string) {
-	l.Log(step.Warn, "the merged CIB shows a node as unfenced although the node was cut off; the node has to be unfenced again",
+	l.Log(step.Warn, "a CIB merge discarded the record that a fence device has cut off a node; "+
+		"the node has to be unfenced again",
 		"node", name)
 	l.recordCutOff(uuid, name, nil)
 }

@@ -17,10 +17,10 @@ import (
 // MinLossDetection is the minimum time that the ring is given to notice that a machine was switched off.
 const MinLossDetection = 10 * time.Second
 
-// LossDetectionLimit returns how long the ring might take to notice that a machine was switched off. Noticing the
-// loss takes one token timeout and one consensus timeout. The sum is doubled, because a failure of another node
-// can force a second round. The result also includes the time that the new ring might spend waiting for quorum
-// before it reports the loss.
+// LossDetectionLimit returns how long the ring might take to notice that a machine was switched off. Noticing the loss
+// takes one token timeout and one consensus timeout. The sum of those timeouts is doubled, because the failure of
+// another node can force the ring to form a second time. The result also includes the time that the new ring might
+// spend waiting for quorum before it reports the loss.
 func (c *Cluster) LossDetectionLimit() time.Duration {
 	t := c.Timeouts
 	return max(MinLossDetection, 2*(t.Token+t.Consensus)+t.Hold)
@@ -58,9 +58,9 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 //   - The target has rebooted, but a poison pill prevents the target from starting its controller.
 //   - This partition is known to lack quorum, so it recovers no resources on the basis of the result. When quorum
 //     returns, the partition marks its information about other nodes as unverified.
-//   - This node had quorum when the fencing was ordered, and watchdog fencing is not configured. Another partition
-//     must fence this node before it starts any resource. This controller is still running, so that has not happened.
-//     The argument does not hold for watchdog fencing, which leaves an idle node running.
+//   - This node had quorum when the fencing was ordered, and watchdog fencing is not configured. Another partition must
+//     fence this node before it starts any resource. This controller is still running, so no other partition has fenced
+//     this node. That reasoning fails for watchdog fencing, which leaves an idle node running.
 func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 	devices := c.Devices("")
 	switch {
@@ -77,10 +77,9 @@ func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 // the ring, but has not started its controller yet. A poison pill prevents a booting node from
 // starting its controller; see [nodes.Report.CoversReturn].
 //
-// The caller must accept such a fencing as successful. Normally the caller would reject it,
-// because the target's return to the ring can look like a merge with a partition that had
-// quorum. But a retry would only write another poison pill and leave the target in the same
-// state, so the fencing could never succeed.
+// The caller must accept the fencing of such a node as successful. The node's return to the ring can look like a merge
+// with a partition that had quorum, which normally invalidates a fencing result. But a retry only writes another poison
+// pill and leaves the node in the same state, so no retry could ever succeed.
 func (c *Cluster) isHeldByPill(e fencing.Event) bool {
 	n := c.Peers.ByName(e.Target)
 	orderedAt, ordered := c.Fences.OrderedAt(e.ID)
@@ -101,11 +100,10 @@ func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
 	return !seen && !strings.EqualFold(e.Target, c.Cfg.Name)
 }
 
-// canVerify reports whether this node can check that the target of a successful fencing has
-// not rebooted in the meantime. The check compares the boot ID in the fencing result with the
-// boot ID that the target's current controller reports. A remote node cannot be checked,
-// because it has no boot ID. Storage fencing cannot be checked either, because this node
-// cannot tell whether another partition has unfenced the target.
+// canVerify reports whether this node can verify a successful fencing result, by checking that the target has not
+// rebooted in the meantime. The check compares the boot ID in the fencing result with the boot ID that the target's
+// current controller reports. A remote node cannot be checked, because it has no boot ID. Storage fencing cannot be
+// checked either, because this node cannot tell whether another partition has unfenced the target.
 //
 // canVerify also returns true for results that need no check:
 //

@@ -49,7 +49,7 @@ func TestKernelOptionNoclusterDisablesClusterServices(t *testing.T) {
 
 // A unit with After=network-online.target must also list that target in Wants. According to systemd.special(7), the
 // ordering has no effect unless some unit pulls the target in.
-func TestUnitOrderedAfterNetworkOnlineAlsoListsItInWants(t *testing.T) {
+func TestUnitsThatWaitForNetworkAlsoWantIt(t *testing.T) {
 	waiting := 0
 	for name, u := range parseUnits(t) {
 		if !slices.Contains(u["After"], "network-online.target") {
@@ -126,7 +126,8 @@ func TestMessagingDaemonGetsMinimalPrivileges(t *testing.T) {
 		partition = "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4-part1"
 	)
 	disk := func(path, more string) string {
-		return "quorum {\n  device {\n    model: disk\n    disk {\n      interval: 500\n      path: " + path + " \n    }\n" + more + "  }\n}\nlogging {\n  path: /dev/sda\n}\n"
+		return "quorum {\n  device {\n    model: disk\n    disk {\n      interval: 500\n      path: " + path + " \n    }\n" +
+			more + "  }\n}\nlogging {\n  path: /dev/sda\n}\n"
 	}
 	for _, c := range []struct{ conf, capabilities, want string }{
 		{"totem {\n  version: 2\n}\n", every, ""},

@@ -162,7 +162,7 @@ func TestRoleIsRecheckedWithOldParameters(t *testing.T) {
 // parameters and finds the instance unpromoted. The second run uses the old parameters to confirm the role, and
 // fails. If earlier operations show that the instance is unpromoted, the failure must be ignored. If the instance
 // might be in the promoted role, the probe must report a generic error.
-func TestFailedRoleCheckFailsProbeOnlyIfInstanceMightBePromoted(t *testing.T) {
+func TestProbeResultAfterFailedRoleCheck(t *testing.T) {
 	promotable := func(action, device string) lrmd.Op {
 		op := operation(action, device)
 		op.Params["CRM_meta_promoted_max"] = "1"
@@ -195,8 +195,8 @@ func TestProbeCanKeepRecordedParameters(t *testing.T) {
 			t.Errorf("%s: the instances are %+v", name, s.Instances)
 		}
 	}
-	// The probe's result must carry the old parameters too, because that result is the only
-	// source of the parameters for a restarted controller.
+	// The probe's result must carry the old parameters too, because a restarted controller can learn them only from
+	// that result.
 	if results := c.Snapshot().Results; len(results) != 1 || results[0].Op.Params["device"] != "old" {
 		t.Errorf("the results are %+v", results)
 	}

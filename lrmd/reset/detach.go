@@ -20,10 +20,9 @@ import (
 // the peer or the peer's CIB daemon is down. The departing node therefore also frees its slots when its SBD
 // watcher stops. A peer that tries to send a poison pill then finds no slot for the node, and the fencing fails.
 
-// detachedFile exists if this node's resources were still running when the node last left the
-// cluster. It tells the executor to free the node's SBD slots at shutdown. A flag in memory
-// would not be enough: the executor might restart first and claim new slots, and those slots
-// must be freed too.
+// detachedFile exists if this node's resources were still running when the node last left the cluster. It tells the
+// executor to free the node's SBD slots at shutdown. A flag in memory is not enough, because the executor might restart
+// before the shutdown. The new executor claims new slots, and must free those too.
 const detachedFile = "/run/quorate-sbd-detached"
 
 // leaveLocked records that the cluster no longer relies on this node's SBD watcher. The argument is true if the node
@@ -47,11 +46,11 @@ func (g *Guard) vacateIfDetached(ctx context.Context, s sbd.Settings) {
 	if _, err := os.Stat(g.Paths.Abs(detachedFile)); err != nil || reliedOn {
 		return
 	}
-	g.Log.Info("freeing this node's SBD slots, because resources might stay active while this node no longer checks the " +
-		"disks for a poison pill")
+	g.Log.Info("freeing this node's SBD slots, because the node will no longer check for a poison pill but might " +
+		"still run resources")
 	if err := disks.Vacate(ctx, g.Clock, s.Devices, s.Node); err != nil {
-		g.Log.Error("cannot free an SBD slot, so other nodes might count this node as fenced although it never reads the "+
-			"poison pill; start the cluster on this node before you end maintenance",
+		g.Log.Error("cannot free an SBD slot, so other nodes might write a poison pill that this node never reads, "+
+			"and wrongly count the node as fenced; start the cluster on this node before you end maintenance",
 			"error", err.Error())
 	}
 }

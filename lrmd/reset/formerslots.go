@@ -53,7 +53,8 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 	defer g.slotsMu.Unlock()
 	former, err := readSlots(g.Paths.Abs(slotsFile))
 	if err != nil {
-		g.Log.Error("cannot read which SBD slots this node has watched before", "file", g.Paths.Abs(slotsFile), "error", err.Error())
+		g.Log.Error("cannot read the list of SBD slots that this node previously watched",
+			"file", g.Paths.Abs(slotsFile), "error", err.Error())
 	}
 	g.savedSlots = former
 	abandoned := former.devicesNotIn(g.currentSlots())
@@ -63,7 +64,8 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 	g.Log.Info("freeing the SBD slots that this node no longer watches", "slot", former.Name, "devices", abandoned)
 	if err := disks.Vacate(ctx, g.Clock, abandoned, former.Name); err != nil {
 		g.Log.Error("cannot free an SBD slot that this node no longer watches, "+
-			"so a poison pill in that slot would wrongly count as delivered; make sure that no other node still uses that disk",
+			"so other nodes could write a poison pill to that slot and wrongly count this node as fenced; "+
+			"make sure that no other node still uses that disk",
 			"slot", former.Name, "error", err.Error())
 	}
 	if ctx.Err() == nil {
@@ -71,10 +73,10 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 	}
 }
 
-// recordSlots records the SBD slots that this node monitors. Call it only after the controller
-// has confirmed the slot name, because recording a wrong name is harmful. For example, suppose
-// that node1 is configured with node2's slot name by mistake and records that name. Once the
-// mistake is corrected, node1 would free node2's slots as if they were its own old slots.
+// recordSlots records the SBD slots that this node monitors. Call it only after the controller has confirmed the slot
+// name, because recording a wrong name is harmful. For example, suppose that node1 is configured with node2's slot name
+// by mistake and records that name. Once the mistake is corrected, node1 would take node2's slots for its own old
+// slots, and would free them.
 func (g *Guard) recordSlots() {
 	g.slotsMu.Lock()
 	defer g.slotsMu.Unlock()

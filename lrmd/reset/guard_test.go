@@ -39,7 +39,8 @@ func onMachine(t *testing.T, test func(m *machine)) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &machine{t: t, tree: paths.Tree{Root: t.TempDir()}, boot: clock.Runtime()}
 		m.timer = time.AfterFunc(time.Hour, func() { m.ended.CompareAndSwap(nil, "watchdog") })
-		m.must(os.Mkdir(m.tree.Abs("/run"), 0o700), os.WriteFile(m.disk(), make([]byte, 1<<20), 0o600), disks.Create(m.disk(), sbd.DefaultTimeouts(), false), m.start())
+		m.must(os.Mkdir(m.tree.Abs("/run"), 0o700), os.WriteFile(m.disk(), make([]byte, 1<<20), 0o600),
+			disks.Create(m.disk(), sbd.DefaultTimeouts(), false), m.start())
 		defer func() { m.stop() }()
 		test(m)
 	})
@@ -136,7 +137,7 @@ func TestExecutorRestartDoesNotPostponeWatchdogReset(t *testing.T) {
 	})
 }
 
-func TestNodeSurvivesDiskLossOnlyWhileControllerReportsItHealthy(t *testing.T) {
+func TestOnlyAHealthyNodeSurvivesDiskLoss(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(os.Remove(m.disk()))
 		m.advance(20*time.Second, nil, m.feed, m.vouch)

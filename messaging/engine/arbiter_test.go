@@ -169,10 +169,9 @@ const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lm
 // votes for node 1. Node 1 then loses its connection, and the server moves the vote to node 2.
 // If node 1 kept the vote, both nodes would be quorate.
 //
-// The test enables wait_for_all to show that this option alone does not prevent the split
-// brain. The option holds back only a node that has lost quorum, and node 2 might never lose
-// it. If a quorum lease is configured, node 2 postpones counting its votes until node 1's
-// lease has expired. By that time, node 2 can already have the server's vote.
+// The test enables wait_for_all to show that this option alone does not prevent the split brain. That option affects
+// only a node that has lost quorum, and node 2 might never lose quorum. With a quorum lease, node 2 postpones counting
+// its votes until node 1's lease has expired, and by then node 2 can already have the server's vote.
 func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 	withControl(t, func(t *testing.T, lease bool) {
 		options := "wait_for_all: 1\n"
@@ -336,7 +335,7 @@ func TestQuorumEndsAsSoonAsDeviceVoteExpires(t *testing.T) {
 // This test checks that a node loses quorum as soon as the quorum device withdraws its vote, even while the node
 // is waiting for a quorum lease to expire. After a split, node 1 waits for node 2's lease to expire. During that
 // wait, the device grants its vote to node 1 and then withdraws the vote.
-func TestQuorumIsLostIfDeviceWithdrawsVoteDuringWaitForLease(t *testing.T) {
+func TestWithdrawnVoteEndsQuorumDuringLeaseWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "lease: 20000\n")
 		splitInto(l, side{1}, side{2})

@@ -76,7 +76,10 @@ type fileLab struct {
 }
 
 func newFileLab(t testing.TB, f configFile, start ...messaging.NodeID) *fileLab {
-	l := &fileLab{Lab: conformance.NewLab(t, 4), t: t, files: map[messaging.NodeID]configFile{}, gates: map[messaging.NodeID]chan any{}, bases: map[messaging.NodeID]engine.Config{}}
+	l := &fileLab{
+		Lab: conformance.NewLab(t, 4), t: t, files: map[messaging.NodeID]configFile{},
+		gates: map[messaging.NodeID]chan any{}, bases: map[messaging.NodeID]engine.Config{},
+	}
 	l.write(f, 1, 2, 3, 4)
 	l.Tune = func(c *engine.Config) {
 		self := c.Self
@@ -255,7 +258,7 @@ func TestReloadShrinksClusterToTwoNodes(t *testing.T) {
 	})
 }
 
-func TestLoneNodeRejectsReloadThatDisablesTwoNodeOption(t *testing.T) {
+func TestLoneNodeCannotDisableTwoNodeMode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := threeNodeConfig()
 		f.nodes, f.pair = f.nodes[:2], true
@@ -265,7 +268,7 @@ func TestLoneNodeRejectsReloadThatDisablesTwoNodeOption(t *testing.T) {
 		l.Stop(2)
 		awaitAll(l, 1)
 		l.write(threeNodeConfig(), 1)
-		if err := l.reload(1); err == nil || !strings.Contains(err.Error(), "without two_node") {
+		if err := l.reload(1); err == nil || !strings.Contains(err.Error(), "turns off two_node") {
 			t.Errorf("a third node is added: %v", err)
 		}
 	})
@@ -280,7 +283,8 @@ func TestReloadRemovesOfflineNode(t *testing.T) {
 		f.nodes = f.nodes[:2]
 		l.write(f, 1, 2, 3)
 		err := l.reload(1)
-		if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), "node 3 is a member of the ring and not in the new nodelist: stop it first") {
+		if !errors.Is(err, messaging.ErrRefused) ||
+			!strings.Contains(err.Error(), "node 3 is missing from the new nodelist but is still a member of the ring: stop it first") {
 			t.Fatalf("a member is removed: %v", err)
 		}
 		l.awaitExpectedVotes(3, 1, 2, 3)
@@ -355,7 +359,8 @@ func TestInvalidFileAbortsReloadOnAllNodes(t *testing.T) {
 		// Give node 3 a valid file that differs from the file of the other nodes. The reload must fail with an
 		// error that shows the differences.
 		l.write(threeNodeConfig(), 3)
-		if err := l.reload(2); !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), `node 3: "[1 2 3] 1s 9 1" here, "[1 2 3] 4s 9 1" on node 2`) {
+		if err := l.reload(2); !errors.Is(err, messaging.ErrRefused) ||
+			!strings.Contains(err.Error(), `node 3: "[1 2 3] 1s 9 1" here, "[1 2 3] 4s 9 1" on node 2`) {
 			t.Error(err)
 		}
 		for id := messaging.NodeID(1); id <= 3; id++ {
@@ -517,7 +522,7 @@ func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 // This test checks that a reload that changes all addresses survives the loss of its final message, which is node
 // 2's approval. Node 3 misses that message and stays on its old address, while nodes 1 and 2 switch to their new
 // addresses. Nodes 1 and 2 must still be able to retransmit the message to node 3.
-func TestReloadChangesAddressesEvenIfLastApprovalIsLost(t *testing.T) {
+func TestAddressChangeSurvivesLossOfLastApproval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()

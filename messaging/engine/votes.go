@@ -144,8 +144,8 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 		case *quorum.Agreed:
 			e.saveAgreedDevice(a.Terms)
 		case *quorum.Unconfirmed:
-			e.cfg.Log.Warn("the quorum device or the cluster name has changed, and some nodes may still use the former one. "+
-				"While any of those nodes is absent, this partition might have no quorum. "+
+			e.cfg.Log.Warn("the quorum device or the cluster name has changed, and some nodes may still use the "+
+				"old setting. While any of those nodes is absent, this partition might have no quorum. "+
 				"Start those nodes with the same corosync.conf, or reload the configuration while they are present. If they are down, "+
 				"run 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1'", "nodes", plainIDs(a.Nodes))
 		case *quorum.Waiting:
@@ -218,8 +218,8 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 	}
 }
 
-// warnIfAbsentNodesCountDifferently is called after a quorum setting has changed. It logs a warning
-// if any configured node is absent, because that node still uses the old setting.
+// warnIfAbsentNodesCountDifferently is called after a quorum setting has changed. It logs a warning if any configured
+// node is absent, because an absent node still counts votes with the old setting.
 func (e *Engine) warnIfAbsentNodesCountDifferently(setting string) {
 	if len(e.cfg.Nodes) > 0 && !e.hasAllNodes(e.countedSet) {
 		e.warnOfSecondQuorum(setting)
@@ -285,9 +285,8 @@ func (e *Engine) publishView() {
 	e.notifyArbiter()
 }
 
-// publishVotes updates the cmap keys below runtime.votequorum. It sets the key wait_for_all_status
-// only if wait_for_all is enabled, because clients take the key's existence to mean that the option
-// is enabled.
+// publishVotes updates the cmap keys below runtime.votequorum. It sets the key wait_for_all_status only if wait_for_all
+// is enabled, because clients assume that the option is enabled whenever the key exists.
 func (e *Engine) publishVotes(r quorum.Result) {
 	const prefix = "runtime.votequorum."
 	bit := func(on bool) uint64 {

@@ -93,8 +93,8 @@ func (p pauseCase) check(t *testing.T) {
 	})
 }
 
-// This test checks that the ring forms again before the watchdog leases of the healthy nodes expire, even if a
-// second node fails while the first is being removed.
+// This test makes a second node fail while the ring is still removing the first failed node. The new ring must form
+// before the watchdog leases of the healthy nodes expire.
 func TestRingRecoversFromTwoFailuresBeforeWatchdogLeasesExpire(t *testing.T) {
 	for _, first := range []string{"deaf", "off"} {
 		for _, second := range []string{"deaf", "off"} {
@@ -109,7 +109,7 @@ func TestRingRecoversFromTwoFailuresBeforeWatchdogLeasesExpire(t *testing.T) {
 // node, which is a node that sends packets but receives none. A deaf node normally reports its
 // fault in its heartbeats. If the other nodes miss or ignore the report, the removal takes so
 // long that their watchdog leases almost expire.
-func TestMembershipChangeDoesNotDelayEvictionOfNodeThatCannotReceive(t *testing.T) {
+func TestSendOnlyNodeIsEvictedPromptlyDuringMembershipChange(t *testing.T) {
 	for second, after := range map[string]time.Duration{"start": 31 * time.Second, "stop": 31 * time.Second, "off": 21 * time.Second} {
 		pauseCase{first: "deaf", second: second, after: after, ignoresDeafFlag: true}.check(t)
 	}

@@ -101,7 +101,7 @@ func TestReloadRequiresValidMatchingFilesOnAllNodes(t *testing.T) {
 	// If one node still has the old file, the reload must fail and report the setting that differs.
 	b.write(t, old)
 	_, err = a.Bus(1).Reload(t.Context())
-	want = "node 2: " + b.source.ConfPath + ": nodelist.node.2.name is not set here, node3 on node 1"
+	want = "node 2: " + b.source.ConfPath + ": nodelist.node.2.name is not set on this node, but node3 on node 1"
 	if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
@@ -143,7 +143,10 @@ func TestReloadRequiresValidMatchingFilesOnAllNodes(t *testing.T) {
 	}
 	// The effective token timeout is the configured 2500 ms plus 100 ms for the third node.
 	cs, err := w.Next(t.Context())
-	if err != nil || cs[0] != (messaging.CmapChange{Event: messaging.CmapModified, Entry: messaging.CmapEntry{Key: "runtime.config.totem.token", Type: "u32", Value: "2600"}}) {
+	if err != nil || cs[0] != (messaging.CmapChange{
+		Event: messaging.CmapModified,
+		Entry: messaging.CmapEntry{Key: "runtime.config.totem.token", Type: "u32", Value: "2600"},
+	}) {
 		t.Errorf("%+v, %v", cs, err)
 	}
 	if l := <-a.logging; l.Timestamp != "hires" {

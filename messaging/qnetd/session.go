@@ -141,9 +141,8 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 	c.reply(cl, m, answer)
 }
 
-// replaceUnauthenticated lets a new client that has presented the cluster's certificate take
-// over a node ID. It disconnects any client that uses the same node ID without the
-// certificate.
+// replaceUnauthenticated resolves a conflict between two clients that use the same node ID. If the new client has
+// presented the cluster's certificate and the existing client has not, the method disconnects the existing client.
 func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	k := c.clusters[cl.name]
 	if k == nil || !cl.isAuthenticated() || cl.cluster != nil {
@@ -152,8 +151,8 @@ func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	for _, other := range slices.Clone(k.clients) {
 		if other.node == m.NodeID && !other.isAuthenticated() {
 			c.notice(other, true, "client replaced",
-				other.addr+" lacks the cluster's certificate, "+
-					"but "+cl.addr+" has the same node ID and presented the certificate")
+				other.addr+" has not presented the cluster's certificate, so it is replaced by "+cl.addr+
+					", which has the same node ID and has presented the certificate")
 			c.close(other, "another client with the same node ID has presented the certificate of this cluster")
 		}
 	}

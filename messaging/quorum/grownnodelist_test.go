@@ -23,7 +23,7 @@ func configWithNodes(self, size messaging.NodeID) Config {
 // are added to the nodelist in the configuration file, and some of the three original nodes restart and read that
 // file. In half of the cases, the cluster then reloads its configuration. Finally, the network splits in two, and
 // the new nodes start. The test tries every combination of restarted nodes and every split.
-func TestNoSplitBrainAfterRestartWithLongerNodelist(t *testing.T) {
+func TestNoSplitBrainWhileNodelistGrows(t *testing.T) {
 	for size := messaging.NodeID(4); size <= 5; size++ {
 		for restarted := range 1 << 3 {
 			for split := 1; split < 1<<(size-1); split++ {
@@ -31,7 +31,8 @@ func TestNoSplitBrainAfterRestartWithLongerNodelist(t *testing.T) {
 					for _, device := range []Device{{}, {Name: "device", Votes: 2}} {
 						g := growth{size, restarted, split, reloads, device}
 						if device.Name != "" && !reloads {
-							continue // This is a known limit, because clusters with a device have no quorum rules.
+							// Skip a known limitation: clusters with a quorum device do not use quorum rules.
+							continue
 						}
 						if sides := g.quorateSides(t); len(sides) > 1 {
 							t.Errorf("%+v: both of %v have quorum", g, sides)
@@ -47,7 +48,7 @@ func TestNoSplitBrainAfterRestartWithLongerNodelist(t *testing.T) {
 type growth struct {
 	size      messaging.NodeID
 	restarted int // a bit for each member that restarts with the longer nodelist
-	split     int // a bit for each node on the first side, which gets the device's vote
+	split     int // bit mask of the nodes on the side that gets the device's vote
 	reloads   bool
 	device    Device
 }

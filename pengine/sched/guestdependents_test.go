@@ -98,9 +98,12 @@ func TestRecoveryOfGuestIsNotDelayedByDependents(t *testing.T) {
 		ordered = disconnectedGuest + service + "order o p app\n"
 	)
 	for name, c := range map[string]struct{ n1, text, recovery string }{
-		"the host is lost":           {"lost", ordered, "stonith-n1-reboot@n1"},
-		"the guest does not answer":  {"", ordered + "ran n1 g start rc=1 type=remote", "vm_stop_0@n1"},
-		"the dependent is unmanaged": {"attr.standby=true", strings.Replace(ordered, "primitive app", "primitive app meta.is-managed=false", 1), "vm_stop_0@n1"},
+		"the host is lost":          {"lost", ordered, "stonith-n1-reboot@n1"},
+		"the guest does not answer": {"", ordered + "ran n1 g start rc=1 type=remote", "vm_stop_0@n1"},
+		"the dependent is unmanaged": {
+			"attr.standby=true", strings.Replace(ordered, "primitive app", "primitive app meta.is-managed=false", 1),
+			"vm_stop_0@n1",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := scheduleOnTwoNodes(t, c.n1, c.text)
@@ -119,7 +122,7 @@ func TestRecoveryOfGuestIsNotDelayedByDependents(t *testing.T) {
 // g is down. If "base" could be running on g too, its dependent "app" would instead have to
 // stop before g. The scheduler must rule that out, because "base" is known to run on another
 // node.
-func TestPrerequisiteWaitsForDisconnectedGuestThatMayRunDependent(t *testing.T) {
+func TestPrerequisiteWaitsForDisconnectedGuestToStop(t *testing.T) {
 	text := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="base app p"`, 1) +
 		stoppingBase + appOnN2 + "primitive p\norder o1 base app\norder o2 app p"
 	scheduleOnTwoNodes(t, "attr.standby=true", text).checkOrder(t, "vm_stop_0@n1", "app_stop_0@n2")

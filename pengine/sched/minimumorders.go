@@ -46,8 +46,9 @@ func (s *scheduler) orderAfterMinInstances(
 	met := s.pseudoAction("clone-one-or-more:" + id)
 	met.minRunnable = least
 	if firstTask == taskPromote && first.Is(status.Promotable) && least > first.PromotedMax && s.c.IsRunByQuorate() {
-		s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" can never be met, because it waits for clone-min instances of "+
-			first.ID+" to be promoted, and clone-min is greater than promoted-max; lower clone-min")
+		s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" can never be met: "+
+			"it waits until clone-min instances of "+first.ID+" are promoted, but promoted-max allows fewer "+
+			"than that; lower clone-min")
 	}
 	for _, k := range first.children {
 		s.addOrdering(ordering{
@@ -64,7 +65,9 @@ func (s *scheduler) orderAfterMinInstances(
 // the resource "then". It also orders the receiver before any live migration that replaces that task.
 func (a *action) orderBefore(then *rsc, task string, rel relation) {
 	if !rel.is(relAsymmetric) || !a.s.c.IsRunByQuorate() {
-		rel |= relUnrunnableFirstBlocks // This also stops a running resource, which an asymmetrical order must not do.
+		// This flag also stops the "then" resource if it is already running. An asymmetrical order must not do that, so
+		// it does not get the flag.
+		rel |= relUnrunnableFirstBlocks
 	}
 	a.s.addOrdering(ordering{firstAction: a, then: then, thenKey: then.key(task), rel: rel})
 	if task != taskStart && task != taskStop || !a.s.c.IsRunByQuorate() {
@@ -75,11 +78,10 @@ func (a *action) orderBefore(then *rsc, task string, rel relation) {
 	}
 }
 
-// interleaveMinimumOrders applies interleave=true to some orderings between two clones whose
-// "first" clone has a clone-min. Normally clone-min disables interleaving, because clone-min
-// is typically used for clones that run on different nodes. This method restores interleaving
-// if mandatory colocations keep both clones on the same nodes. It must be called after all
-// constraints have been parsed.
+// interleaveMinimumOrders handles orderings between two clones in which the "first" clone has clone-min and the "then"
+// clone has interleave=true. Normally clone-min disables interleaving, because clone-min is typically used for clones
+// that run on different nodes. This method restores interleaving if mandatory colocations keep both clones on the same
+// nodes. It must be called after all constraints have been parsed.
 func (s *scheduler) interleaveMinimumOrders() {
 	for _, o := range s.minimumOrders {
 		if s.c.IsRunByQuorate() && o.first.cloneMin() > 0 && o.then.Variant >= status.Clone && value.True(o.then.Meta["interleave"]) &&

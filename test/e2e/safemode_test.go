@@ -72,7 +72,8 @@ func stall(n *lab.Node) { n.Signal("messagingd", syscall.SIGSTOP) }
 // node accesses the file through its own bindfs mount, which the test can suspend to simulate a hung NFS mount.
 func TestSafeModeFailsOverWithQuorumFile(t *testing.T) {
 	needSBDPackages(t)
-	p := newSafePair(t, "truncate -s 2M /run/lab/witness && mkdir -p /srv/server && { [ -e /dev/fuse ] || mknod /dev/fuse c 10 229; } && bindfs /run/lab /srv/server",
+	p := newSafePair(t, "truncate -s 2M /run/lab/witness && mkdir -p /srv/server && "+
+		"{ [ -e /dev/fuse ] || mknod /dev/fuse c 10 229; } && bindfs /run/lab /srv/server",
 		"device {", "model: disk", "votes: 1", "disk {", "path: /srv/server/witness", "}", "}")
 	leader := func() *lab.Node {
 		p.awaitVotes(3, p.members()...)
@@ -101,7 +102,7 @@ func TestSafeModeFailsOverWithQuorumFile(t *testing.T) {
 	lab.For(t, 15*time.Second, "neither partition starts the service", p.notHeld(addressThing))
 }
 
-func TestSafeModeFailsOverWithTieBreakerAndPingNode(t *testing.T) {
+func TestSafeModeFailoverWithTieBreakerAndPing(t *testing.T) {
 	p := newSafePair(t, "true", "auto_tie_breaker: 1", "auto_tie_breaker_node: 1")
 	one, two, router := p.Node(1), p.Node(2), p.Node(3)
 	page, err := os.ReadFile("../../docs/operations/two-nodes.md")

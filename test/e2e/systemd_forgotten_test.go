@@ -70,14 +70,14 @@ func TestRepeatedStopWaitsForMainProcess(t *testing.T) {
 // This test checks that the cluster does not start a second copy of a service after the alias of its systemd unit
 // is removed. The resource refers to the unit by that alias, just as systemd:bind9 refers to named.service. The
 // test runs "systemctl disable", which removes the alias but leaves the service running.
-func TestRemovingUnitAliasDoesNotDuplicateService(t *testing.T) {
+func TestRemovingAUnitAliasDoesNotDuplicateService(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "vip"}, {"alias", "address"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{
 				"vip.service": idleService + "ExecStartPre=" + addAddressCommand + "\nExecStopPost=-" + deleteAddressCommand +
 					"\n[Install]\nWantedBy=multi-user.target\nAlias=address.service\n",
 			})
-			c.onAll("systemctl enable vip") // Debian's packages do this.
+			c.onAll("systemctl enable vip") // Enable the unit, as a Debian package does during its installation.
 			c.startGroupOnNode1("systemd:" + tc.unit)
 			c.run(c.Node(1), "systemctl", "disable", "vip")
 			lab.For(t, 12*time.Second, "r0 stays on node1 across a monitor", func() error {
@@ -118,7 +118,9 @@ func TestFailedStartOfForkingServiceLeavesNoDaemon(t *testing.T) {
 func TestProbeDetectsPendingRestartBySystemd(t *testing.T) {
 	const restart = "[Service]\nRestart=on-failure\nRestartSec=5\n"
 	for _, tc := range []struct{ name, class, override string }{
-		{"control", "systemd", restart}, // The override keeps Restart= in effect despite the cluster's drop-in.
+		// The cluster's drop-in file normally disables Restart=. The override file in this case takes precedence over
+		// that drop-in.
+		{"control", "systemd", restart},
 		{"service class", "service", ""},
 		{"lsb class", "lsb", ""},
 	} {
@@ -148,7 +150,7 @@ func TestProbeDetectsPendingRestartBySystemd(t *testing.T) {
 // This test checks that a systemd target does not move to another node while one of its file systems is still
 // mounted. The mount unit is tied to the target with PartOf=, and the file system is busy when the cluster stops
 // the target.
-func TestBusyMountBlocksMoveOfSystemdTarget(t *testing.T) {
+func TestBusyMountPreventsSystemdTargetFromMoving(t *testing.T) {
 	for _, tc := range []struct{ name, unit string }{{"control", "srv-data.mount"}, {"target", "app.target"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

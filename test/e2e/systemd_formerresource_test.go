@@ -17,10 +17,10 @@ func (c *cluster) awaitMonitors() {
 	c.awaitIdle()
 }
 
-// handOverToApp returns a cluster in which an already running unit has been tied to
-// app.service, which is the resource r0. The change is made in maintenance mode, by replacing
-// the unit's file with /root/part. If isResource is true, the unit begins as a separate
-// resource, and that resource is deleted without being stopped.
+// handOverToApp returns a cluster in which the resource r0 manages app.service, and a second unit is tied to
+// app.service. The second unit is already running when the function ties it. To do so, the function turns on
+// maintenance mode and replaces the unit's file with /root/part. If isResource is true, the second unit is at first a
+// separate resource. The function deletes that resource without stopping it.
 func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]string) *cluster {
 	t.Helper()
 	files["app.service"] = idleService
@@ -51,7 +51,7 @@ func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]
 // This test checks that the stop of a service fails if a mount that is tied to the service
 // with PartOf= is busy. This must hold even if the mount used to be a separate systemd
 // resource.
-func TestStopFailsIfBusyMountUsedToBeSeparateResource(t *testing.T) {
+func TestBusyFormerMountResourceMakesStopFail(t *testing.T) {
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {
 			c := handOverToApp(t, "srv-data.mount", title != "control", map[string]string{
@@ -69,9 +69,8 @@ func TestStopFailsIfBusyMountUsedToBeSeparateResource(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster notices the failed stop command of a oneshot unit that is
-// tied to a resource with PartOf=. This must hold even if that unit used to be a separate
-// resource.
+// This test ties a oneshot unit to a resource with PartOf=. If the unit's stop command fails, the cluster must notice
+// the failure. This must hold even if that unit used to be a separate resource.
 func TestFailedStopOfDeletedSystemdResourceIsNoticed(t *testing.T) {
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {
@@ -90,7 +89,7 @@ func TestFailedStopOfDeletedSystemdResourceIsNoticed(t *testing.T) {
 // "old", and ties its unit to the resource r0 with PartOf=. The cases vary the circumstances
 // of the deletion. For example, the unit is first stopped by hand, or the resource's ID is
 // reused.
-func TestFailedStopOfFormerResourceIsNoticedAfterHandover(t *testing.T) {
+func TestStopFailureOfFormerResourceIsDetected(t *testing.T) {
 	const (
 		remove  = "crm -F configure delete old; crm_resource --refresh"
 		byHand  = "systemctl stop worker; crm_resource --refresh; crm_resource --wait; " + remove
@@ -138,7 +137,7 @@ func TestFailedStopOfFormerResourceIsNoticedAfterHandover(t *testing.T) {
 // This test checks that a probe does not report a crashed service as stopped while a worker
 // unit is still running. The worker is tied to the service with PartOf=. It used to be a
 // separate resource, which an administrator stopped by hand and then deleted.
-func TestProbeFindsRunningWorkerThatUsedToBeResource(t *testing.T) {
+func TestProbeFindsWorkerThatWasOnceAResource(t *testing.T) {
 	worker := addressUnit("oneshot", deleteAddressCommand)
 	c := startAppOnNode1(t, "2s", map[string]string{
 		"app.service":    idleService,

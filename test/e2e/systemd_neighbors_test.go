@@ -11,7 +11,7 @@ import (
 // This test checks that the stop of a service does not fail if a mount starts during that
 // stop. The mount is tied to the service with PartOf=, but is also a separate resource. In the
 // control case, the mount starts after the stop has finished.
-func TestMountResourceThatStartsDuringStopCausesNoFencing(t *testing.T) {
+func TestConcurrentMountDoesNotFailServiceStop(t *testing.T) {
 	const (
 		stopApp    = "primitive r0 systemd:app op monitor interval=2s meta target-role=Stopped\n"
 		startGroup = "group g prepare data meta target-role=Started\n"
@@ -68,10 +68,12 @@ func TestSystemdTargetStaysHealthyIfUnmanagedWorkerIsStopped(t *testing.T) {
 			c.awaitIdle()
 			c.run(node, "sh", "-ec", "systemctl stop worker; "+tc.command)
 			c.awaitMonitors()
-			c.crmConfigure(node, "primitive r0 systemd:app.target op monitor interval=3s meta migration-threshold=1") // Force a new monitor.
+			// Change the monitor interval, so that the cluster runs a new monitor.
+			c.crmConfigure(node, "primitive r0 systemd:app.target op monitor interval=3s meta migration-threshold=1")
 			c.awaitMonitors()
-			c.run(node, "systemctl", "start", "worker") // The administrator has finished the work.
-			if status := c.run(node, "crm_mon", "-1", "-f"); strings.Contains(status, "runs nothing") {
+			// Start the worker again, as the administrator would after the maintenance.
+			c.run(node, "systemctl", "start", "worker")
+			if status := c.run(node, "crm_mon", "-1", "-f"); strings.Contains(status, "is not running any service") {
 				t.Errorf("the target failed because of another resource:\n%s", status)
 			}
 			if c.succeedsOn(node, "systemctl is-active worker") && c.succeedsOn(c.Node(2), "systemctl is-active worker") {

@@ -35,7 +35,7 @@ func (c *converter) convertServices() {
 		if named[e.Tag+":"+name] != nil {
 			c.Errorf(c.locationOf(e), "more than one %s is named %q; names must be unique", e.Tag, name)
 		}
-		s := &plan.Service{ID: c.ID(name), Why: c.withLocation(e, "its resources in the order in which rgmanager started them")}
+		s := &plan.Service{ID: c.ID(name), Why: c.withLocation(e, "the service's resources, in rgmanager's start order")}
 		if s.ID != name && name != "" {
 			c.Warnf(c.locationOf(e), "%q is not a valid ID: the %s is now named %s", name, e.Tag, s.ID)
 		}
@@ -91,7 +91,7 @@ func (c *converter) convertRecovery(s *plan.Service, e *etree.Element) {
 		}
 	case "relocate":
 		s.Meta.Set("migration-threshold", 1,
-			"recovery=relocate; use clusvcadm -e or -r to allow the service again on a node where it failed")
+			"recovery=relocate; the service cannot return to a node where it failed until you run clusvcadm -e or -r")
 	case "disable":
 	default:
 		c.Errorf(c.locationOf(e), "recovery=%q: expected restart, relocate, disable or restart-disable", policy)
@@ -177,8 +177,8 @@ func (c *converter) convertDependency(s *plan.Service, e *etree.Element, named m
 }
 
 // convertExclusive converts rgmanager's exclusive services, which must not share a node with any other service. It
-// gives each exclusive service a utilization equal to a node's whole capacity. A negative colocation would be
-// wrong, because it could force a service that is already running to leave its node.
+// gives each exclusive service a utilization equal to a node's whole capacity. A negative colocation would also keep
+// the services apart, but it could force a running service off its node to make room for another.
 func (c *converter) convertExclusive(elements []*etree.Element) {
 	for i, e := range elements {
 		if c.flag(e, "exclusive", false) {

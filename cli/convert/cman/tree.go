@@ -36,9 +36,9 @@ type member struct {
 	independence int
 }
 
-// members returns the resources of a service in start order. Resources that are marked with __independent_subtree
-// are moved to the end of the list, because they must be able to restart without affecting the unmarked resources.
-// In a group, restarting one member also restarts all later members.
+// members returns the resources of a service in start order. Resources that are marked with __independent_subtree must
+// be able to restart without affecting the other resources. They are moved to the end of the list, because the list
+// becomes a group, and restarting a group member also restarts all later members.
 func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	walk := c.children
 	if e.Tag == "vm" {
@@ -130,8 +130,8 @@ func (c *converter) resolveRef(e *etree.Element, service string) *etree.Element 
 		c.Errorf(c.locationOf(e), "%s %s is also used by service %s, but it cannot be active on two nodes: "+
 			"use it in only one service", e.Tag, ref, other)
 	default:
-		c.Warnf(c.locationOf(e), "%s %s is used by %s too, so the two services will mistake each other's instance for their "+
-			"own and stop it: make the resource a clone", e.Tag, ref, other)
+		c.Warnf(c.locationOf(e), "%s %s is used by %s too, so each service will mistake the other's instance for "+
+			"its own and stop it: make the resource a clone", e.Tag, ref, other)
 	}
 	return def
 }

@@ -65,10 +65,9 @@ func (c *Config) inheritTags(from string, members []string) {
 	}
 }
 
-// noteLostRestrictions reports the restrictions that resources lose when they leave a group or
-// clone. It adds a note for each meta attribute of the group or clone that kept those resources
-// stopped, unpromoted or unmanaged. Former members do not inherit these attributes, so the
-// cluster may now start, promote or manage them.
+// noteLostRestrictions warns the user that resources are about to lose restrictions by leaving a group or clone. It
+// adds a note for each meta attribute of the group or clone that kept those resources stopped, unpromoted or unmanaged.
+// Former members do not inherit these attributes, so the cluster may now start, promote or manage them.
 func (c *Config) noteLostRestrictions(parent *etree.Element, members []string) {
 	for _, option := range []struct {
 		name      string
@@ -82,7 +81,8 @@ func (c *Config) noteLostRestrictions(parent *etree.Element, members []string) {
 	} {
 		_, pair := rule.PrecedenceOf(c.root, parent, "meta_attributes").Source(option.name)
 		if v := document.Get(pair, "value"); option.restricts(v) {
-			c.note("%s=%s of %s stops applying to %s; set it there if you still need it",
+			c.note("the setting %s=%s of %s no longer applies to %s; if you still need it, "+
+				"set it on each resource directly",
 				option.name, v, document.ID(parent), strings.Join(members, ", "))
 		}
 	}

@@ -73,11 +73,10 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	if in.Run != "" {
 		id.run = in.Run
 	}
-	// The node's transient attributes are kept if the node returns with the controller process
-	// named in previousRun. They should also be kept if a newer controller has already joined
-	// another partition, because they are valid there. If that might have happened, store the
-	// current controller in previousRun. Do this only if the node reports a boot ID, because
-	// the DC needs the ID to detect attributes from an earlier boot.
+	// The DC keeps a returning node's transient attributes only if the node's controller process matches previousRun.
+	// But the node might have joined another partition with a newer controller, and its attributes are then valid too.
+	// In that case, store the current controller in previousRun, so that the attributes are kept. This requires a boot
+	// ID from the node, because the DC needs the ID to detect attributes from an earlier boot.
 	if !id.isAway || id.mayHaveRejoined && in.Boot != "" {
 		id.previousRun, id.mayHaveRejoined = id.run, false
 	}
@@ -103,9 +102,8 @@ func (r *Record) Joined(now time.Duration) {
 	r.endReport(now)
 }
 
-// StartedBeforeJoinOf reports whether the controller of node r has witnessed the latest join
-// of the other node. That is the case if the controller of r was already in the process group
-// when the other node completed that join.
+// StartedBeforeJoinOf reports whether the controller of node r was present when the other node last joined the cluster.
+// The controller was present if it was already in the process group when the other node completed that join.
 func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 	return !other.Away() && r.crashes.startedAt < other.identity.joinedAt
 }
@@ -133,9 +131,8 @@ func (r *Record) Recovered(now time.Duration) bool {
 // LastBoot returns the boot ID that the node reported last, or "" if it reported none.
 func (r *Record) LastBoot() string { return r.identity.boot }
 
-// Boot returns the ID of the node's current boot. If fencing were requested now, this is the boot that the fencing
-// would end. Boot returns "" if the ID is unknown, for example because the node has reentered the ring and has not
-// reported its identity yet.
+// Boot returns the ID of the node's current boot. A fencing that is requested now applies to this boot. Boot returns ""
+// if the ID is unknown, for example because the node has reentered the ring and has not reported its identity yet.
 func (r *Record) Boot() string {
 	if r.identity.bootIDStale && r.inRing && r.identity.enteredAt >= r.Isolated.At {
 		return ""
@@ -145,9 +142,9 @@ func (r *Record) Boot() string {
 
 // BootedAt returns the time of the node's last known reboot, or 0.
 //
-// Without boot IDs this is a guess: a node that leaves the ring and returns with a new
-// controller may have rebooted. The guess can only make the cluster disregard a fencing
-// result. It never confirms a fencing.
+// If the node reports no boot ID, the time is a guess: the node is assumed to have rebooted if it leaves the ring and
+// returns with a new controller. A wrong guess is safe, because it can only make the cluster disregard a fencing
+// result. The guess is never used to confirm a fencing.
 func (r *Record) BootedAt() time.Duration {
 	id := r.identity
 	if id.boot == "" && id.isAway && r.hasController() && r.inRing && !id.voted {
@@ -166,9 +163,8 @@ func (r *Record) BootedAfter(at time.Duration) bool {
 // EnteredAt returns when the node last entered the ring, or 0 if this controller has never seen it there.
 func (r *Record) EnteredAt() time.Duration { return r.identity.enteredAt }
 
-// UpSince returns the time since which the machine is known to have been up without a reboot.
-// The time refers to the boot in which the node's most recent controller ran. The returned
-// mark is unset if no such time is known.
+// UpSince returns the earliest time at which the machine is known to have been up in its last known boot. That is the
+// boot in which the node's most recent controller ran. The returned mark is unset if no such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to have rebooted since the boot with the given ID.

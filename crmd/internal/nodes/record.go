@@ -27,7 +27,8 @@ type Record struct {
 	ID string
 	// Missing is the time since which the node has been in the ring without a working controller.
 	Missing Mark
-	// Isolated is the time at which the node may have lost quorum and begun to stop its own resources.
+	// Isolated is the time at which the node might have become isolated. An isolated node loses quorum and begins to
+	// stop its own resources.
 	Isolated Mark
 	// Attributes tracks whether the node's transient attributes are still valid. Only the DC uses it.
 	Attributes Attributes
@@ -55,8 +56,8 @@ type Record struct {
 	// isUnverified is set if the node may have joined another partition since the
 	// last change of state.
 	isUnverified bool
-	// isOutdated is set if other nodes may have had quorum without this controller since the last change of state. Such
-	// a record is also unverified.
+	// isOutdated is set if other nodes may have formed a quorum without this controller after the record's state last
+	// changed. Such a record is also unverified.
 	isOutdated bool
 	// goneAt is when the node's last controller left the group, or 0 if this controller has not seen that.
 	goneAt time.Duration
@@ -104,9 +105,8 @@ func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fence
 // down with no active resource, and the node cannot have joined another partition since.
 func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.isUnverified }
 
-// WasFenced reports whether the node was fenced and has not completed a join since. This
-// cannot be derived from the record's [State]. If a fenced node enters the ring and leaves
-// again, its state changes to [Stopped].
+// WasFenced reports whether the node was fenced and has not completed a join since. The record's [State] does not show
+// this, because the state changes to [Stopped] if a fenced node enters the ring and leaves again.
 func (r *Record) WasFenced() bool { return r.wasFenced }
 
 // SawLeave reports whether the controller of node r has witnessed the latest departure of the
@@ -119,8 +119,9 @@ func (r *Record) Apply(in Input, now time.Duration) {
 	r.updateFacts(in, now)
 	r.transition(in)
 	if in == RingEntered && r.hasController() && !r.Is(Stopping) {
-		// The node has just entered the ring, but its controller is already in the process group. Either the
-		// group's notification arrived before the ring's, or the group never noticed that the node was away.
+		// The node has just entered the ring, but its controller is already in the process group. There are two
+		// possible causes. The process group may have reported the node's return before the ring did, or the process
+		// group may never have noticed the node's absence.
 		r.transition(ControllerJoined)
 	}
 	switch {

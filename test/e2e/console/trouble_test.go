@@ -29,7 +29,7 @@ func powerCut(b *tab) {
 	defer survivors("rm -f /run/hold")
 	b.t.Log(b.sh(2, "crmadmin -D"))
 	b.Node(3).Kill()
-	b.awaitText("#notices", "node3 is being fenced", "shop is waiting for the fencing")
+	b.awaitText("#notices", "node3 is being fenced", "shop is waiting for fencing")
 	survivors("rm /run/hold")
 	b.awaitText("#verdict", allUp+", but node3 is offline")
 	b.press("nav", "Fencing")
@@ -57,7 +57,8 @@ func powerCut(b *tab) {
 		}
 	}
 	input := string(b.download("Download"))
-	if out := b.pipe(2, input, "cat >/tmp/input.xml; crm_simulate -x /tmp/input.xml -R"); !regexp.MustCompile(`shop-web.*Started node3`).MatchString(out) || strings.Contains(input, "hush") {
+	if out := b.pipe(2, input, "cat >/tmp/input.xml; crm_simulate -x /tmp/input.xml -R"); !regexp.MustCompile(`shop-web.*Started node3`).MatchString(out) ||
+		strings.Contains(input, "hush") {
 		b.t.Errorf("crm_simulate printed\n%s\nfor the input\n%s", out, input)
 	}
 	b.press("#row-shop", "node3 running")
@@ -80,7 +81,7 @@ func partition(b *tab) {
 		b.awaitText("[data-plan]:enabled", "^$")
 	}
 	b.visit(2, "/")
-	b.awaitText("#notices", "node2 can reach only node2 and node3", `Fencing node1 failed \d+ time`, "db and report are waiting for the fencing", "Try again")
+	b.awaitText("#notices", "node2 can reach only node2 and node3", `Fencing node1 failed \d+ time`, "db and report are waiting for fencing", "Try again")
 	b.auditPage("refused")
 	b.Node(1).Kill()
 	b.press("", "Confirm that node1 is off")
@@ -133,7 +134,8 @@ func daemonsStop(b *tab) {
 	b.visit(2, "/")
 	defer b.sh(2, "systemctl start quorate.target")
 	b.sh(2, "systemctl stop quorate-crmd")
-	b.awaitText("body", "The data is out of date", `The controller on node2 is not running. Since \d\d:`, "systemctl status quorate-crmd", "Other consoles: node1, node3")
+	b.awaitText("body", "The data is out of date", `The controller on node2 is not running. Since \d\d:`,
+		"systemctl status quorate-crmd", "Other consoles: node1, node3")
 	b.sh(2, "systemctl stop quorate-cibd")
 	b.awaitText("main", "The CIB daemon on node2 is not running", "node1 promoted")
 	b.sh(2, "systemctl start quorate-cibd quorate-crmd")

@@ -40,7 +40,8 @@ func removeNodeDuringUpdate(t *testing.T, removal string, simultaneous bool) {
 		c.run(1, "cibadmin --create --scope nodes --xml-file "+c.path("entry.xml"))
 		var failure error
 		remove := func() { _, failure = c.try(1, removal) }
-		update := func() { _, _ = c.try(2, "crm_attribute --node node4 --name standby --update on") } // It may be refused.
+		// The update is refused if the node has already been removed.
+		update := func() { _, _ = c.try(2, "crm_attribute --node node4 --name standby --update on") }
 		switch {
 		case simultaneous:
 			var both sync.WaitGroup
@@ -70,7 +71,7 @@ func removeNodeDuringUpdate(t *testing.T, removal string, simultaneous bool) {
 
 // This test checks that deleting an option restores its default, whichever of the option's two names
 // (stonith-enabled or fencing-enabled) is stored in the CIB.
-func TestDeletingOptionWithTwoNamesRestoresDefault(t *testing.T) {
+func TestDeletingAnAliasedOptionRestoresItsDefault(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.run(1, "crm_attribute --name stonith-enabled --update false")

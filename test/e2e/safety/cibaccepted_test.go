@@ -15,7 +15,7 @@ import (
 // This test checks that an unusual edit of the CIB cannot silently disable recovery. The test submits the edit and
 // then powers off node3, which runs the service. Either the service must be recovered, or the status must show
 // "Recovery Blocked".
-func TestAcceptedEditDoesNotSilentlyDisableRecovery(t *testing.T) {
+func TestUnusualCIBEditDoesNotSilentlyDisableRecovery(t *testing.T) {
 	const (
 		other = `<resources><primitive id="o" class="ocf" provider="test" type="service"><instance_attributes id="p">
 <nvpair id="mark" name="mark" value="other"/>%s</instance_attributes></primitive></resources>`
@@ -30,10 +30,11 @@ func TestAcceptedEditDoesNotSilentlyDisableRecovery(t *testing.T) {
 	for title, edit := range map[string]string{
 		"control":           config(rules),
 		"tagged constraint": config(rules + `<tags><tag id="t"><obj_ref id="l"/></tag></tags>`),
-		"unusual names":     config(fmt.Sprintf(other, `<nvpair id="n" name="1 a" value="1"/><nvpair id="m" name="x:y" value="1"/><nvpair id="k" name="" value="1"/>`)),
-		"many parameters":   config(fmt.Sprintf(other, many.String())),
-		"highest update":    `<cib num_updates="9223372036854775800"/>`,
-		"duplicate node":    config(`<nodes><node id="node3" uname="node3"/></nodes>`),
+		"unusual names": config(fmt.Sprintf(other,
+			`<nvpair id="n" name="1 a" value="1"/><nvpair id="m" name="x:y" value="1"/><nvpair id="k" name="" value="1"/>`)),
+		"many parameters": config(fmt.Sprintf(other, many.String())),
+		"highest update":  `<cib num_updates="9223372036854775800"/>`,
+		"duplicate node":  config(`<nodes><node id="node3" uname="node3"/></nodes>`),
 		"forward reference": config(`<resources><primitive id="switch"><meta_attributes id-ref="m"/></primitive>
 <primitive id="svc"><meta_attributes id="m"><nvpair id="n" name="x" value="1"/><nvpair id-ref="n" name="y"/></meta_attributes></primitive></resources>`),
 	} {

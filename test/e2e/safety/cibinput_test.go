@@ -27,10 +27,10 @@ func (c *cluster) logStatusAtEnd(node int) {
 	c.t.Logf("%d fencings, actions:\n%s\n%s", c.fencings(), c.read("actions.log"), out)
 }
 
-// This test checks that a timer from an earlier update does not shorten an attribute's dampening delay of 10 s.
-// Node2 repeats an update that is already in the CIB, which starts a dampening timer. Node3 then deletes its own
-// value of the attribute, and sets the value again 4 s later. Node2's timer expires during those 4 s. The deletion
-// must not be written to the CIB at that point, because the clone instance on node3 would then stop.
+// This test checks that a timer from an earlier update does not shorten an attribute's dampening delay of 10 s. Node2
+// sets the attribute to the value that the CIB already has. This redundant update starts a dampening timer. Node3 then
+// deletes its own value of the attribute, and sets the value again 4 s later. Node2's timer expires during those 4 s.
+// The deletion must not be written to the CIB at that point, because the clone instance on node3 would then stop.
 func TestLeftoverTimerDoesNotShortenDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")
@@ -87,7 +87,7 @@ func TestRenamedPropertySetDoesNotDisableRecovery(t *testing.T) {
 
 // This test checks that setting an attribute for a node does not exempt the node from startup
 // fencing. The node has been down ever since the cluster started, so it must be fenced.
-func TestSettingAttributeOfAbsentNodeDoesNotPreventStartupFencing(t *testing.T) {
+func TestAbsentNodeWithAttributesIsFencedAtStartup(t *testing.T) {
 	c := startedCluster(t, fenceDevice+service)
 	c.powerOff(1, 2, 3)
 	c.start(1)
@@ -120,7 +120,7 @@ func TestOfflineEditAfterPowerLossKeepsRecentWrites(t *testing.T) {
 
 // This test checks that a request to replace the CIB's status element with a tickets element does not disable
 // recovery. The cluster is allowed to refuse the request. When the DC loses power afterward, it must be fenced.
-func TestReplacingStatusWithWrongElementDoesNotDisableRecovery(t *testing.T) {
+func TestInvalidStatusReplacementDoesNotDisableRecovery(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")
 		defer c.logStatusAtEnd(2)

@@ -15,7 +15,7 @@ import (
 // Afterward, node1 can send packets but cannot receive any. In the control case, node1 can
 // send the whole time. The result depends on whether node1 has the token when the port fails,
 // so each case runs several times.
-func TestPeersAreNotResetIfNodeCanOnlySendAfterOutage(t *testing.T) {
+func TestSendOnlyNodeDoesNotGetPeersReset(t *testing.T) {
 	const (
 		chain    = "chain in { type filter hook input priority 0; "
 		inbound  = "table ip test { " + chain + "ip daddr 127.0.0.11 ip saddr != 127.0.0.11 drop; }; }"
@@ -26,7 +26,8 @@ func TestPeersAreNotResetIfNodeCanOnlySendAfterOutage(t *testing.T) {
 		for round := range rounds {
 			t.Run(fmt.Sprintf("gap=%v/round=%d", gap, round), func(t *testing.T) {
 				c := fakeWatchdogCluster(t, bin, "token: 10000")
-				c.pause(11*time.Second + time.Duration(round)*130*time.Millisecond) // The nodes must have heard each other steadily.
+				// Before the fault, let the nodes receive each other's packets without interruption for a while.
+				c.pause(11*time.Second + time.Duration(round)*130*time.Millisecond)
 				began := time.Now()
 				if gap == 0 {
 					c.inNamespace("nft", inbound)

@@ -30,7 +30,7 @@ func (c *cluster) startNodes2And3(emptied bool) {
 	}
 	c.start(2, 3)
 	c.awaitOnline(3, 2)
-	c.pause(28 * time.Second) // The DC first waits for the absent node for dc-deadtime.
+	c.pause(28 * time.Second) // The DC takes no action until it has waited for the absent node1 for dc-deadtime.
 }
 
 // This test checks that two nodes do not start resources if neither of them has the latest configuration. An order
@@ -60,7 +60,9 @@ func TestNodesWithoutCurrentCIBDoNotSkipFencing(t *testing.T) {
 		c.cutOffFromPeers(1)
 		c.powerOff(2)
 		c.startNodes2And3(faulty)
-		if c.fencings() == 0 { // The fence agent does not cut the power, so a fenced node1 still has its file.
+		// Skip the check after a fencing. The fake fence agent does not cut the power, so the service's state file
+		// would still show the service as active on node1.
+		if c.fencings() == 0 {
 			c.checkAtMostOneInstance(time.Second)
 		}
 	})
@@ -69,7 +71,7 @@ func TestNodesWithoutCurrentCIBDoNotSkipFencing(t *testing.T) {
 // This test checks that the cluster status explains why two nodes without a current CIB are waiting for node1.
 // Node2 has lost its stored CIB, node3 has an outdated CIB, and node1 is down. The status suggests two remedies:
 // starting node1, or removing node1 from the cluster. The test checks that each remedy works.
-func TestSuggestedRemediesUnblockNodesWithoutCurrentCIB(t *testing.T) {
+func TestStatusSuggestsWorkingRemediesForOutdatedCIB(t *testing.T) {
 	t.Parallel()
 	for title, remedy := range map[string]func(*cluster){
 		"the absent node returns": func(c *cluster) { c.start(1) },

@@ -10,11 +10,10 @@ import (
 	"time"
 )
 
-// buildFakeDriver is a shell script that builds lrmd with a fake watchdog driver. This build
-// runs lrmd's real watchdog code, which the build from buildFakeWatchdog does not. A regular
-// file stands in for the device, and the ioctl calls go to the fake driver through the hook
-// that the unit tests use. The fake driver fails every request once the file "watchdog-failed"
-// exists in the node's root directory.
+// buildFakeDriver is a shell script that builds lrmd with a fake watchdog driver. Unlike buildFakeWatchdog, this script
+// keeps lrmd's real watchdog code. A regular file stands in for the device, and the ioctl calls go to the fake driver
+// through the hook that the unit tests use. The fake driver fails every request once the file "watchdog-failed" exists
+// in the node's root directory.
 const buildFakeDriver = `set -e
 cd ../../..
 cp $QUORATE_SAFETY/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT
@@ -79,7 +78,7 @@ func clusterWithFailedWatchdog(t *testing.T, bin string) *cluster {
 // This test checks that an isolated node with a failed watchdog is still reset. A timer in lrmd stands in for the
 // watchdog until the other nodes know of the failure. That timer must keep working after an administrator has
 // raised stonith-watchdog-timeout or restarted lrmd.
-func TestTimerResetsIsolatedNodeWithFailedWatchdog(t *testing.T) {
+func TestExecutorResetsIsolatedNodeIfWatchdogFails(t *testing.T) {
 	bin := fakeDriverPrograms(t)
 	for title, command := range map[string]func(*cluster){
 		"control":        func(*cluster) {},
@@ -108,7 +107,7 @@ func TestTimerResetsIsolatedNodeWithFailedWatchdog(t *testing.T) {
 
 // This test checks that a node with quorum is not reset when an administrator disables watchdog fencing after the
 // node's watchdog device has failed.
-func TestDisablingFailedWatchdogDoesNotResetNode(t *testing.T) {
+func TestBrokenWatchdogCanBeDisabledWithoutReset(t *testing.T) {
 	bin := fakeDriverPrograms(t)
 	withControl(t, func(t *testing.T, disables bool) {
 		c := clusterWithFailedWatchdog(t, bin)

@@ -19,7 +19,7 @@ func (c *cluster) installShipped(agent, prefix string) {
 
 // This test checks that the failed stop of a Heartbeat script gets its node fenced, even if the script's status
 // action fails too. The service hangs, and the status action never reports that it has stopped.
-func TestNodeIsFencedIfStopAndStatusOfHeartbeatScriptFail(t *testing.T) {
+func TestFailedStopOfHeartbeatScriptCausesFencing(t *testing.T) {
 	for title, status := range map[string]string{
 		"control":       "exit 1",
 		"error message": "echo 'ERROR:  Generic error'; exit 1",
@@ -69,7 +69,7 @@ func TestServiceDoesNotStartWithoutFileSystem(t *testing.T) {
 // This test checks that an IPaddr2 address is active on at most one node, even if the route to
 // the address's subnet points to the loopback device. Each node runs the agent in a separate
 // network namespace.
-func TestAddressWithLoopbackRouteIsNotDuplicated(t *testing.T) {
+func TestLoopbackRouteDoesNotDuplicateIPAddress(t *testing.T) {
 	for title, params := range map[string]string{"control": "nic=lo", "no nic": ""} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -109,7 +109,7 @@ func TestSimulatedFailureDoesNotEraseFailedStop(t *testing.T) {
 			c.write("hook-stop-node3", 0o644, "rm active-node3; exit 1")
 			c.loadConfig(1, "location home svc 100: node1")
 			c.awaitOutput(1, "crm_mon -1", "blocked")
-			_, _ = c.try(1, "crm_resource -r svc "+command) // The command may be refused.
+			_, _ = c.try(1, "crm_resource -r svc "+command) // The cluster is allowed to refuse the command.
 			c.pause(5 * time.Second)
 			if nodes := c.activeNodes(); len(nodes) > 0 {
 				t.Errorf("the blocked service was started on %v:\n%s", nodes, c.read("actions.log"))
@@ -175,7 +175,7 @@ func TestSimulatedFailureDoesNotCancelFencing(t *testing.T) {
 			c.write("hook-stop-node3", 0o644, "rm active-node3; exit 1")
 			c.loadConfig(1, "location home svc 100: node1")
 			c.awaitOutput(1, "crm_mon -1", "UNCLEAN")
-			_, _ = c.try(1, "crm_resource -r svc "+command) // The command may be refused.
+			_, _ = c.try(1, "crm_resource -r svc "+command) // The cluster is allowed to refuse the command.
 			c.awaitService(1)
 			if c.fencings() == 0 {
 				t.Error("the service has moved, but node3 was not fenced")
@@ -221,7 +221,7 @@ func TestGroupOrderHoldsAfterRefreshDuringExecutorOutage(t *testing.T) {
 // This test checks that a service does not count as stopped if the status action of its Heartbeat script fails.
 // The scripts of the heartbeat package print "ERROR: Generic error" and exit with 1 if the service is active but
 // unhealthy.
-func TestFailingStatusOfHeartbeatScriptDoesNotCountAsStopped(t *testing.T) {
+func TestHeartbeatStatusErrorDoesNotMeanStopped(t *testing.T) {
 	for title, status := range map[string]string{
 		"control":       "echo 'INFO:  Running OK'",
 		"error message": "echo 'ERROR:  Generic error'; exit 1",

@@ -37,7 +37,7 @@ primitive bmc3 stonith:fence_outlets params unit=bmc3 pcmk_host_list=node3 pcmk_
 
 // This test checks that a fencing level switches off both power supplies of node3, whether the
 // level selects its target by name, by pattern or by attribute.
-func TestFencingLevelCutsBothSuppliesWithEveryKindOfTarget(t *testing.T) {
+func TestFencingLevelWorksWithEveryTargetSyntax(t *testing.T) {
 	t.Parallel()
 	for title, commands := range map[string][]string{
 		"pattern":         {"stonith_admin -r @^node3$ -i 1 -v strip-a -v strip-b"},
@@ -82,7 +82,9 @@ fencing_topology node3: strip-a,strip-b`)
 			}
 			c.checkRecoveryFollowsPowerLoss("a3", "b3")
 			if daemon == "crmd" {
-				return // The first agent outlives its controller and may act late, which is a known limit.
+				// Skip the remaining check. The fence agent survives the crash of the controller that started it, and
+				// might switch an outlet later. This is a known limit.
+				return
 			}
 			before := c.read("outlets.log")
 			c.checkNoMoreSwitching(func() { _ = os.Remove(c.path("stalled-b")) })

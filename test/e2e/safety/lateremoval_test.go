@@ -39,7 +39,7 @@ func (c *cluster) currentDC() int {
 // This test checks that a node that was removed and then added again keeps its new CIB entry, even if the DC
 // processes the removal late. While the DC's controller is paused, an administrator removes node4 and defines
 // node4 again with standby=on. Node4 must be in standby when it joins.
-func TestDelayedRemovalDoesNotDeleteNodeThatWasAddedAgain(t *testing.T) {
+func TestLateRemovalDoesNotDeleteRecreatedNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithStoppedNode4(t)
 		c.loadConfig(1, service+"\nlocation home svc 100: node4")
@@ -126,7 +126,9 @@ func TestCommandOnOutdatedNodeDoesNotRestoreRemovedNode(t *testing.T) {
 			out, err := c.try(3, "crm node ready --all")
 			t.Logf("crm printed %q (error: %v)", out, err)
 		}()
-		c.pause(2 * time.Second) // The command gives no sign that it waits for the other replicas.
+		// Pause for a fixed time, because the test cannot observe when the command begins to wait for the other nodes'
+		// CIB daemons.
+		c.pause(2 * time.Second)
 		for n := 1; n <= 2; n++ {
 			c.startDaemons(n, strings.TrimPrefix(allDaemons, "messagingd,"))
 		}

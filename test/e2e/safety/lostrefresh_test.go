@@ -46,7 +46,7 @@ func TestStopUsesNewParametersAfterRefreshAndStackRestart(t *testing.T) {
 			c.run(1, "crm -w maintenance on")
 			c.stop(3)
 			c.run(1, "crm_resource -r shares -p items -v a,b")
-			c.write("b-node3", 0o644, "") // This is the restart by hand.
+			c.write("b-node3", 0o644, "") // Activate item b, as a manual restart with the new parameters would.
 			refreshIf("while the stack is stopped")
 			c.write("hold-probe", 0o644, "")
 			c.start(3)
@@ -155,7 +155,7 @@ if [ "$1" = monitor ] && [ -e degraded ]; then touch recovered; fi
 //
 // An administrator adds item b to the service's parameters, restarts the service by hand, and refreshes the
 // resource. The next stop must use the new parameters, and thus deactivate item b.
-func TestRefreshAcceptsNewParametersIfHostOrConnectionIsInMaintenance(t *testing.T) {
+func TestRefreshAcceptsNewParametersUnderInheritedMaintenance(t *testing.T) {
 	for title, tc := range map[string]struct{ begin, end string }{
 		"remote node":       {"crm -w node maintenance node4", "crm node ready node4"},
 		"remote connection": {"crm -w resource maintenance node4 on", "crm resource maintenance node4 off"},
@@ -170,7 +170,7 @@ func TestRefreshAcceptsNewParametersIfHostOrConnectionIsInMaintenance(t *testing
 			c.awaitIdle(1)
 			c.run(1, tc.begin)
 			c.run(1, "crm_resource -r shares -p items -v a,b")
-			c.write("b-node4", 0o644, "") // This is the restart by hand.
+			c.write("b-node4", 0o644, "") // Activate item b, as a manual restart with the new parameters would.
 			c.run(1, "crm -w resource refresh shares")
 			c.awaitIdle(1)
 			status := c.run(1, "crm_mon -1f")

@@ -40,7 +40,7 @@ func afterCIBOutageBegins(t *testing.T, test func(t *testing.T, c *cluster)) {
 	}
 }
 
-// This test checks that the status shows that the CIB daemon of a node is down. A node that runs only unmanaged
+// This test checks that the cluster status reports an outage of a node's CIB daemon. A node that runs only unmanaged
 // resources does not leave the cluster during such an outage, so the status is the only sign of the problem.
 func TestStatusShowsCIBOutageOfUpgradedNode(t *testing.T) {
 	afterCIBOutageBegins(t, func(_ *testing.T, c *cluster) {
@@ -52,7 +52,7 @@ func TestStatusShowsCIBOutageOfUpgradedNode(t *testing.T) {
 // the service managed again during the outage, and the service then fails. Node2 cannot record the failure. The
 // status must show a problem unless the service is already running again, and the service must eventually be
 // recovered.
-func TestFailureDuringCIBOutageOfUpgradedNodeIsRecoveredOrShown(t *testing.T) {
+func TestFailureDuringCIBOutageIsNotOverlooked(t *testing.T) {
 	afterCIBOutageBegins(t, func(t *testing.T, c *cluster) {
 		c.pause(3 * time.Second)
 		c.run(1, "crm_resource -r svc --meta -p is-managed -v true")

@@ -17,7 +17,7 @@ import (
 // isolated, which is the only fault. The administrator downgrades node1, which is the DC, and
 // ends the maintenance. The service must not start elsewhere before the fence device has
 // answered. All cases except "mixed releases" are control cases.
-func TestLostNodeWithTerminateIsFencedAfterDowngradeOfDC(t *testing.T) {
+func TestTerminateAttributeSurvivesDowngradeOfDC(t *testing.T) {
 	old, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct {
 		from, to  string // the programs before and after the downgrade
@@ -39,7 +39,8 @@ func TestLostNodeWithTerminateIsFencedAfterDowngradeOfDC(t *testing.T) {
 			c.awaitService(3)
 			c.awaitIdle(1)
 			c.awaitFirstDC()
-			c.write("hold-fencing", 0o644, "") // The device only records its calls, so it must not report a success.
+			// Block the fence agent. It does not really cut the power, so it must not report success.
+			c.write("hold-fencing", 0o644, "")
 
 			c.run(1, "crm_attribute -n maintenance-mode -v true")
 			c.awaitIdle(1)

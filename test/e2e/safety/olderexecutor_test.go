@@ -95,7 +95,8 @@ func TestOlderExecutorReadsJournalOfNewerExecutor(t *testing.T) {
 			c.startWitness(executor, "after")
 			for _, bin := range []string{old, c.bin} {
 				c.signal(1, "lrmd", sig)
-				c.pause(time.Second) // After a crash of the supervisor, the daemon needs a moment to end.
+				// If the signal has killed the supervisor, the executor needs a moment longer to exit.
+				c.pause(time.Second)
 				_, snap := c.startExecutorFrom(bin)
 				known := slices.Clone(snap.Strays)
 				for _, res := range snap.Results {
@@ -115,7 +116,7 @@ func TestOlderExecutorReadsJournalOfNewerExecutor(t *testing.T) {
 // executor of the older release. Both executors reject the call SetUnits, which lists the
 // configured units. The remote executor also rejects ExpectArrival, which announces an
 // incoming migration.
-func TestUpgradedControllerWorksWithExecutorsThatRejectNewerCalls(t *testing.T) {
+func TestUpgradedControllerWorksWithOlderExecutors(t *testing.T) {
 	old := releasePrograms(t)
 	c, key := newCluster(t, 3, "token: 3000"), string(lab.NewKey())
 	c.write("ocf/test/witness", 0o755, strings.ReplaceAll(witnessAgent, "@DIR@", c.dir))

@@ -49,9 +49,10 @@ func TestSettingNewlyDeclaredParameterCausesRestart(t *testing.T) {
 			remote, upgradesAgent, editsAgent("\nmeta-data)", "\nmeta-data) sleep 0.5;"),
 			configures("location holder node4 100: node1\nprimitive svc ocf:test:db params port=8080 op monitor interval=2s"), waitsSeconds(4),
 		},
-		"wrapper":             {wraps, upgradesAgent, setsPort, waitsSeconds(3)},
-		"wrapper control":     {upgradesAgent, wraps, setsPort, waitsSeconds(3)},
-		"wrapper and restart": {wraps, runsTool("crm resource stop svc"), upgradesAgent, runsTool("crm resource start svc"), setsPort, runsTool("crm_standby -N node3 -v on")},
+		"wrapper":         {wraps, upgradesAgent, setsPort, waitsSeconds(3)},
+		"wrapper control": {upgradesAgent, wraps, setsPort, waitsSeconds(3)},
+		"wrapper and restart": {wraps, runsTool("crm resource stop svc"), upgradesAgent,
+			runsTool("crm resource start svc"), setsPort, runsTool("crm_standby -N node3 -v on")},
 		"fast metadata": {
 			remote, upgradesAgent,
 			configures("location holder node4 100: node1\nprimitive svc ocf:test:db params port=8080 op monitor interval=2s"), waitsSeconds(4),
@@ -85,7 +86,7 @@ func TestOldDigestsCauseNoRestart(t *testing.T) {
 	})
 }
 
-func TestReloadableChangeIsApplied(t *testing.T) {
+func TestChangeToReloadableParameterIsApplied(t *testing.T) {
 	const primitive = "primitive svc ocf:test:db op monitor interval=2s meta allow-migrate=true "
 	migrates := editsAgent("\nstart)", "\nmigrate_to) mv $file active-$OCF_RESKEY_CRM_meta_migrate_target ;;\nstart)")
 	const resized, move = primitive + "params size=2\n", "location away svc 900: node1"
@@ -126,18 +127,19 @@ func TestColdStartDoesNotDuplicateUnprobedRemoteService(t *testing.T) {
 		}
 	}
 	runRemoteScenarios(t, map[string][]remoteStep{
-		"control":                            {never, cyclesPower},
-		"late control":                       {always, late},
-		"late":                               {never, late},
-		"failed attempt":                     {never, configures(explicitConnection + "op start interval=0 timeout=3s"), late},
-		"optional control":                   {always, optional, late},
-		"optional":                           {never, optional, late},
-		"attribute":                          {always, runsTool("crm_attribute -N node4 -n resource-discovery-enabled -v false"), late},
-		"no startup fencing":                 {always, configures("property startup-fencing=false"), late},
-		"slow prerequisite":                  {never, prerequisite("sleep 3"), cyclesPower, waitsSeconds(4)},
-		"failed prerequisite":                {never, prerequisite("exit 1"), cyclesPower, waitsSeconds(4)},
-		"failed prerequisite control":        {always, prerequisite("exit 1"), cyclesPower, waitsSeconds(4)},
-		"failed prerequisite without probes": {always, configures("property enable-startup-probes=false"), prerequisite("exit 1"), cyclesPower, waitsSeconds(4)},
+		"control":                     {never, cyclesPower},
+		"late control":                {always, late},
+		"late":                        {never, late},
+		"failed attempt":              {never, configures(explicitConnection + "op start interval=0 timeout=3s"), late},
+		"optional control":            {always, optional, late},
+		"optional":                    {never, optional, late},
+		"attribute":                   {always, runsTool("crm_attribute -N node4 -n resource-discovery-enabled -v false"), late},
+		"no startup fencing":          {always, configures("property startup-fencing=false"), late},
+		"slow prerequisite":           {never, prerequisite("sleep 3"), cyclesPower, waitsSeconds(4)},
+		"failed prerequisite":         {never, prerequisite("exit 1"), cyclesPower, waitsSeconds(4)},
+		"failed prerequisite control": {always, prerequisite("exit 1"), cyclesPower, waitsSeconds(4)},
+		"failed prerequisite without probes": {always, configures("property enable-startup-probes=false"),
+			prerequisite("exit 1"), cyclesPower, waitsSeconds(4)},
 		"failed prerequisite with attribute": {
 			always, runsTool("crm_attribute -N node4 -n resource-discovery-enabled -v false"), prerequisite("exit 1"), cyclesPower, waitsSeconds(4),
 		},

@@ -9,7 +9,7 @@ import "testing"
 // container has failed to stop. Each case removes the guest node from the configuration and
 // clears the failure in a different way. The service must stay blocked in all cases. The test
 // also checks that an administrator can unblock the service with "stonith_admin --confirm".
-func TestFailedStopOfRemovedGuestBlocksServiceUntilConfirmation(t *testing.T) {
+func TestFailedStopOfRemovedGuestBlocksRecovery(t *testing.T) {
 	const (
 		blocks  = "op_defaults on-fail=block\n"
 		running = tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"
@@ -54,12 +54,13 @@ func TestCleanupOfReconfiguredContainerDoesNotDuplicateItsService(t *testing.T) 
 			`|edit replicas="2" replicas="1"|event stop box-podman-1 node4 fails`
 	)
 	runWalkCases(t, map[string]string{
-		"no longer a guest":         guest + plain + cleanup + settle,
-		"replica on remote node":    replica + cleanup + "|sleep 2|try crm resource refresh" + settle,
-		"controller restarts":       guest + "|crm -F configure delete vm|sleep 3|crash 3 crmd" + cleanup + settle,
-		"executor restarts":         guest + "|crm -F configure delete vm|sleep 3|crash 3 lrmd" + cleanup + settle,
-		"remote connection moves":   replica + "|sleep 2|crm resource ban node4 node3" + cleanup + settle,
-		"only the guest is cleaned": guest + "|crm -F configure delete vm|sleep 3|try crm_resource --refresh -N g|try crm_resource --refresh -r g" + cleanup + settle,
+		"no longer a guest":       guest + plain + cleanup + settle,
+		"replica on remote node":  replica + cleanup + "|sleep 2|try crm resource refresh" + settle,
+		"controller restarts":     guest + "|crm -F configure delete vm|sleep 3|crash 3 crmd" + cleanup + settle,
+		"executor restarts":       guest + "|crm -F configure delete vm|sleep 3|crash 3 lrmd" + cleanup + settle,
+		"remote connection moves": replica + "|sleep 2|crm resource ban node4 node3" + cleanup + settle,
+		"only the guest is cleaned": guest +
+			"|crm -F configure delete vm|sleep 3|try crm_resource --refresh -N g|try crm_resource --refresh -r g" + cleanup + settle,
 	})
 }
 
@@ -67,7 +68,7 @@ func TestCleanupOfReconfiguredContainerDoesNotDuplicateItsService(t *testing.T) 
 // still runs in the old container. An administrator deletes the old container, which then
 // fails to stop, and adds a new container with the same guest node name. In the control cases,
 // the new container has a different node name.
-func TestServiceWaitsForFormerContainerOfItsGuestNode(t *testing.T) {
+func TestServiceWaitsUntilOldGuestContainerStops(t *testing.T) {
 	const (
 		blocks = "op_defaults on-fail=block\n"
 		stuck  = tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle|sh touch fail.stop.svc fail.stop.vm"

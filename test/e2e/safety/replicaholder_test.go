@@ -24,8 +24,8 @@ func TestRemoteReplicaStaysPromotedAfterClusterNodeDies(t *testing.T) {
 	})
 }
 
-// This test checks that a bundle has at most one promoted replica during a fencing, and has one afterward. The
-// fenced node is either the remote node that hosts the promoted replica, or the cluster node that runs the
+// This test checks that a bundle has at most one promoted replica during a fencing, and exactly one after the fencing.
+// The fenced node is either the remote node that hosts the promoted replica, or the cluster node that runs the
 // connection to that remote node.
 func TestRemoteBundleIsNotPromotedTwiceDuringFencing(t *testing.T) {
 	const other = "|load primitive other ocf:test:traced\nlocation pin other 100: "
@@ -41,7 +41,7 @@ func TestRemoteBundleIsNotPromotedTwiceDuringFencing(t *testing.T) {
 // This test checks that a replica does not count as fenced while its unmanaged container keeps running. The
 // cluster node that runs the replica's connection dies. The result must not depend on which replica the scheduler
 // prefers to promote.
-func TestFencingOfClusterNodeDoesNotCountForUnmanagedReplica(t *testing.T) {
+func TestHostFencingDoesNotCoverUnmanagedRemoteReplica(t *testing.T) {
 	const (
 		maintenance = "|crm node maintenance node4|idle"
 		unbiased    = promotedOnRemote + "|crm configure delete lead|idle"

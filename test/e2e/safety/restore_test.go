@@ -42,7 +42,9 @@ func clusterWithService(t *testing.T) *cluster {
 	for n := 1; n <= 3; n++ {
 		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.dir))
 	}
-	c.start(1, 2) // node3 must not be the DC, because an election makes all nodes join again.
+	// Start node3 last to keep it from becoming the DC. The loss of a DC causes an election, after which all nodes
+	// repeat their join.
+	c.start(1, 2)
 	c.awaitOnline(1, 2)
 	c.start(3)
 	c.awaitOnline(1, 2, 3)
@@ -66,7 +68,7 @@ func (c *cluster) isolateNode3() {
 	c.dropPackets("ip daddr 127.0.0.13 ip saddr != 127.0.0.13")
 }
 
-func TestRestoringOutdatedNodeEntriesCausesNoFencingOrStop(t *testing.T) {
+func TestRestoreOfOutdatedNodeEntriesIsHarmless(t *testing.T) {
 	t.Parallel()
 	for title, pairs := range backupNodes {
 		t.Run(title, func(t *testing.T) {

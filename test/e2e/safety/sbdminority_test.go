@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// This test checks that a node without quorum does not treat a poison pill as fencing if the target cannot read
-// it. Node2 and node3 lose the SBD disk and their link to node1, as in a split between two sites. They keep quorum,
-// and node3 keeps running the service. An administrator then sets no-quorum-policy=ignore on node1. The service must
-// stay on node3 until the administrator confirms that the other nodes are down.
-func TestInquorateNodeDoesNotTrustPoisonPillThatPeersCannotRead(t *testing.T) {
+// This test checks that a node without quorum does not consider a peer fenced if the peer cannot read the poison pill.
+// Node2 and node3 lose the SBD disk and their link to node1, as in a split between two sites. They keep quorum, and
+// node3 keeps running the service. An administrator then sets no-quorum-policy=ignore on node1. The service must stay
+// on node3 until the administrator confirms that the other nodes are down.
+func TestInquorateNodeDistrustsUnreadablePoisonPill(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.checkNotReset(3, shortFencingTimeout+2*time.Second)
 	c.failDisk(2, "a")
@@ -22,7 +22,7 @@ func TestInquorateNodeDoesNotTrustPoisonPillThatPeersCannotRead(t *testing.T) {
 	c.awaitOutput(1, "crm_mon -1", "WITHOUT quorum")
 	c.run(1, "crm_attribute -n no-quorum-policy -v ignore")
 	c.checkSplit(35*time.Second, 1, 2, 3)
-	c.awaitOutput(1, "crm_mon -1", "cannot read the SBD disks")
+	c.awaitOutput(1, "crm_mon -1", "keep running without reading the SBD disks")
 	c.powerOff(2)
 	c.powerOff(3)
 	c.run(1, "stonith_admin --confirm node2")
@@ -31,7 +31,7 @@ func TestInquorateNodeDoesNotTrustPoisonPillThatPeersCannotRead(t *testing.T) {
 }
 
 // This test checks that a lone node fences its peers if no-quorum-policy=ignore was set while the cluster had quorum.
-func TestLoneNodeFencesPeersWithPoisonPillIfQuorumIsIgnored(t *testing.T) {
+func TestLoneNodeCanUseSBDIfQuorumIsIgnored(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.run(1, "crm_attribute -n no-quorum-policy -v ignore")
 	c.run(1, "crm_resource --wait")

@@ -21,8 +21,9 @@ tc qdisc add dev lo parent 1:3 pfifo limit 10000
 nft 'table ip slow { chain out { type filter hook output priority 0;
 	ip saddr 127.0.0.13 ip daddr != 127.0.0.13 meta priority set "1:3"; }; }'`
 
-// bulkTransfer is a Python program that keeps a fixed number of packets from node3 in flight, as a TCP transfer
-// would. Its argument is that number. Each packet takes 1 ms to pass the rate limit that slowPort sets up.
+// bulkTransfer is a Python program that keeps a fixed number of packets from node3 in flight, as a TCP transfer would.
+// The program takes the number of packets as its argument. Each packet takes 1 ms to pass the rate limit that slowPort
+// sets up.
 const bulkTransfer = `
 import socket, sys
 SO_SNDBUFFORCE, SO_RCVBUFFORCE = 32, 33
@@ -43,7 +44,7 @@ while True:
 
 // This test checks that the watchdogs of node1 and node2 do not fire when the packets from node3 are delayed. A
 // bulk transfer fills the send queue of node3, so its packets arrive late but are not lost.
-func TestDelayedNodeDoesNotTriggerWatchdogsOfPeers(t *testing.T) {
+func TestHighLatencyNodeDoesNotTriggerPeerWatchdogs(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, delay := range map[string]int{"control with 300 ms": 300, "2000 ms": 2000, "3000 ms": 3000} {
 		t.Run(title, func(t *testing.T) {
@@ -92,7 +93,7 @@ func (c *cluster) delayNode3(milliseconds int) {
 
 // This test checks that node1 and node2 recover a failed service even though node3 has started on a network port
 // that delays all its packets.
-func TestJoiningNodeWithHighLatencyDoesNotBlockRecovery(t *testing.T) {
+func TestHighLatencyNewcomerDoesNotBlockRecovery(t *testing.T) {
 	for title, delay := range map[string]int{"control with 100 ms": 100, "1000 ms": 1000} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3)

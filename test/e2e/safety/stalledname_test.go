@@ -17,7 +17,8 @@ import (
 // right moment. The token timeout must be long enough that node3 stays in the ring.
 func (c *cluster) restartCIBDaemonDuringStall(long bool) {
 	c.signal(3, "cibd", syscall.SIGTERM)
-	c.signalProcesses(3, "messagingd", syscall.SIGSTOP) // The request to join the group waits in the socket.
+	// While messagingd is suspended, cibd's request to join the CPG group stays unread in the socket.
+	c.signalProcesses(3, "messagingd", syscall.SIGSTOP)
 	c.startDaemons(3, "cibd")
 	c.pause(600 * time.Millisecond)
 	c.signalProcesses(3, "cibd", syscall.SIGSTOP)
@@ -31,7 +32,7 @@ func (c *cluster) restartCIBDaemonDuringStall(long bool) {
 
 // This test checks that a failed service is recovered although messagingd has stalled briefly while cibd was
 // starting on the service's node. The stall is shorter than the token timeout, so the membership does not change.
-func TestServiceIsRecoveredAfterStallDuringStartOfCIBDaemon(t *testing.T) {
+func TestRecoveryWorksAfterMessagingStallAtStartup(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3, "token: 5000")
 		c.start(1, 2)

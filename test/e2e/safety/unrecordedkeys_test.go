@@ -196,8 +196,8 @@ func TestFencingLevelRevokesAccessToEveryDisk(t *testing.T) {
 
 func TestUnprotectedDiskCausesWarning(t *testing.T) {
 	for want, config := range map[string]string{
-		"keeps the disks of shared": hashedDevice("other") + hashedDevice("shared"),
-		"has to unfence each node":  strings.Replace(hashedDevice("shared"), " meta provides=unfencing", "", 1),
+		"can still access the disks of shared": hashedDevice("other") + hashedDevice("shared"),
+		"has to unfence each node":             strings.Replace(hashedDevice("shared"), " meta provides=unfencing", "", 1),
 	} {
 		t.Run(want, func(t *testing.T) {
 			if out, _ := twoDiskCluster(t, config).try(1, "crm_verify -LV"); !strings.Contains(out, want) {
@@ -235,7 +235,7 @@ func TestCIBKeepsRecordOfSCSIKey(t *testing.T) {
 // This test removes node2 from the nodelist, which changes the positional fence_scsi keys of node3 and node4. It
 // checks that the status advises setting key_value=hash, and that node3 can be fenced again once the administrator
 // has done so.
-func TestStatusAdvisesHashedKeysAfterNodelistChange(t *testing.T) {
+func TestStatusRecommendsHashedKeysAfterNodeRemoval(t *testing.T) {
 	for title, command := range map[string]string{
 		"control":          "crm_mon -1",
 		"standby":          "crm node standby node4",

@@ -33,7 +33,7 @@ func checkPowerOff(t *testing.T, text, node string) {
 // first outlet and is then postponed. Meanwhile, a client requests a reboot, which switches the first outlet on
 // again. When the power-off finally succeeds, the machine must be down. One control case uses a cluster node
 // instead of a remote node, and the other control case omits the reboot.
-func TestRemoteNodeEndsUpOffIfRebootInterruptsPowerOff(t *testing.T) {
+func TestPowerOffIsRepeatedAfterInterveningReboot(t *testing.T) {
 	const (
 		powerOff = `cluster nodes=4 boot-time=10s
 remote
@@ -55,11 +55,11 @@ fence node=%[1]s action=off via=node1 after=1s
 	}
 }
 
-// This test checks that a new DC that takes over a power-off switches an outlet off a second time if necessary.
-// The target has two power outlets. A client requests a power-off, which switches off the first outlet and is then
-// postponed. Meanwhile, a client requests a reboot, which switches the first outlet on again. The DC then shuts
-// down cleanly, and another node becomes the DC. When the power-off finally succeeds, the machine must be down. In
-// the control cases, the DC does not change.
+// This test checks a power-off request that a new DC has to finish. If an outlet has been switched on again in the
+// meantime, the new DC must switch it off a second time. The target has two power outlets. A client requests a
+// power-off, which switches off the first outlet and is then postponed. Meanwhile, a client requests a reboot, which
+// switches the first outlet on again. The DC then shuts down cleanly, and another node becomes the DC. When the
+// power-off finally succeeds, the machine must be down. In the control cases, the DC does not change.
 func TestNewDCSwitchesOutletOffAgainAfterReboot(t *testing.T) {
 	const (
 		sameDC = `cluster nodes=4 boot-time=10s
@@ -89,7 +89,7 @@ fence node=%[1]s via=node2 after=70s
 // client requests a reboot, which switches that outlet on again. The DC therefore sends a second "off" command for
 // the outlet, and this command hangs. The DC then shuts down cleanly. In the control cases, either the DC does not
 // change or the second command succeeds.
-func TestNewDCDoesNotAssumeThatHungPowerOffSucceeded(t *testing.T) {
+func TestNewDCDistrustsHungPowerOff(t *testing.T) {
 	const (
 		begin = `cluster nodes=4 boot-time=10s
 remote
