@@ -213,6 +213,7 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			compareBool(pair && x.Record.Written.Weak > 0, pair && y.Record.Written.Weak > 0),
 			cmp.Compare(x.Record.Written.Index, y.Record.Written.Index),
 			cmp.Compare(x.Record.Written.Weak, y.Record.Written.Weak),
+			x.Record.lastWriteTerm().compare(y.Record.lastWriteTerm()),
 			x.Record.Term.compare(y.Record.Term),
 			s.compareByVersion(a, b),
 		)
@@ -412,21 +413,32 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 	return merged
 }
 
-// mergedSeries returns the value of record.Series for the merged record, which has the given identity. If the members
-// belong to several series, the result is a new name. The merged record gets the highest term of any series, and that
-// number must not displace an absent node's document, which may have later writes.
+// mergedSeries returns the value of record.Series for the merged record, which has the given identity.
+//
+// If the members belong to several series, the result is a name that is unique to this merge. The merged record gets
+// the highest term of any series, and that number must not displace an absent node's document, which may have later
+// writes. If no member has had a major term, the name from the latest promise is kept, because an absent node may have
+// established that term.
 func (s statements) mergedSeries(members []messaging.MemberID, id string) string {
 	var names []string
+	var latest record
 	for _, m := range members {
-		if r := s[m].Record; r.ID == id && r.lastMajor() > 0 && !slices.Contains(names, r.Series) {
+		switch r := s[m].Record; {
+		case r.ID != id:
+		case r.lastMajor() > 0:
 			names = append(names, r.Series)
+		case r.Series != "" && r.Promised.compare(latest.Promised) > 0:
+			latest = r
 		}
 	}
-	if len(names) <= 1 {
-		return cmp.Or(names...)
-	}
 	slices.Sort(names)
-	return shortHash(names)
+	switch names = slices.Compact(names); len(names) {
+	case 0:
+		return latest.Series
+	case 1:
+		return names[0]
+	}
+	return shortHash(names, members)
 }
 
 // nextVoters returns the value of record.NextVoters for the merged record. Some members might have promised (accepted

@@ -77,9 +77,9 @@ type record struct {
 	Promised term `codec:"p" json:"promised"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
-	// Series names the series of major terms that this document belongs to. The group that establishes the first
-	// major term chooses the name. A node that has missed all major terms can start a second series together with
-	// emptied disks, and the numbers of two series are unrelated. See [record.isInSeriesOf].
+	// Series names the series of major terms that this document belongs to. The group that proposes the first major
+	// term chooses the name, and stores it with the promise. A node that has missed all major terms can start a second
+	// series together with emptied disks, and the numbers of two series are unrelated. See [record.isInSeriesOf].
 	Series string `codec:"sr,omitempty" json:"series,omitempty"`
 	// The Before field is the number of the latest established major term. It is used only
 	// while the Term field holds a minor term.

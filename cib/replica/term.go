@@ -115,6 +115,9 @@ func (c *Core) proposeTerm(t term, seed string) {
 	c.record.Promised = t
 	if c.auth.standing == standingMajority {
 		c.proposeVoters()
+		if c.record.Series == "" && c.record.lastMajor() == 0 {
+			c.record.Series = shortHash(c.group, c.members)
+		}
 	}
 	c.auth.term, c.auth.promises = t, map[messaging.MemberID]bool{}
 	c.persist()
@@ -197,9 +200,6 @@ func (c *Core) informsFormerVoters(stored []messaging.NodeID) bool {
 func (c *Core) establishTerm() {
 	c.auth.established, c.promiseAt, c.lostQuorum = true, 0, false
 	c.fresh.upToDate, c.sectionHadTerm = true, true
-	if c.auth.standing == standingMajority && c.record.lastMajor() == 0 {
-		c.record.Series = shortHash(c.group, nodesOf(c.members))
-	}
 	c.record.Before, c.record.Term = c.record.lastMajor(), c.auth.term
 	if c.auth.standing == standingMajority {
 		c.record.Voters, c.record.NextVoters, c.record.Voter = c.auth.nodes, nil, true
