@@ -82,7 +82,9 @@ func (t *transitions) invoke(a *graph.Action, key string) {
 		t.abandonAction(a, err.Error())
 		return
 	}
-	t.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: certified}})
+	order := &wire.Invoke{To: n.ID, Key: key, Action: certified}
+	t.NoteMigrationOrder(order) // A storage fencing that begins before the order is delivered must wait for it too.
+	t.Send(&wire.Message{Invoke: order})
 }
 
 // withFencedMark adds [history.FencedParam] to an action that starts the connection to a remote node, if the CIB

@@ -6,6 +6,7 @@ package dc
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -46,6 +47,8 @@ type migration struct {
 	target   string // node name
 	fenced   bool   // the source was fenced, needs no fencing (see isWrittenOff), or lost its migrate_to record
 	listed   bool   // the migration is listed in the source's unprobedAttr
+	// hasEarlyStop is set if the resource may have been stopped on the target while migrate_to was still running.
+	hasEarlyStop bool
 
 	request  string             // the ID of the unanswered message that tells the target to forget its history, or ""
 	askedOf  messaging.MemberID // the controller to which that message was sent
@@ -53,6 +56,10 @@ type migration struct {
 
 	retryAt    time.Duration // when to ask again after the target has answered with an error, or 0
 	retryDelay time.Duration // the delay that was used to compute retryAt
+}
+
+func (m migration) isSameAs(o migration) bool {
+	return m.resource == o.resource && m.source == o.source && m.target == o.target
 }
 
 // noteInterruptedMigration records that a node was lost while it ran a migrate_to. The CIB may
@@ -175,7 +182,7 @@ func (s *nodeStates) noteMigration(source, resource string, record *etree.Elemen
 }
 
 func (s *nodeStates) noteUnfinished(m migration) {
-	if !slices.Contains(s.unfinished, m) {
+	if !slices.ContainsFunc(s.unfinished, m.isSameAs) {
 		s.unfinished = append(s.unfinished, m)
 	}
 }
@@ -188,7 +195,8 @@ func (s *nodeStates) findErasedMigrations() {
 	if s.Root == nil {
 		return
 	}
-	if !s.scanned {
+	isFirstScan := !s.scanned
+	if isFirstScan {
 		s.scanned = true
 		for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
 			s.readUnprobed(state)
@@ -213,7 +221,16 @@ func (s *nodeStates) findErasedMigrations() {
 		records, n := s.HistoryOf(m.source, m.resource), s.Peers.ByUUID(m.source)
 		// A joining node deletes its history before it writes it again.
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
-		switch record := migrateToRecord(records); {
+		record := migrateToRecord(records)
+		// A new DC cannot tell when the stop ran, so it assumes the worst.
+		if (isFirstScan || history.IsPending(record)) && s.isOpenOnSource(records) && s.isStoppedOnTarget(m, record) {
+			m.hasEarlyStop = true
+		}
+		switch {
+		case m.hasEarlyStop && !joining && document.Get(record, "rc-code") == "0":
+			// The source has returned and completed the migration, so the resource may have arrived after the stop.
+			m.fenced, m.hasEarlyStop = true, false
+			s.migrations = append(s.migrations, m)
 		case s.isOver(m, records) && (!joining || s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target))):
 			// The migration is over, so stop tracking it. If the source node is still joining, the next case normally
 			// keeps tracking the migration instead. The reason is that the join might erase the migrate_to record, and
@@ -229,6 +246,25 @@ func (s *nodeStates) findErasedMigrations() {
 		}
 	}
 	s.unfinished = unfinished
+}
+
+// isStoppedOnTarget reports whether the last operation on a migration's target is a stop that may have been ordered
+// after the given migrate_to record. The scheduler orders such a stop as soon as the source is lost.
+func (s *nodeStates) isStoppedOnTarget(m migration, record *etree.Element) bool {
+	last := history.Last(historyByName(s.Cluster, m.target, m.resource))
+	if document.Get(last, "operation") != "stop" || s.hasShutDown(attrs.NodeID(s.Root, m.target)) {
+		return false
+	}
+	if haveSameDC(last, record) {
+		return history.IsPending(last) || status.NewerOp(last, record) > 0
+	}
+	return history.IsPending(last) || changeTime(last) >= changeTime(record)
+}
+
+// changeTime returns the time of an operation record in seconds, according to the clock of the record's node.
+func changeTime(record *etree.Element) int64 {
+	t, _ := strconv.ParseInt(document.Get(record, "last-rc-change"), 10, 64) // A missing time counts as the earliest.
+	return t
 }
 
 // isOver reports whether a migration has certainly ended. Two conditions are both required: the source has
@@ -336,7 +372,7 @@ func (s *nodeStates) readUnprobed(state *etree.Element) {
 		resource, target, _ := strings.Cut(entry, "=")
 		m := migration{resource: resource, source: document.ID(state), target: target, fenced: true}
 		s.migrations = slices.DeleteFunc(s.migrations, func(o migration) bool {
-			return o.fenced && o.resource == m.resource && o.source == m.source && o.target == m.target
+			return o.fenced && o.isSameAs(m)
 		})
 		m.listed = true
 		s.migrations = append(s.migrations, m)

@@ -44,8 +44,10 @@ func TestInvalidSettingsAreLoggedOnce(t *testing.T) {
 		want        []string
 	}{
 		{"the node becomes the DC", flase, []string{complaint}},
-		{"another typo", flase + `<nvpair id="2" name="no-qorum-policy" value="stop"/>`,
-			[]string{`"no-qorum-policy" is not an option: did you mean "no-quorum-policy"?`}},
+		{
+			"another typo", flase + `<nvpair id="2" name="no-qorum-policy" value="stop"/>`,
+			[]string{`"no-qorum-policy" is not an option: did you mean "no-quorum-policy"?`},
+		},
 		{"both are fixed", "", nil},
 		{"the first is back", flase, []string{complaint}},
 	} {

@@ -46,7 +46,10 @@ func (l *Node) whyTargetEscaped(d delayedRun) string {
 	if n == nil || run.BootID != "" || run.Action == "on" || d.action.Device.Unfences || l.Fences.ClientAsksForPowerOff(run.Target) {
 		return ""
 	}
-	if r := l.Record(n); r.Working() && (r.Outlived(d.boot) || r.BootedAfter(d.orderedAt)) {
+	// The boot ID from the time of the order may have been outdated already. That is likely if a client asks for the
+	// fencing, because the cluster itself does not fence a node that has rebooted.
+	r, anywhere := l.Record(n), func(string) bool { return true }
+	if r.Working() && (r.BootedAfter(d.orderedAt) || r.Outlived(d.boot) && !l.Fences.ClientAsks(run.Target, anywhere)) {
 		return run.Target + " has rebooted since the request"
 	}
 	return ""

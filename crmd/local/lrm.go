@@ -186,6 +186,7 @@ func (l *machine) writeHistory(then func(cib.Version, error)) {
 	state := document.New("node_state", "id", l.uuid, "uname", l.name)
 	if l.on == 0 {
 		l.history.KeepLocks(l.NodeState(l.uuid))
+		l.doubtArrivals()
 		if document.Get(l.NodeState(l.uuid), "expected") == "down" && l.Runs(l.uuid) {
 			// This node had active resources when it last left the cluster. The new history will not show those
 			// resources until they are probed. Mark the node as an expected member, so that the cluster fences the node

@@ -128,8 +128,9 @@ func (p primitive) createActions() {
 	multiple := false
 	switch {
 	case r.MigrationSource != nil && r.MigrationTarget != nil && migrate && all == 2 &&
-		current == r.MigrationSource && r.node() == r.MigrationTarget:
-		// A migration to the assigned node is half finished. Let it continue.
+		current == r.MigrationSource && r.node() == r.MigrationTarget && !r.mayBeCutOffOn(r.MigrationTarget):
+		// A migration to the assigned node is half finished. Let it continue, unless the target has yet to be unfenced.
+		// Such a target refuses migrate_from, and cannot be unfenced while the resource is active there.
 	case r.MigrationSource != nil || r.MigrationTarget != nil:
 		needStop, migrate = true, false
 		r.MigrationSource, r.MigrationTarget = nil, nil

@@ -362,6 +362,7 @@ func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
 	}
 	delete(source.services, s.name)
 	r.w.checkDisks(target, s.name)
+	r.w.checkArrival(target, s)
 	s.startedAt = r.w.now
 	s.arriving = target != r.m || r.op.Params["size"] != s.size
 	target.services[s.name] = s

@@ -36,6 +36,16 @@ func (w *world) checkPromote(m *machine, s *service) {
 	w.checkInstanceLimit(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
 }
 
+// checkArrival checks that a service that arrives through a live migration is not active on another machine.
+func (w *world) checkArrival(m *machine, s *service) {
+	for _, o := range w.machines {
+		rival := o.services[s.name]
+		if s.spec.maxInstances() == 1 && rival.active() && !rival.waived && !s.waived && o.hasDisks() && m.hasDisks() {
+			w.fail("G1", "a migration has delivered a resource that runs elsewhere", "%s on %s and %s", s.name, m.name, o.name)
+		}
+	}
+}
+
 // checkLeak checks that a service that survived its stop action is not also active on another machine.
 func (w *world) checkLeak(m *machine, s *service) {
 	for _, o := range w.machines {
