@@ -34,10 +34,10 @@ type corpusCase struct {
 	Args []string `json:"args"`
 }
 
-// TestCorpus schedules and simulates each case of the corpus, and compares the summary, the dot
+// TestSchedulerMatchesExpectedOutputOfRegressionCases schedules and simulates each case of the corpus, and compares the summary, the dot
 // file, the graph and the scores with the expected ones. Set CORPUS_UPDATE to rewrite the list of
 // passing cases.
-func TestCorpus(t *testing.T) {
+func TestSchedulerMatchesExpectedOutputOfRegressionCases(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(corpusDir, "tests.json"))
 	if err != nil {
 		t.Skipf("the conformance corpus is not available: %v", err)

@@ -91,7 +91,7 @@ func TestMigrationObeysStartAndStopOrderings(t *testing.T) {
 // The test then tries three situations: "b" has to move, "b" has to restart, or nothing else
 // changes. In the first two, the blocked action must not run, and "b" must not bypass the
 // ordering by migrating. In the third, the scheduler must leave "b" alone.
-func TestAsymmetricalOrderingBlocksOnlyItsThenAction(t *testing.T) {
+func TestAsymmetricalOrderingBlocksOnlyTheDependentAction(t *testing.T) {
 	for _, b := range resourceKinds("b") {
 		for _, then := range []string{"start", "stop", "demote"} {
 			if then == "demote" && b.action != "promote" {

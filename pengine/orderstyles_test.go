@@ -94,7 +94,7 @@ func TestDependentsKeepRunningWhenInstanceCannotStart(t *testing.T) {
 // This test checks that a parameter change on an unmanaged resource does not cause a restart loop. The unmanaged
 // resource is a member of the cloned group "a". Resource "b" is ordered after the clone, and must not restart in
 // every transition.
-func TestUnmanagedParameterChangeCausesNoRestartLoop(t *testing.T) {
+func TestEditingAnUnmanagedResourceCausesNoRestartLoop(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"))+pairPrimitive("b"), "start", "start", "")
 	p.settle()
 	member := document.ByID(p.root, "primitive", "a2")

@@ -59,7 +59,7 @@ func TestUnwatchedAttributesDoNotAffectResult(t *testing.T) {
 }
 
 // Removing all unwatched attributes from a corpus case must not change its graph.
-func TestUnwatchedAttributesDoNotAffectGraphsInCorpus(t *testing.T) {
+func TestUnwatchedAttributesDoNotAffectRegressionCases(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(corpusDir, "xml", "*.xml"))
 	if err != nil || len(files) == 0 {
 		t.Skip("the conformance corpus is not available")

@@ -329,7 +329,7 @@ func TestLeftoverProcessIsKilledOnlyIfStartTimeMatches(t *testing.T) {
 	}
 }
 
-func TestSearchForMarkedProcessesSkipsDaemons(t *testing.T) {
+func TestFindMarkedReturnsTheAgentButNotItsDaemon(t *testing.T) {
 	path, line := fifo(t)
 	agent := filepath.Join(t.TempDir(), "agent")
 	script := "#!/bin/sh\nsetsid sleep 1000 & echo $! >" + path + "\nwait\n"

@@ -98,7 +98,7 @@ func BenchmarkSubreaper(b *testing.B) {
 	}
 }
 
-func TestSubreaperExitsIfAgentReportsDegraded(t *testing.T) {
+func TestSubreaperTreatsADegradedStartAsSuccessful(t *testing.T) {
 	for _, tc := range []struct {
 		action, code string
 		ocf, lingers bool

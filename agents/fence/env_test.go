@@ -14,7 +14,7 @@ import (
 // each, and that both contain the name of Pacemaker's fencer. A duplicate entry would be harmful, because some
 // programs use the first entry and others use the last. The agent prints its raw environment, which would reveal
 // any duplicate.
-func TestFenceAgentGetsServiceNameOfPacemakerFencer(t *testing.T) {
+func TestFenceAgentEnvironmentNamesThePacemakerFencer(t *testing.T) {
 	dir := t.TempDir()
 	const agent = "#!/bin/sh\ngrep -z _service= /proc/$$/environ | tr '\\0' ' '\n"
 	if err := os.WriteFile(filepath.Join(dir, "fence_env"), []byte(agent), 0o755); err != nil {

@@ -329,7 +329,7 @@ func TestStonithResourceLifecycle(t *testing.T) {
 	}
 }
 
-func TestFenceMetadataIsExtendedForConfigurationTools(t *testing.T) {
+func TestFenceAgentMetadataGainsStartAndStopActions(t *testing.T) {
 	c, _ := installAgent(t, "")
 	text, err := c.Metadata(t.Context(), "", "fence_x")
 	if err != nil {

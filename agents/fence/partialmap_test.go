@@ -29,7 +29,7 @@ func TestStraySeparatorInHostMapPreventsFencing(t *testing.T) {
 
 // This test checks that the entry for node1 is kept if the next entry in the host map, node2, lacks an outlet. The
 // map must still be reported as invalid.
-func TestMissingOutletDoesNotInvalidatePreviousMapEntry(t *testing.T) {
+func TestHostMapKeepsTheEntryBeforeAnIncompleteEntry(t *testing.T) {
 	if m, ok := ParseHostMap("node1:1;node2"); ok || m["node1"] != "1" {
 		t.Errorf("got %v and %t, want the outlet of node1 and false", m, ok)
 	}
@@ -38,7 +38,7 @@ func TestMissingOutletDoesNotInvalidatePreviousMapEntry(t *testing.T) {
 // This test parses the host map "node1:1 , node2:2", which has a stray comma between two entries. The entry for node1
 // must be kept. The comma is followed by a complete entry rather than by an outlet, so none of node1's outlets is
 // missing.
-func TestStrayCommaDoesNotInvalidatePreviousMapEntry(t *testing.T) {
+func TestHostMapKeepsTheEntryBeforeAStrayComma(t *testing.T) {
 	for name, text := range map[string]string{"control": "node1:1 ; node2:2", "comma": "node1:1 , node2:2"} {
 		t.Run(name, func(t *testing.T) {
 			if m, _ := ParseHostMap(text); m["node1"] != "1" {

@@ -37,7 +37,7 @@ func withPlugins(t *testing.T) *Class {
 	return New(Config{Dirs: []string{filepath.Join(usr, "sbin")}})
 }
 
-func TestListingOfStonithPluginsAndHosts(t *testing.T) {
+func TestStonithPluginsAndTheirHostsAreListed(t *testing.T) {
 	c := withPlugins(t)
 	if got, err := c.List(t.Context(), ""); err != nil || !slices.Equal(got, []string{"external/pdu", "null"}) {
 		t.Errorf("list: %q, %v", got, err)

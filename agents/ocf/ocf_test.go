@@ -288,7 +288,7 @@ func TestAgentDirectoriesAreSearchedInOrder(t *testing.T) {
 
 // This test checks that Metadata runs the agent's meta-data action on every call. The agent's file may be only a
 // wrapper script, so the metadata can change even though the file stays the same.
-func TestMetadataIsReadEachTime(t *testing.T) {
+func TestOCFMetadataIsNotCached(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
 	script := "#!/bin/sh\necho $1 >>" + log + "\necho '<resource-agent name=\"T\"/>'\n"

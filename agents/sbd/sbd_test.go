@@ -78,7 +78,7 @@ func TestPoisonPillNeedsMajorityOfDisks(t *testing.T) {
 // to fence it. The sender can reach only a minority of the SBD disks, which is not enough to
 // complete the fencing. The sender must not write a poison pill to those disks, because the
 // pill would reset the target or keep it from starting.
-func TestNodeCanStartDespiteFailedFencingAttempts(t *testing.T) {
+func TestFailedFencingAttemptsDoNotKeepTheTargetFromStarting(t *testing.T) {
 	for disks := 2; disks <= 3; disks++ {
 		w := newSimCluster(1, disks)
 		for i := 1; i < disks; i++ {
@@ -212,7 +212,7 @@ func FuzzVariables(f *testing.F) {
 	})
 }
 
-func TestRestartedWatcherIgnoresStalePillOnRecoveredDisk(t *testing.T) {
+func TestOldPoisonPillIsIgnoredAfterTheWatcherRestarts(t *testing.T) {
 	w := newSimCluster(1, 3)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
@@ -227,7 +227,7 @@ func TestRestartedWatcherIgnoresStalePillOnRecoveredDisk(t *testing.T) {
 	}
 }
 
-func TestShortMsgwaitDisablesHealthConfirmations(t *testing.T) {
+func TestHealthyNodeStillNeedsSBDDisksIfMsgwaitIsTooShort(t *testing.T) {
 	for msgWait, fed := range map[time.Duration]bool{8 * second: false, 9 * second: true} {
 		w := NewWatcher(Settings{Devices: []string{"/a"}, OnTimeout: Reset}, 0)
 		w.Resume(Timeouts{Watchdog: 5 * second, Loop: second, MsgWait: msgWait})

@@ -160,7 +160,7 @@ func TestFilesystemProbeAndStopWorkWithInvalidParameters(t *testing.T) {
 	}
 }
 
-func TestFilesystemAgentRefusesToHideExistingSubmount(t *testing.T) {
+func TestFilesystemRefusesToMountOverANestedMount(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

@@ -15,7 +15,7 @@ import (
 // locks the mounts that it copies into the sandbox's namespace, so not even root can unmount them.
 const enterSandbox = "exec unshare --user --map-root-user --mount sh -c 'echo; exec sleep 60'"
 
-func TestFilesystemStopKillsSandboxWithLockedMount(t *testing.T) {
+func TestFilesystemStopKillsASandboxThatHoldsTheMount(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

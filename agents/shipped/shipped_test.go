@@ -196,7 +196,7 @@ func TestWebdemoLifecycle(t *testing.T) {
 	}
 }
 
-func TestLabFenceAgent(t *testing.T) {
+func TestLabFenceAgentSwitchesNodesOffAndOn(t *testing.T) {
 	off := map[string]bool{}
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		node := req.URL.Query().Get("node")

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestUnitsStoppedByCommand(t *testing.T) {
+func TestSystemctlArgumentsRevealWhichUnitsAreStopped(t *testing.T) {
 	for args, want := range map[string]string{
 		"stop app":                           "app.service",
 		"--job-mode replace stop a.socket b": "a.socket b.service",

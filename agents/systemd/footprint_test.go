@@ -100,7 +100,7 @@ func TestStopFailsUntilTheMainProcessExits(t *testing.T) {
 
 // This test checks that a stop action stops both units if the resource's alias has moved from one unit to another.
 // The alias web.service refers to nginx.service during a monitor, and to apache.service at the time of the stop.
-func TestStopAfterAliasHasMoved(t *testing.T) {
+func TestStopCoversBothUnitsIfAnAliasHasMoved(t *testing.T) {
 	nginx, apache := unit{id: "nginx.service", load: "loaded", active: "active"}, unit{id: "apache.service", load: "loaded", active: "active"}
 	dir, units := t.TempDir(), map[string]unit{"web.service": nginx, "nginx.service": nginx, "apache.service": apache}
 	runInNewProcess(t, dir, units, "monitor")

@@ -34,7 +34,7 @@ func (s reloadingSystemd) hold(ctx context.Context, _ string) error {
 // This test checks that a hold unit is created in the background if a long daemon reload makes the first attempt
 // time out. The background attempt matters for a resource without a recurring monitor, because no later action
 // would create the hold unit.
-func TestHoldUnitIsCreatedDespiteSlowReload(t *testing.T) {
+func TestSlowDaemonReloadOnlyDelaysCreatingTheHoldUnit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const reload = 10 * holdTimeout
 		f := &fake{u: unit{load: "loaded", active: "active"}}

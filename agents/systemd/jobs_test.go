@@ -40,7 +40,7 @@ func (m *waitingSystemd) unit(ctx context.Context, name string) (unit, error) {
 	return u, err
 }
 
-func TestQueuedStartJobPreventsStoppedStatus(t *testing.T) {
+func TestUnitWithAQueuedStartJobIsNotReportedAsStopped(t *testing.T) {
 	for _, tc := range []struct {
 		name, action string
 		lostStops    int

@@ -22,7 +22,7 @@ func (managerWithLostMount) unit(_ context.Context, name string) (unit, error) {
 	return unit{id: name, load: "loaded", active: "inactive", sub: "dead"}, nil
 }
 
-func TestFilesystemResourceIsNotPartOfAUnit(t *testing.T) {
+func TestUnitIgnoresAMountThatIsAClusterResource(t *testing.T) {
 	for mountPoint, want := range map[string]string{"/srv/other": lostMount, "srv/web-data": lostMount, "/srv//web-data/": ""} {
 		c := New(Config{})
 		c.mgr = managerWithLostMount{}

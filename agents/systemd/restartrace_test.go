@@ -29,7 +29,7 @@ func (r *restartingUnit) unit(context.Context, string) (unit, error) {
 // This test checks that a probe does not report a resource as stopped if systemd is about to restart the
 // resource's unit. Until the restart, the init script reports "not running". The test covers a restart during the
 // probe and a restart after the probe.
-func TestProbeOfInitScriptDuringAutomaticRestart(t *testing.T) {
+func TestProbeDoesNotReportARestartingUnitAsStopped(t *testing.T) {
 	for name, queries := range map[string]int{"control with a late restart": 100, "restart between two queries": 2} {
 		t.Run(name, func(t *testing.T) {
 			m := &restartingUnit{&fake{}, queries}

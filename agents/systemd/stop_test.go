@@ -103,7 +103,7 @@ func TestStopWaitsForReload(t *testing.T) {
 
 // This test checks the probe of a oneshot service that was stopped outside the cluster. The probe must fail if the
 // cluster has seen the service active and has not seen it stop successfully.
-func TestProbeDependsOnEarlierUnitStates(t *testing.T) {
+func TestProbeFailsIfAOneshotServiceWasStoppedOutsideTheCluster(t *testing.T) {
 	var (
 		active   = remainingService("active", "exited", service{oneshot: true})
 		unproven = remainingService("failed", "failed", service{oneshot: true, stopUnproven: true})

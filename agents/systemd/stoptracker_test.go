@@ -21,7 +21,7 @@ func propertiesChanged(kind string, changed map[string]dbus.Variant) *dbus.Messa
 	}
 }
 
-func TestStopTrackerDetectsExecStopSuccess(t *testing.T) {
+func TestStateChangesShowWhetherExecStopSucceeded(t *testing.T) {
 	const activation uint64 = 7
 	for _, c := range []struct {
 		name    string

@@ -333,7 +333,7 @@ func TestLifecycleOfTheDropInFile(t *testing.T) {
 
 // This test checks that UnitName appends ".service" to a name that has no unit suffix, that List omits that
 // suffix, and that Metadata includes the description of the unit.
-func TestNamingListingAndDescribingUnits(t *testing.T) {
+func TestUnitsAreNamedListedAndDescribed(t *testing.T) {
 	for in, want := range map[string]string{
 		"web": "web.service", "web.service": "web.service", "x.socket": "x.socket",
 		"a.b": "a.b.service", "t@i": "t@i.service",

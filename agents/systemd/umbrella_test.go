@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func TestUmbrellaUnitFailsOnlyIfNoMemberRuns(t *testing.T) {
+func TestUmbrellaUnitFailsOnlyIfNoneOfItsServicesRuns(t *testing.T) {
 	ended := member{name: "db", isOwnPart: true, isWanted: true, hasEnded: true}
 	running := member{name: "worker", isRunning: true}
 	task := member{name: "task", isOwnPart: true, isStarting: true, isTask: true}

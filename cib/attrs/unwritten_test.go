@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestDeletionOfMissingAttributeNeedsNoTimer(t *testing.T) {
+func TestDeletingAMissingAttributeStartsNoDampeningTimer(t *testing.T) {
 	for isDeletion, want := range map[bool]int{true: 0, false: 1} {
 		var table Table
 		root := document.Empty("")

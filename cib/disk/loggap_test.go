@@ -15,7 +15,7 @@ import (
 // This test checks that a backup and the change log together restore the latest document if cib.xml is damaged, even
 // if the previous process ended before it had rewritten cib.xml. The next process then stores its first change by
 // rewriting cib.xml. That must not leave a gap in the log, because a gap makes all later records useless too.
-func TestBackupAndLogRestoreChangesMadeAfterCrash(t *testing.T) {
+func TestChangeLogHasNoGapAfterACrash(t *testing.T) {
 	for name, crashes := range map[string]bool{"control": false, "crash": true} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

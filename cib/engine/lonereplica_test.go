@@ -38,7 +38,7 @@ func recordResult(t testing.TB, e *Engine, resource, call int) {
 	}
 }
 
-func TestSingleReplicaKeepsAcknowledgedStatusAfterCrash(t *testing.T) {
+func TestStatusSectionSurvivesACrashOfTheOnlyCIBDaemon(t *testing.T) {
 	for name, c := range map[string]struct {
 		writes, want int
 		cut          int // bytes to cut from the last change, as if the daemon was killed while writing it

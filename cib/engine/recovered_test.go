@@ -21,7 +21,7 @@ import (
 // non-voter does not count toward a majority of up-to-date replicas. The recovered replica must not count, because
 // it might have lost writes. The test damages cib.xml, starts cibd, and stops cibd again before it has connected
 // to messagingd.
-func TestRecoveredReplicaRemainsNonVoterAfterRestart(t *testing.T) {
+func TestReplicaWithADamagedCIBDoesNotRegainItsVoteByRestarting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, log := filepath.Join(t.TempDir(), "cib"), &logBuffer{}
 		e := start(t, cibtest.NewNet().Bus(1, "node1"), dir, log)

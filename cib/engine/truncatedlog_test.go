@@ -16,7 +16,7 @@ import (
 // administrator might truncate all files named *.log to free disk space. In the test, cib.xml is up to date at that
 // time, so the truncation itself loses nothing. An hour later, a write is acknowledged, and the power fails. In the
 // control case, the log files are removed instead.
-func TestWriteAfterTruncationOfChangeLogSurvivesPowerFailure(t *testing.T) {
+func TestTruncatingTheChangeLogDoesNotLoseLaterWrites(t *testing.T) {
 	for name, empty := range map[string]func(path string) error{
 		"control":   os.Remove,
 		"truncated": func(path string) error { return os.Truncate(path, 0) },

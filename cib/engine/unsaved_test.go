@@ -100,7 +100,7 @@ func TestEmptyingCIBDirectoryDiscardsUnsavedChanges(t *testing.T) {
 //
 // In this test, cib.xml is already missing before the stack stops. That must make no difference, because the
 // daemon cannot tell whether an administrator removed the file to reset the CIB.
-func TestTemporaryCopyIsIgnoredAfterFullShutdown(t *testing.T) {
+func TestTemporaryCIBCopyIsIgnoredAfterTheStackIsStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := t.TempDir(), t.TempDir()
 		// Make every save fail, by creating a regular file where the daemon expects the directory "discarded".

@@ -229,7 +229,7 @@ func TestUndoingAMoveDoesNotRestoreDeletedResource(t *testing.T) {
 // This test checks that undoing the removal of a group member puts the member back between its
 // former neighbors. The position of the group's other children, such as meta_attributes, must
 // not affect the result.
-func TestUndoRestoresMemberBetweenItsNeighbors(t *testing.T) {
+func TestUndoRestoresAGroupMemberToItsOldPosition(t *testing.T) {
 	const meta = `<meta_attributes id="m"/>`
 	group := func(children string) *etree.Element { return parse(t, `<group id="g">`+children+`</group>`) }
 	for now, want := range map[string]string{

@@ -47,7 +47,7 @@ func TestUndoFailsAfterASecondRename(t *testing.T) {
 	}
 }
 
-func TestUndoingARenameFailsForAnyDeletedObject(t *testing.T) {
+func TestRenameCannotBeUndoneAfterTheObjectIsDeleted(t *testing.T) {
 	for kind, format := range renamedObjects {
 		t.Run(kind, func(t *testing.T) {
 			checkUndoIsRefused(t, `<resources/><constraints/>`, fmt.Sprintf(format, "a"), fmt.Sprintf(format, "b"))

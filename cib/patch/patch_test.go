@@ -291,7 +291,7 @@ func TestPatchPositionsDoNotCountHiddenChildren(t *testing.T) {
 	}
 }
 
-func TestPatchsetCannotInsertNextToHiddenMember(t *testing.T) {
+func TestPatchsetCannotInsertNextToAHiddenGroupMember(t *testing.T) {
 	for position, want := range map[int]error{0: nil, 1: ErrMismatch, 2: ErrMismatch, 3: nil, -1: nil} {
 		root := document.New("group")
 		document.Add(root, "primitive", "id", "a")

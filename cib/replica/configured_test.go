@@ -12,7 +12,7 @@ import (
 // This test checks that a CIB does not count as configured merely because it has the node attribute self-fence-sbd
 // or self-fence-watchdog. A controller writes these attributes automatically, even into an empty CIB. If that CIB
 // counted as configured, it could replace an administrator's configuration in a merge.
-func TestSelfFencingAttributeDoesNotCountAsConfiguration(t *testing.T) {
+func TestCIBWithOnlySelfFencingAttributesCountsAsUnconfigured(t *testing.T) {
 	for name, want := range map[string]bool{
 		"self-fence-sbd": false, "self-fence-watchdog": false, "standby": true,
 		"self-fence-sbd-promise": false, "self-fence-watchdog-promise": false,

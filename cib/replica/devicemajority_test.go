@@ -10,7 +10,7 @@ import "testing"
 // the ticket. Node 1 then reboots and rejoins the ring, but its cibd does not start yet. The ring now has quorum
 // without the device, but no running replica knows of the revocation. Nodes 2 and 3 must therefore drop the
 // ticket.
-func TestMajorityDropsAPossiblyRevokedTicket(t *testing.T) {
+func TestTicketIsDroppedIfAnAbsentNodeMightHaveRevokedIt(t *testing.T) {
 	w := newDeviceCluster(t, 3)
 	w.revokeAloneAndCrash()
 	w.part[1], w.tieBreaker = 0, func(int) bool { return true }

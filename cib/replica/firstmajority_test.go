@@ -38,7 +38,7 @@ func (w *simCluster) commitWithMajority(n *node) {
 // Nodes 1 and 2 are set up first, and get quorum from a quorum device. Node 2 is then switched off, and nodes 1, 3
 // and 4 acknowledge a write. After a power failure, node 4 returns with an emptied disk, together with nodes 2 and 5.
 // Nobody writes to these three nodes. In the control case, node 2 stays up until it has seen a major term.
-func TestNodeThatMissedFirstMajorTermCannotOutrankWrites(t *testing.T) {
+func TestOutdatedNodeCannotWinAMergeByJoiningWipedNodes(t *testing.T) {
 	withControl(t, "node 2 misses the first major term", func(t *testing.T, misses bool) {
 		w := newEmptyDeviceCluster(t, 5)
 		node1, node2, node3, node4, node5 := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3], w.nodes[4]
@@ -67,7 +67,7 @@ func TestNodeThatMissedFirstMajorTermCannotOutrankWrites(t *testing.T) {
 // This test checks the same with three nodes. Node 1 is set up alone, and gets quorum from a quorum device. Its disk
 // then hangs while the other nodes join, so it stores no major term. Nodes 2 and 3 acknowledge a write. After a power
 // failure, node 3 returns with an emptied disk, together with node 1, and is rebooted a few times.
-func TestNodeThatNeverStoredMajorTermCannotOutrankWrites(t *testing.T) {
+func TestNodeWhoseDiskHungCannotWinAMergeByJoiningAWipedNode(t *testing.T) {
 	withControl(t, "the disk of node 1 hangs", func(t *testing.T, hangs bool) {
 		w := newEmptyDeviceCluster(t, 3)
 		node1, node2, node3 := w.nodes[0], w.nodes[1], w.nodes[2]
@@ -103,7 +103,7 @@ func TestNodeThatNeverStoredMajorTermCannotOutrankWrites(t *testing.T) {
 // then switched off. Nodes 1, 3, 4 and 5 acknowledge a write, and nodes 1, 3 and 4 acknowledge another. After a power
 // failure, nodes 3 and 4 return with emptied disks, together with node 2. Node 5 joins them, and node 1 returns last.
 // Nobody writes after the power failure. In the control case, node 2 stays up until it has seen a major term.
-func TestTermsOfEmptyDocumentCannotOutrankWrites(t *testing.T) {
+func TestNodeWithAnEmptyCIBCannotWinAMergeByJoiningWipedNodes(t *testing.T) {
 	withControl(t, "node 2 misses the first major term", func(t *testing.T, misses bool) {
 		w := newSimCluster(t, 1, 5)
 		w.quiet = true

@@ -50,7 +50,7 @@ func TestReinstalledNodeLosesMerge(t *testing.T) {
 // accepts three writes without quorum. Node 2 is upgraded last, and nodes 1 and 2 propose the first term. Node 1
 // stores the proposal, but node 2 fails before it can store the proposal. Node 1's document must still win the
 // merge with node 3.
-func TestWriteSurvivesInterruptedFirstTerm(t *testing.T) {
+func TestWriteSurvivesANodeFailureRightAfterAnUpgrade(t *testing.T) {
 	for title, isInterrupted := range map[string]bool{"interrupted term": true, "no term": false} {
 		t.Run(title, func(t *testing.T) {
 			w := newRunningCluster(t, 3, withoutTerms)

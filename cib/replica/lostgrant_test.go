@@ -58,7 +58,7 @@ func newPairWithTicket(t *testing.T) *simCluster {
 // This test checks that a restarted cibd drops a ticket, and logs the reason, if the ring changed while cibd was
 // down. In a two_node cluster, node 1's cibd dies. Node 2 loses power before that cibd has restarted. Node 1
 // cannot rule out that the cluster has split and that node 2 has revoked the ticket.
-func TestPeerFailureDuringRestartDropsTicket(t *testing.T) {
+func TestTicketIsDroppedIfThePeerFailsWhileTheCIBDaemonIsDown(t *testing.T) {
 	withControl(t, "the ring changes during the restart", func(t *testing.T, during bool) {
 		w := newPairWithTicket(t)
 		survivor, lost := w.nodes[0], w.nodes[1]
@@ -83,7 +83,7 @@ func TestPeerFailureDuringRestartDropsTicket(t *testing.T) {
 // In the test, cibd dies first on node 1 and then on node 2, while the ring stays unchanged.
 // Node 1's cibd restarts, waits ten seconds for node 2, and drops the ticket. Only then does
 // node 2's cibd restart. Node 2 has the more recent snapshot, but must drop the ticket too.
-func TestTicketIsDroppedIfOneReplicaRestartsTooLate(t *testing.T) {
+func TestLateReplicaCannotBringBackADroppedTicket(t *testing.T) {
 	withControl(t, "node 2 is late", func(t *testing.T, late bool) {
 		w := newPairWithTicket(t)
 		first, second := w.nodes[0], w.nodes[1]

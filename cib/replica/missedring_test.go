@@ -117,7 +117,7 @@ func TestPausedReplicaDoesNotClaimToBeUpToDate(t *testing.T) {
 // without it, in which they might have accepted writes. Node 3 then fails, and another ring
 // forms, this time without a gap. In this last ring, node 1 must treat its document as up to
 // date.
-func TestReplicaIgnoresOldGapInRingNumbers(t *testing.T) {
+func TestReplicaTrustsItsCIBAgainOnceRingNumbersAreConsecutive(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	w.crash(w.nodes[1])

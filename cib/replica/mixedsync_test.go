@@ -47,7 +47,7 @@ func TestWriteDuringUpgradeDoesNotFlushDampenedAttribute(t *testing.T) {
 // upgrade. The current release tells grants apart by unique names, but an older release omits those names when it
 // sends the status section. The upgraded members must then generate a name for the second grant that differs from
 // the name of the revoked grant.
-func TestTicketGrantedAgainDuringUpgradeStaysGranted(t *testing.T) {
+func TestTicketCanBeRevokedAndGrantedAgainDuringAnUpgrade(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true
 	w.setTicket(w.nodes[0], true)

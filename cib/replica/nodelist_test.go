@@ -74,7 +74,7 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 // return and receive the write. Node 3 then misses further writes, and is started with a node
 // list that contains only node 3. When all three nodes merge, the writes that node 3 missed
 // must survive.
-func TestShrinkingTheNodeListDoesNotHelpOutdatedNode(t *testing.T) {
+func TestOutdatedNodeCannotWinAMergeByShrinkingItsNodeList(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }
 	w.crash(w.nodes[1])

@@ -9,7 +9,7 @@ import "testing"
 // start, a ticket manager revokes a ticket that is not granted, to record that this site does not hold the ticket.
 // Only node 1 stores that revocation before all nodes lose power. Nodes 2 and 3 start and are granted the ticket.
 // They must keep the ticket when node 1 returns.
-func TestRevocationFromEarlierTermDoesNotEndLaterGrant(t *testing.T) {
+func TestOldRevocationDoesNotCancelANewerTicketGrant(t *testing.T) {
 	for name, revoke := range map[string]func(w *simCluster, n *node){
 		"control": func(*simCluster, *node) {},
 		"the other replicas have not started": func(w *simCluster, n *node) {

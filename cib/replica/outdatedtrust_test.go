@@ -87,7 +87,7 @@ func (w *simCluster) wantNoTrustWithout(n *node, id string) {
 // and 4 acknowledge a write and lose power. The administrator replaces node 4 or removes it from the node list.
 // Nodes 1 and 2 then have quorum, but must wait for node 3, which is still configured and has the write. All four
 // nodes were members before the split.
-func TestOutdatedCIBIsNotTrustedAfterLostTieBreak(t *testing.T) {
+func TestLosersOfATieBreakDoNotTrustTheirOutdatedCIB(t *testing.T) {
 	remove := func(w *simCluster, n *node) { n.absent = true; w.reloadNodeList() }
 	empty := func(w *simCluster, n *node) { n.disk, n.mark, w.part[n.id] = nil, Mark{}, 1; w.start(n) }
 	for name, tc := range map[string]struct {
@@ -280,7 +280,7 @@ func TestOutdatedCIBIsNotTrustedWhenWipedNodeJoins(t *testing.T) {
 // gives it quorum. Node 3 is down while nodes 1 and 2 are upgraded, so it has never taken part in a major term.
 // Node 1 is cut off and accepts writes without quorum. Node 3 starts with the older release, and acknowledges a
 // write together with node 2. Both lose power, and node 3 is upgraded and joins node 1. No disk is wiped.
-func TestOutdatedCIBIsNotTrustedAfterLateUpgrade(t *testing.T) {
+func TestOutdatedCIBIsNotTrustedWhenANewlyUpgradedNodeJoins(t *testing.T) {
 	for name, writes := range map[string]int{"node 1 is written to without quorum": 3, "control: it is not": 0} {
 		t.Run(name, func(t *testing.T) {
 			older := []protocol.Range{{Oldest: Oldest, Newest: versionTerms - 1}}

@@ -14,7 +14,7 @@ import (
 // while the other nodes stay in their term. Node 1 regains quorum, the client repeats the request, and node 1
 // acknowledges it. All nodes lose power before node 3 has stored the change. Node 3 starts first and accepts
 // writes without quorum. The change must survive when the other nodes return.
-func TestRepeatedWriteSurvivesBriefQuorumLoss(t *testing.T) {
+func TestRepeatingAnInquorateWriteWithQuorumMakesItDurable(t *testing.T) {
 	for name, second := range map[string]cib.Request{"same write": putResource("again"), "sync": {Op: cib.OpSync}} {
 		t.Run(name, func(t *testing.T) {
 			w := newRunningCluster(t, 3, nil)

@@ -21,7 +21,7 @@ import (
 //  4. A client sets the option to the old value. This is a no-op, because these four nodes
 //     still have that value.
 //  5. Node 3 returns. The old value must remain.
-func TestRedundantWriteOverridesUnacknowledgedWrite(t *testing.T) {
+func TestNoOpWriteWinsAMergeAgainstAnUnacknowledgedWrite(t *testing.T) {
 	for name, isNew := range map[string]bool{"node 5 is new": true, "control: node 5 has joined before": false} {
 		t.Run(name, func(t *testing.T) {
 			w := formWithout(t, 5)

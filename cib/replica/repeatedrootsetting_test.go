@@ -17,7 +17,7 @@ import (
 // restarted, and node 1's replica starts first. An administrator sets the value to 0 on node
 // 1, which changes nothing there. The write waits for the other replicas to join. It must not
 // succeed if the merge then brings in the value 1234.
-func TestRedundantWriteFailsIfAMergeOverridesIt(t *testing.T) {
+func TestNoOpWriteFailsIfAMergeChangesTheValue(t *testing.T) {
 	withControl(t, "attribute of the root", func(t *testing.T, onRoot bool) {
 		set := func(port int) cib.Request {
 			if onRoot {

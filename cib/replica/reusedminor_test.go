@@ -11,7 +11,7 @@ import "testing"
 // establish a second minor term, which gets the same number as the first minor term, and acknowledge a write. This
 // write must survive the merge, because no other write conflicts with it and three of the five nodes have kept
 // their disks.
-func TestWriteSurvivesReuseOfMinorTermNumber(t *testing.T) {
+func TestWriteSurvivesIfTwoPartitionsUseTheSameTermNumber(t *testing.T) {
 	for name, collides := range map[string]bool{"the number was used before": true, "control: it was not": false} {
 		t.Run(name, func(t *testing.T) {
 			w := formWithout(t, 5)

@@ -151,7 +151,7 @@ func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 // This test checks that a no-op write to a ticket's state does not count as a configuration write, whichever section
 // the request names. Otherwise, such a write on an outdated node with quorum would make that node's configuration look
 // like the newest. The node could then win the merge, and the writes that its peer has acknowledged would be lost.
-func TestRedundantTicketWriteDoesNotDecideAMerge(t *testing.T) {
+func TestNoOpTicketWriteDoesNotLetAnOutdatedNodeWinAMerge(t *testing.T) {
 	for _, section := range []string{"status", "tickets", ""} {
 		t.Run(section, func(t *testing.T) {
 			w := newPairWithTicket(t)

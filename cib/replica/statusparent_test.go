@@ -14,7 +14,7 @@ import (
 // one node acknowledges a write while its peer is down. The outdated peer then runs alone, and
 // a client asks it to delete all failed operations, of which there are none. The acknowledged
 // write must survive the merge. The test runs once with each node as the writer.
-func TestRedundantStatusDeletionDoesNotDecideAMerge(t *testing.T) {
+func TestNoOpStatusDeletionDoesNotLetAnOutdatedNodeWinAMerge(t *testing.T) {
 	for name, path := range map[string]string{
 		"control":     "//lrm_resource[lrm_rsc_op[@rc-code='1']]",
 		"parent step": "//lrm_rsc_op[@rc-code='1']/..",

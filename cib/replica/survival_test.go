@@ -82,7 +82,7 @@ func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 // current group, even if both groups have the same tag. A group's tag is an identifier that is built from its ring
 // and its members. Here, node 3's replica joins and leaves again during one synchronization, so the new group gets
 // the same tag as the earlier group.
-func TestReplicaIgnoresEchoFromEarlierMembership(t *testing.T) {
+func TestReplicaIgnoresAcknowledgmentsFromAnEarlierMembership(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]
 	run := func() { // like drain, but without the paused node

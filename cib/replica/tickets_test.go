@@ -126,7 +126,7 @@ func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 // has two_node enabled and wait_for_all disabled, and node 1 holds the ticket. Node 2 is cut
 // off from node 1, reboots twice, and has quorum after each boot. Node 2 therefore has a later
 // minor term than node 1, but does not know of the grant.
-func TestTicketStateAfterMergeWithRebootedNode(t *testing.T) {
+func TestTicketSurvivesAMergeWithARebootedNodeUnlessRevoked(t *testing.T) {
 	for _, tc := range []struct{ revoked, losesPower bool }{{false, false}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
 			w := newRunningCluster(t, 2, nil)

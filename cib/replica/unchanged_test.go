@@ -13,7 +13,7 @@ import (
 // deletion was applied. Node 3 stores a new resource, and loses power before the other nodes have received the
 // write. The administrator does not know whether the resource exists. After a fourth node has been added, the
 // administrator sends a request to delete the resource. The resource must not reappear when node 3 returns.
-func TestRedundantDeletionSurvivesClusterGrowth(t *testing.T) {
+func TestNoOpDeletionIsNotLostAfterANodeIsAdded(t *testing.T) {
 	withControl(t, "a node is added", func(t *testing.T, grows bool) {
 		w := newSimCluster(t, 1, 4)
 		w.quiet = true

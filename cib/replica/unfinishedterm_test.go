@@ -46,7 +46,7 @@ func TestWritesSurviveClusterGrowthWithoutNodeList(t *testing.T) {
 // loses power before it can record that the term is established. Nodes 2 and 3 acknowledge a write. Node 3's disk
 // is then wiped. Nodes 1 and 3 are started twice without node 2, and receive no writes. The acknowledged write
 // must survive when node 2 returns.
-func TestWriteSurvivesCrashBeforeFirstTermIsStored(t *testing.T) {
+func TestWriteSurvivesIfANodeCrashesWhileTheClusterFirstForms(t *testing.T) {
 	withControl(t, "the term is not stored", func(t *testing.T, early bool) {
 		source := newRunningCluster(t, 1, nil)
 		source.commit(source.nodes[0], 1)
@@ -84,7 +84,7 @@ func TestWriteSurvivesCrashBeforeFirstTermIsStored(t *testing.T) {
 // Node 1, which lacks that write, then starts and gains quorum. In one case it starts together with node 3, whose
 // disk has been wiped. In the other case it is the only node in the node list. Node 1 receives no writes. The
 // acknowledged write must survive when all nodes merge.
-func TestProposedTermDoesNotDecideAMerge(t *testing.T) {
+func TestProposingATermDoesNotLetAnOutdatedNodeWinAMerge(t *testing.T) {
 	all := []int{1, 2, 3}
 	for name, startOutdated := range map[string]func(w *simCluster){
 		"with a replaced node": func(w *simCluster) {
@@ -228,7 +228,7 @@ func TestClusterToleratesNodeLossAfterTwoReplacements(t *testing.T) {
 // for repair. The administrator then stops the cluster and removes nodes 4 and 5 from the node list. No client
 // writes anything during these steps. Nodes 2 and 3 start first and receive a write. If they acknowledge the
 // write, the write must survive when node 1 joins them.
-func TestWriteIsKeptAfterNewNodesAreRemoved(t *testing.T) {
+func TestAbandoningAClusterExpansionLosesNoWrite(t *testing.T) {
 	withControl(t, "the disk is full", func(t *testing.T, isFull bool) {
 		w := newSimCluster(t, 1, 5)
 		w.quiet = true

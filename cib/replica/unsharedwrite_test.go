@@ -47,7 +47,7 @@ func (w *simCluster) addSpareNode() {
 // exists, and sends a request to delete it. A majority stores and acknowledges the deletion. All nodes then lose
 // power before node 1 has stored the deletion. The resource must not reappear, regardless of the order in which
 // the nodes start.
-func TestPartlyStoredDeletionSurvivesMerge(t *testing.T) {
+func TestDeletionSurvivesAMergeEvenIfOneNodeDidNotStoreIt(t *testing.T) {
 	for name, order := range map[string][]int{
 		"the crashed node starts second": {1, 3, 2, 4, 5},
 		"the crashed node starts last":   {1, 2, 4, 5, 3},

@@ -15,7 +15,7 @@ import (
 // term without the two writes. Node 3's replica goes down again, and node 2 accepts a weak
 // write that changes nothing. Node 1's two writes must survive when node 1 returns, because no
 // other change conflicts with them.
-func TestRedundantWriteDoesNotOverrideRealChanges(t *testing.T) {
+func TestNoOpWriteDoesNotOverrideRealChanges(t *testing.T) {
 	withControl(t, "node 2 accepts a no-op write", func(t *testing.T, writes bool) {
 		w := newSimCluster(t, 1, 3)
 		w.quiet = true

@@ -15,7 +15,7 @@ import (
 // node receives the write. Node 4 is added, and the administrator stops cibd on node 4, which makes later writes
 // weak. The administrator does not know whether the resource exists, and sends a request to delete it. The
 // resource must not reappear when node 3 returns.
-func TestRedundantDeletionSurvivesReplicaOutage(t *testing.T) {
+func TestNoOpDeletionIsNotLostWhileAReplicaIsDown(t *testing.T) {
 	withControl(t, "cibd is stopped on node 4", func(t *testing.T, weak bool) {
 		w := newRestartedCluster(t, 1, 2, 3)
 		origin := w.nodes[0]
@@ -43,7 +43,7 @@ func TestRedundantDeletionSurvivesReplicaOutage(t *testing.T) {
 // two_node cluster, node 2 is isolated. Node 1 acknowledges a write and then crashes. A client on node 2 changes
 // only the status section, but uses an XPath expression that could match in any section. Node 1's write must
 // survive the merge.
-func TestXPathStatusChangeDoesNotDecideAMerge(t *testing.T) {
+func TestStatusChangeByXPathDoesNotLetAnOutdatedNodeWinAMerge(t *testing.T) {
 	withControl(t, "the XPath begins with the attribute", func(t *testing.T, byID bool) {
 		w := newRunningCluster(t, 2, nil)
 		w.tieBreaker = func(int) bool { return true }

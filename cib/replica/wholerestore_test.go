@@ -46,7 +46,7 @@ func wantConfigurationOf(t *testing.T, saved *etree.Element, n *node) {
 // sent twice to an outdated replica. The first attempt changes the replica's document, but returns an error
 // because other nodes might have a newer configuration. If the second attempt is acknowledged, the restored
 // configuration must survive the merge.
-func TestAcknowledgedRestoreSurvivesMerge(t *testing.T) {
+func TestRestoredBackupSurvivesAMerge(t *testing.T) {
 	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
 		w, outdated := startOutdatedReplica(t)
 		saved := savedCIB(outdated)
@@ -72,7 +72,7 @@ func TestAcknowledgedRestoreSurvivesMerge(t *testing.T) {
 // sent twice. The cluster has one node, whose disk has failed, so the first attempt fails. The administrator
 // repeats the restore, and the node loses power. If the second attempt was acknowledged, the node must have the
 // restored configuration after the reboot.
-func TestRetriedRestoreWaitsForTheDisk(t *testing.T) {
+func TestRestoringABackupWaitsForTheDiskEvenOnRetry(t *testing.T) {
 	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
 		w := newRunningCluster(t, 1, nil)
 		n := w.nodes[0]

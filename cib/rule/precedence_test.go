@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestPrecedenceFollowsReferencesAndTemplates(t *testing.T) {
+func TestAttributePrecedenceCoversIDRefsAndTemplates(t *testing.T) {
 	const own = `<meta_attributes id="own"/>`
 	for _, tc := range []struct {
 		attrs, sets, source, score string

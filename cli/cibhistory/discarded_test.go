@@ -27,7 +27,7 @@ func withResource(id string, epoch uint64) *etree.Element {
 }
 
 // Discarded configurations can be listed, restored and dismissed.
-func TestCommandsForDiscardedConfigurations(t *testing.T) {
+func TestDiscardedConfigurationsCanBeListedRestoredAndDismissed(t *testing.T) {
 	paths := daemon.Paths{Root: t.TempDir()}
 	store, err := disk.Open(paths.CIBDir(), 0)
 	if err != nil {

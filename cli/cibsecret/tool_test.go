@@ -19,7 +19,7 @@ import (
 // This test checks that "cibsecret unstash" and "cibsecret delete" keep the secret's file until the cluster is
 // idle. Both commands change a resource parameter, which might restart the resource. The stop operation of that
 // restart runs with the old parameters, so it still needs the secret.
-func TestSecretIsKeptUntilClusterIsIdle(t *testing.T) {
+func TestFileOfADeletedSecretIsKeptUntilTheClusterIsIdle(t *testing.T) {
 	for _, verb := range []string{"unstash", "delete"} {
 		for _, waitResult := range []exit.Code{exit.OK, exit.Timeout} {
 			out := &cli.IO{Stdout: io.Discard, Stderr: io.Discard, Env: func(string) string { return "" }, Paths: paths.Tree{Root: t.TempDir()}}

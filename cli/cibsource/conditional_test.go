@@ -73,7 +73,7 @@ func TestAttributeUpdateIsRetriedOnlyAfterRefusal(t *testing.T) {
 // This test checks that crm_attribute updates the right nvpair when the local copy of the CIB is outdated. In one
 // case, the outdated copy has the nvpair under a different ID, and the tool must not use that ID. In the other
 // case, the outdated copy has two nvpairs with the same name, and the tool must not reject the name as ambiguous.
-func TestAttributeUpdateWithOutdatedLocalCIB(t *testing.T) {
+func TestAttributeIsUpdatedEvenIfTheLocalCIBIsOutdated(t *testing.T) {
 	for name, outdated := range map[string]string{
 		"another ID": `<nvpair id="a" name="x" value="old"/>`,
 		"ambiguous":  `<nvpair id="a" name="x" value="old"/><nvpair id="b" name="x" value="old"/>`,

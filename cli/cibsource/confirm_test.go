@@ -32,7 +32,7 @@ func (s *countingStore) Do(ctx context.Context, req cib.Request) (cib.Result, er
 // The test also checks that a read-only command sends no write. This node's configuration might be outdated, and a
 // write would make it appear newer than the other nodes' configurations. In a partition merge, the outdated
 // configuration would then replace the current one.
-func TestOnlyModifyingCommandsSendARedundantWrite(t *testing.T) {
+func TestEditingCommandsAlwaysWriteButQueriesNeverDo(t *testing.T) {
 	const (
 		config = `<configuration><crm_config><cluster_property_set id="cib-bootstrap-options">` +
 			`<nvpair id="o" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>` +

@@ -107,7 +107,7 @@ func runOn(t *testing.T, d *startingDaemon, line, input string) (string, int) {
 
 // This test checks that commands take effect even if the local copy of the CIB is outdated when they start. If a
 // command reports success, the cluster's CIB must contain the requested change.
-func TestCommandsWithOutdatedLocalCIB(t *testing.T) {
+func TestCommandsTakeEffectEvenIfTheLocalCIBIsOutdated(t *testing.T) {
 	config := func(inner string) string { return "<configuration>" + inner + "</configuration>" }
 	pair := func(id, name, value string) string {
 		return `<nvpair id="` + id + `" name="` + name + `" value="` + value + `"/>`

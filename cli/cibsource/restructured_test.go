@@ -79,7 +79,7 @@ func TestBanCanBeClearedAfterResourceIsRestructured(t *testing.T) {
 // This test checks that crm_resource deletes a meta attribute even if another client moves the
 // resource into a group while the command runs. In the control case, the other client moves a
 // different resource.
-func TestMetaAttributeIsDeletedDespiteConcurrentGrouping(t *testing.T) {
+func TestMetaAttributeIsDeletedEvenIfTheResourceJustJoinedAGroup(t *testing.T) {
 	for name, member := range map[string]string{"control": "web", "grouped": "db"} {
 		t.Run(name, func(t *testing.T) {
 			store := storeWith(t, twoResources)
@@ -131,7 +131,7 @@ func TestOptionIsDeletedDespiteOutdatedLocalCIB(t *testing.T) {
 // This test checks that putting two resources into a group keeps a constraint between them if
 // the constraint contradicts the group. In the control case, the group makes the constraint
 // redundant, so the constraint must be deleted.
-func TestContradictoryConstraintSurvivesGroupCreation(t *testing.T) {
+func TestCreatingAGroupKeepsAConstraintThatContradictsIt(t *testing.T) {
 	for name, constraint := range map[string]string{
 		"control":         "order kept Mandatory: db web",
 		"opposite order":  "order kept Mandatory: web db",
@@ -215,7 +215,7 @@ func TestOldMoveConstraintsAreRemovedAfterRestructuring(t *testing.T) {
 
 // This test checks that putting two resources into a group does not delete a negative
 // colocation between them, if the colocation is written as a resource set.
-func TestNegativeColocationSetSurvivesGroupCreation(t *testing.T) {
+func TestCreatingAGroupKeepsAnAntiColocationBetweenItsMembers(t *testing.T) {
 	const set = `<resource_ref id="db"/><resource_ref id="web"/></resource_set></rsc_colocation>`
 	for name, constraint := range map[string]string{
 		"control":          `<rsc_colocation id="kept" score="-INFINITY"><resource_set id="s">` + set,

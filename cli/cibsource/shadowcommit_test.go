@@ -15,7 +15,7 @@ import (
 // This test checks that committing a shadow copy takes effect even if this node's CIB is outdated. The shadow copy
 // and the outdated CIB both have maintenance-mode=on, so the commit appears to change nothing. However, the
 // cluster's current CIB has maintenance-mode=off. After the commit, the value must be "on".
-func TestShadowCommitWithOutdatedLocalCIB(t *testing.T) {
+func TestShadowCommitTakesEffectEvenIfTheLocalCIBIsOutdated(t *testing.T) {
 	maintenance := func(value string) string {
 		return `<configuration><crm_config><cluster_property_set id="o"><nvpair id="m" name="maintenance-mode" value="` + value +
 			`"/></cluster_property_set></crm_config></configuration>`

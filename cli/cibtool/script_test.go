@@ -35,9 +35,9 @@ func fakeSchedule(root *etree.Element) (errors, warnings []string) {
 	return errors, warnings
 }
 
-// TestScripts runs the scripts in testdata/script, which use the tools on CIB files. The expected
+// TestCIBToolsPrintTheSameOutputAsPacemaker runs the scripts in testdata/script, which use the tools on CIB files. The expected
 // output is that of the real tools of Pacemaker 2.1.5.
-func TestScripts(t *testing.T) {
+func TestCIBToolsPrintTheSameOutputAsPacemaker(t *testing.T) {
 	dir, files := "testdata/script", []string(nil)
 	if testing.Short() { // each line of a script starts a process, which is slow
 		dir, files = "", []string{"testdata/script/diff.txt", "testdata/script/verify.txt"}

@@ -45,10 +45,10 @@ func convertArchive(archive, host string) *plan.Plan {
 	})
 }
 
-// TestConversions runs the files in testdata. Each command prints the conversion's warnings and
+// TestConversionsProduceTheExpectedConfiguration runs the files in testdata. Each command prints the conversion's warnings and
 // errors, and then one part of the result. "ring" prints corosync.conf, "links" prints the
 // addresses, "agents" prints one line per resource, and "cib" prints the CIB.
-func TestConversions(t *testing.T) {
+func TestConversionsProduceTheExpectedConfiguration(t *testing.T) {
 	for _, path := range []string{"testdata/heartbeat", "testdata/cman"} {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			var host string

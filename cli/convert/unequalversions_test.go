@@ -36,7 +36,7 @@ func (n *cmanNode) runAlone() {
 // when the node joins. The administrator runs the conversion with "--apply" on all three
 // stopped nodes, briefly starts node 3 alone, and then runs the conversion on all nodes again.
 // Nodes 1 and 2 then start and accept a write. That write must survive when node 3 joins.
-func TestTwiceConvertedNodeDoesNotUndoClusterWrites(t *testing.T) {
+func TestConvertingANodeTwiceDoesNotUndoClusterWrites(t *testing.T) {
 	for name, wasStarted := range map[string]bool{"control": false, "one node was started in between": true} {
 		t.Run(name, func(t *testing.T) {
 			nodes := newCmanNodes(t)

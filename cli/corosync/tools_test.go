@@ -79,9 +79,9 @@ var volatileOutput = []struct{ re, with string }{
 	{`Ring ID:          1\.[0-9a-f]+`, "Ring ID:          1.SEQ"},
 }
 
-// TestTools runs the test cases in testdata. Each case consists of the directive "run
+// TestCorosyncToolsPrintTheExpectedOutput runs the test cases in testdata. Each case consists of the directive "run
 // [down] [udpu]" and one command line.
-func TestTools(t *testing.T) {
+func TestCorosyncToolsPrintTheExpectedOutput(t *testing.T) {
 	up := map[string]string{"knet": serve(t, "knet"), "udpu": serve(t, "udpu")}
 	tools := map[string]cli.Tool{}
 	for _, tool := range Tools() {
@@ -132,7 +132,7 @@ func TestKeygenRestrictsKeyFilePermissions(t *testing.T) {
 	}
 }
 
-func TestGetopt(t *testing.T) {
+func TestGetoptParsesShortAndLongOptions(t *testing.T) {
 	for _, tc := range []struct{ args, want string }{
 		{"-sb", "[{s } {b }] [] <nil>"},
 		{"-i 0 -s x y", "[{i 0} {s }] [x y] <nil>"},

@@ -15,7 +15,7 @@ import (
 // option in a configure session, and the session's copy of the CIB already has that value. The cluster has a
 // different value, which can happen if the copy was read without quorum. A normal commit must then fail, and a
 // forced commit must write the user's value.
-func TestSeeminglyRedundantEditIsCommitted(t *testing.T) {
+func TestCommitDoesNotSilentlyDropAnApparentNoOp(t *testing.T) {
 	const (
 		theirs   = "set o.stonith-enabled no"
 		restated = "set o.stonith-enabled false"

@@ -184,7 +184,7 @@ func TestCommitDetectsChangeDuringConfirmationPrompt(t *testing.T) {
 	}
 }
 
-func TestCommitIsRefusedIfItCopiesUnconfirmedConstraint(t *testing.T) {
+func TestGroupWithAnUnconfirmedConstraintCannotBeDeleted(t *testing.T) {
 	for edit, isRefused := range map[string]bool{"order p Mandatory: c g": true, "set a.port 4": false} {
 		d := newFixture(t)
 		d.step("given", "primitive a ocf:test:svc port=1\nprimitive b ocf:test:svc port=2\nprimitive c ocf:test:svc port=3\n"+

@@ -86,7 +86,7 @@ func TestRestartOnWrongNodeFails(t *testing.T) {
 // alpha and beta, and beta is in maintenance mode. A restart on alpha alone must be allowed. A restart on beta, or
 // of the whole clone, must be refused, because the instance on beta would never stop. If a restart of the whole
 // clone were allowed, the instance on alpha would stay stopped until the restart timed out.
-func TestRestartOfCloneWithUnmanagedInstance(t *testing.T) {
+func TestRestartIsRefusedIfItIncludesAnUnmanagedCloneInstance(t *testing.T) {
 	b := newRunningFixture(t)
 	root := b.root()
 	set := document.Add(document.ByID(root, "node", "2"), "instance_attributes", "id", "beta-attributes")

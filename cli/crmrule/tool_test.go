@@ -73,7 +73,7 @@ func TestUnsupportedRulesAreReported(t *testing.T) {
 
 // This test checks that "-X -" reads the XML from standard input. It also checks that invalid XML, an invalid date
 // and missing options each cause an error message and the appropriate exit code.
-func TestStandardInputAndInvalidArguments(t *testing.T) {
+func TestToolReadsStdinAndRejectsInvalidArguments(t *testing.T) {
 	const text = `<rule id="r"><date_expression id="d" operation="lt" end="2020"/></rule>`
 	if out, _, code := runTool(t, text, "-c -r r -X -"); code != exit.Expired {
 		t.Errorf("from standard input: exit code %d, %q", code, out)

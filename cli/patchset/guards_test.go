@@ -35,7 +35,7 @@ func memberIDs(root *etree.Element) string {
 
 // This test checks that a patchset puts a group's members in the intended order, even if
 // attribute sets were inserted among the members after the patchset was created.
-func TestGuardedPatchsetKeepsOrderOfMembers(t *testing.T) {
+func TestPatchsetKeepsGroupOrderAfterAttributeSetsAreInserted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		draw := func(label string) string {
 			return strings.Join(rapid.Permutation(strings.Split("abcde", "")).Draw(t, label)[:rapid.IntRange(1, 5).Draw(t, "size")], "")

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestPatchsetDistinguishesReferencesWithSamePath(t *testing.T) {
+func TestPatchsetDistinguishesSiblingIDRefElements(t *testing.T) {
 	const (
 		own   = `<nvpair id="own" name="port" value="1"/>`
 		a     = `<nvpair id-ref="a"/>`

@@ -22,14 +22,14 @@ import (
 // timestamps in the test data.
 var timestampPattern = regexp.MustCompile(`\b(?:17[1-9]|18[0-9]|2[0-9]{2})[0-9]{7}\b`)
 
-// TestSimulateCommandLines runs crm_simulate for each test case in testdata/runs and checks the output. The input
+// TestCrmSimulatePrintsTheExpectedOutput runs crm_simulate for each test case in testdata/runs and checks the output. The input
 // of a test case lists the command-line arguments, one per line. The directive "run" gives the tool an empty
 // standard input, and the directive "piped" sends testdata/state.xml to its standard input.
 //
 // In the arguments, STATE stands for testdata/state.xml. PRIVATE stands for testdata/private.xml, a CIB in which
 // private parameters have changed. DIR stands for a directory that all test cases share. The line "files" is not
 // passed to the tool; it makes the test print and remove the files in DIR.
-func TestSimulateCommandLines(t *testing.T) {
+func TestCrmSimulatePrintsTheExpectedOutput(t *testing.T) {
 	t.Setenv("TZ", "UTC")
 	state, err := filepath.Abs("testdata/state.xml")
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-func TestOutdatedCIBWarningIsShownOnlyForDC(t *testing.T) {
+func TestStatusWarnsOfAnOutdatedCIBOnlyIfItIsOnTheDC(t *testing.T) {
 	for node, want := range map[string]bool{"beta": true, "alpha": false} {
 		v := view(t, &datadriven.TestData{CmdArgs: []datadriven.CmdArg{{Key: "cib", Vals: []string{"storing"}}}})
 		v.Cluster.FindNode(node).Attrs[crmd.AttrOutdatedCIB] = "true"

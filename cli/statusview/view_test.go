@@ -78,7 +78,7 @@ func view(t *testing.T, d *datadriven.TestData) *View {
 	return v
 }
 
-func TestRenderedOutput(t *testing.T) {
+func TestRenderedStatusMatchesGoldenFiles(t *testing.T) {
 	for _, file := range []string{"small", "leaving", "storing", "bundles"} {
 		datadriven.RunTest(t, "testdata/"+file, renderCase)
 	}

@@ -29,7 +29,7 @@ func TestToleranceOptionIgnoresFutureTimestamps(t *testing.T) {
 // This test checks that "--fence" with --tolerance powers a node off again if the node was
 // rebooted after the last power-off. The reboot switched the machine back on, so the earlier
 // power-off must not count, however recent it is.
-func TestToleranceOptionIgnoresPowerOffBeforeAReboot(t *testing.T) {
+func TestToleranceOptionDoesNotSkipFencingOfARebootedNode(t *testing.T) {
 	for title, action := range map[string]string{"control": "on", "fault": "reboot"} {
 		t.Run(title, func(t *testing.T) {
 			c := &fakeController{}

@@ -80,7 +80,7 @@ case "$(cat)" in
 esac
 `
 
-func TestStonithAdmin(t *testing.T) {
+func TestStonithAdminPrintsTheExpectedOutput(t *testing.T) {
 	root := t.TempDir()
 	t.Chdir(root) // keep the socket path short
 	bin := filepath.Join(root, "usr/sbin")

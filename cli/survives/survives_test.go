@@ -20,12 +20,12 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// TestScripts runs the data-driven test scripts in testdata. The scripts support these commands:
+// TestSurvivesCommandPrintsTheExpectedOutput runs the data-driven test scripts in testdata. The scripts support these commands:
 //
 //	cluster nodes=N [online=N]  a CIB with the input as its configuration; armed=N nodes have a watchdog
 //	ring nodes=N [links=N]      a corosync.conf with the input as its quorum section
 //	survives, crm               the tool, with the input as its arguments
-func TestScripts(t *testing.T) {
+func TestSurvivesCommandPrintsTheExpectedOutput(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		dir := t.TempDir()
 		cib, ring := filepath.Join(dir, "cib.xml"), filepath.Join(dir, "corosync.conf")

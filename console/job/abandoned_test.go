@@ -25,7 +25,7 @@ import (
 //
 // If the console stopped the resource in order to restart it, the stop must be rolled back, unless the other client has
 // also set target-role. If the stop was an ordinary unconfirmed change, it must always be rolled back.
-func TestRollbackAfterConsoleDiesDuringRestart(t *testing.T) {
+func TestStopIsRolledBackIfTheConsoleDiesWhileRestartingAResource(t *testing.T) {
 	const stop = `<nvpair id="role" value="Stopped"/>`
 	for name, tc := range map[string]struct {
 		step        plan.Step

@@ -39,7 +39,7 @@ func (s *memoryStore) Do(_ context.Context, req cib.Request) (cib.Result, error)
 // change itself. The job adds a temporary constraint to move a resource. Another client then makes a conflicting
 // change, so the job cannot remove the constraint as planned. If the automatic rollback were not canceled, it
 // would later overwrite the other client's change.
-func TestFailedRevertCancelsTheAutomaticRollback(t *testing.T) {
+func TestJobCancelsItsAutomaticRollbackAfterAConflictingChange(t *testing.T) {
 	const sticky = `<primitive id="db"><meta_attributes id="m"><nvpair id="s" name="resource-stickiness" value="7"/></meta_attributes></primitive>`
 	for name, tc := range map[string]struct{ other, wantNode string }{
 		"the constraint is changed": {`<rsc_location id="cli-prefer-db" node="node3"/>`, "node3"},

@@ -44,7 +44,7 @@ func TestWriteOutcomeStaysUnknownIfRetriesAreRefused(t *testing.T) {
 
 // This test checks that a plan step waits for an acknowledgment from the CIB daemon even if the CIB already
 // contains the step's change. The change might come from an earlier write that was never acknowledged.
-func TestRedundantStepStillWaitsForAcknowledgment(t *testing.T) {
+func TestNoOpPlanStepStillWaitsForAcknowledgment(t *testing.T) {
 	root, failure := document.Empty(""), &cib.Error{Code: cib.CodeError, What: cib.OutcomeMade}
 	if _, err := compareAndSwap(t.Context(), &scriptedStore{answers: []error{failure}}, root, root); !errors.Is(err, failure) {
 		t.Errorf("got %v, want the error of the CIB", err)

@@ -37,7 +37,7 @@ func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 
 // This test checks that the DC accepts a successful result that arrives for an abandoned fencing operation. The
 // cluster must recover the resources without fencing the target a second time.
-func TestDCAcceptsLateSuccessOfAbandonedFencing(t *testing.T) {
+func TestDCAcceptsAFencingThatSucceedsAfterBeingAbandoned(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(time.Minute)
 	c.awaitRecovery(time.Minute)
@@ -48,7 +48,7 @@ func TestDCAcceptsLateSuccessOfAbandonedFencing(t *testing.T) {
 // This test checks that the late result of an abandoned fencing operation is ignored if the target has booted
 // again. The fence device powers off the target. Before the device reports its result, the target boots and is
 // isolated by a second partition. The cluster must then fence the target a second time.
-func TestAbandonedFencingResultIsIgnoredAfterTargetReboots(t *testing.T) {
+func TestResultOfAnAbandonedFencingIsIgnoredIfTheTargetHasRebooted(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(3 * time.Second)
 	c.boot(target.i)

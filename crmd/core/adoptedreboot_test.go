@@ -16,7 +16,7 @@ import (
 // second supply is being switched on, the test kills the old DC's controller. The target has not seen the earlier steps
 // of the fencing, which switched the supplies off. It therefore cannot tell whether the fencing applies to its current
 // boot or to an earlier boot.
-func TestRebootedNodeSurvivesCompletingItsOwnFencing(t *testing.T) {
+func TestRebootedNodeStaysInTheClusterIfItBecomesDCDuringItsFencing(t *testing.T) {
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,
 		"<constraints/>", `<constraints/>

@@ -15,7 +15,7 @@ import (
 //
 // If node3 is known to have booted before the fence agent started, the first fencing is sufficient. If node3
 // booted later, or if its boot time is unknown, it must be fenced a second time.
-func TestTargetJoinsAndCrashesDuringStartupFencing(t *testing.T) {
+func TestStartupFencingIsRepeatedOnlyIfTheTargetMayHaveBootedSince(t *testing.T) {
 	for name, tc := range map[string]struct {
 		bootAge  time.Duration
 		fencings int

@@ -15,7 +15,7 @@ import (
 // Without the journal, the executor's call IDs start at 1 again. An administrator then injects a resource failure. The
 // record of that failure must get a call ID from the new sequence. A high call ID from the old sequence would make the
 // failure look newer than its own recovery. The cluster would then recover the resource a second time.
-func TestInjectedFailureCausesOneRecoveryAfterJournalLoss(t *testing.T) {
+func TestInjectedFailureIsRecoveredOnceAfterCallIDsAreReset(t *testing.T) {
 	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
 	n := c.nodes[2]
 	// Start with a high call ID, as on a node that has been up for a long time.

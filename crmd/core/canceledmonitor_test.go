@@ -48,7 +48,7 @@ func TestDisablingOneMonitorDoesNotClearOtherFailures(t *testing.T) {
 // failure. While r0 is unmanaged, monitor A fails once and then succeeds again. When r0 becomes managed again, it
 // therefore needs no recovery. Later, monitor A reports "degraded", and an administrator turns maintenance mode on
 // and off. The cluster must not restart r0.
-func TestDegradedResultDoesNotTriggerRecoveryFromOldFailure(t *testing.T) {
+func TestDegradedMonitorResultDoesNotReviveAnOldFailure(t *testing.T) {
 	for name, rc := range map[string]int{"control": 0, "degraded": 190} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {
 			c.setMeta("r0", "is-managed", "false")

@@ -54,7 +54,7 @@ func (c *cluster) acceptsCertificate(op lrmd.Op, node string) bool {
 	return true
 }
 
-func TestCertificateStatesWhyStartIsSafe(t *testing.T) {
+func TestClusterRecordsWhyAResourceIsSafeToStart(t *testing.T) {
 	for _, row := range []struct {
 		config string
 		fault  func(*cluster, int)

@@ -278,7 +278,7 @@ func TestNewMajorityWaitsUntilOldMajorityStopsResources(t *testing.T) {
 // This test checks that a restarted controller tells the DC about a start operation that is still in progress. The
 // test kills a node's controller while r0 is slowly starting on that node, and then puts the node in standby. The
 // resource r0 must move to another node, and must never be active on two nodes at once.
-func TestControllerCrashDuringResourceStart(t *testing.T) {
+func TestRestartedControllerReportsAStartThatIsStillRunning(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newCluster(t, 200+seed, 3, unfencedConfig())
 		for i := range c.nodes {

@@ -57,7 +57,7 @@ func TestLateFencingConfirmationIsIgnoredAfterReboot(t *testing.T) {
 	c.wantFencings(host.name, before+1)
 }
 
-func TestManualConfirmationIsAnsweredWhenDCCrashes(t *testing.T) {
+func TestManualFencingConfirmationGetsAReplyEvenIfTheDCCrashes(t *testing.T) {
 	c := formedCluster(t, 31, fencedConfig())
 	dc := c.dc()
 	client, lost := c.nodes[(dc.i+1)%3], c.nodes[(dc.i+2)%3]

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestSchedulerOrEngineOutageMovesOnlyTheDCRole(t *testing.T) {
+func TestDCHandsOverIfItLosesTheSchedulerOrTransitionEngine(t *testing.T) {
 	for _, daemon := range []step.Daemon{step.SchedulerDaemon, step.TransitionDaemon} {
 		c := formedCluster(t, 1, fencedConfig())
 		old, starts := c.dc(), c.check.starts

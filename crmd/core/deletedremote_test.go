@@ -78,7 +78,7 @@ func TestRemoteNodeDeletionInMaintenanceIsSafe(t *testing.T) {
 	}
 }
 
-func TestColdStartDoesNotFenceDeletedIdleRemoteNode(t *testing.T) {
+func TestDeletedRemoteNodeIsNotFencedAfterAColdStart(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.deleteAndSettle(farConnection)
 	c.powerCycleClusterNodes()

@@ -9,7 +9,7 @@ import (
 )
 
 // The simulation's checker reports an error if r1 starts on another node while r1 is still running in the guest.
-func TestRecoveryWaitsUntilDeletedUnprobedGuestStops(t *testing.T) {
+func TestRecoveryWaitsForADeletedGuestNodeToStop(t *testing.T) {
 	erasures := map[string]func(c *cluster, inner *simNode){
 		"refresh of a failed container": func(c *cluster, _ *simNode) {
 			c.failingMonitors["vm"] = true

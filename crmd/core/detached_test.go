@@ -10,7 +10,7 @@ import (
 
 // This test checks the fencing of a node that has shut down in maintenance mode and left its resources running.
 // The node must be fenced when maintenance mode ends, and not before.
-func TestStoppedNodeIsFencedWhenMaintenanceEnds(t *testing.T) {
+func TestNodeThatLeftResourcesRunningIsFencedWhenMaintenanceEnds(t *testing.T) {
 	for _, reboots := range []bool{false, true} {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", "true")

@@ -154,7 +154,7 @@ const unmanagedR0 = `<primitive id="r0"><meta_attributes id="r0a"><nvpair id="r0
 
 // This test checks that the other nodes recover the resources of a node that loses its messaging daemon in the
 // middle of its shutdown.
-func TestLossOfMessagingDaemonDuringShutdown(t *testing.T) {
+func TestResourcesRecoverIfMessagingFailsDuringANodeShutdown(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		for i := range 3 {
 			for _, gap := range []time.Duration{0, 2 * time.Millisecond, 10 * time.Millisecond} {

@@ -46,7 +46,7 @@ func TestUniqueCloneStabilizesAfterMove(t *testing.T) {
 // This test checks that the scheduler does not needlessly demote a clone instance when the clone's stop is blocked. An
 // asymmetrical order constraint allows the clone to stop only after the resource "spare" has started, and "spare" is
 // disabled. However, the clone has no reason to stop, so its promoted instance must stay promoted.
-func TestBlockedStopCausesNoRepeatedDemotions(t *testing.T) {
+func TestPromotedInstanceIsNotDemotedBecauseItsStopIsBlocked(t *testing.T) {
 	withControl(t, "disabled", func(t *testing.T, disabled bool) {
 		l := layout{basicLayout: basicLayout{
 			resources:   plainXML("spare") + cloneXML("ms", statefulXML("cldb"), "promotable=true"),

@@ -122,7 +122,7 @@ func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
 
 // This test checks that a new DC unfences a node even if the storage fencing of that node was requested by the previous
 // DC. With the chosen random seeds, the previous DC loses the DC role before the fence device acts.
-func TestNewDCUnfencesNodeAfterLateStorageFencing(t *testing.T) {
+func TestNewDCUnfencesANodeThatThePreviousDCFenced(t *testing.T) {
 	for _, seed := range []uint64{1047, 1054} {
 		c := newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port"))
 		c.runRandomFaults(c.injectFault)

@@ -214,7 +214,7 @@ func (c *cluster) checkCIBMatchesReality() {
 	}
 }
 
-func TestFencedNodeIsResetIfProbesAreUnfinished(t *testing.T) {
+func TestFencedNodeResetsItselfIfItIsStillProbing(t *testing.T) {
 	c := formedCluster(t, 980, fencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.devicesLie, c.fenceAnswerDelay = true, 5*time.Second
@@ -271,7 +271,7 @@ func TestWatchdogFencingEndsWhenControllerReturns(t *testing.T) {
 	c.waitFor("rest", 5*time.Second, func() bool { return c.isIdle() && !c.isFencing() })
 }
 
-func TestStartOnRemoteNodeIsRecordedInAdvance(t *testing.T) {
+func TestStartOnARemoteNodeIsRecordedBeforeItRuns(t *testing.T) {
 	c, far := formedWithRemotes(t, 985, "")
 	c.writeTakes[far.far.holder] = time.Second
 	far.lrm.end("r0")

@@ -34,7 +34,7 @@ func TestFenceDeviceRulesUseTheExecutingNode(t *testing.T) {
 // This test checks that a fence agent does not start if its fence device changes during the fencing delay. The
 // relevant changes are disabling the device and changing its parameters. With outdated parameters, the agent could
 // switch off the wrong machine and report success.
-func TestFenceAgentDoesNotStartAfterDeviceChange(t *testing.T) {
+func TestChangingAFenceDeviceCancelsItsDelayedAction(t *testing.T) {
 	const device = `<resources><primitive id="fence"><%s id="own"><nvpair id="%s" name="%[2]s" value="%s"/></%[1]s></primitive></resources>`
 	for _, change := range []struct {
 		set, name, value string

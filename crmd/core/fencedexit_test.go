@@ -11,7 +11,7 @@ import (
 // This test checks that a controller's exit in maintenance mode does not count as proof that its node was fenced.
 // A fence device falsely reports success for a member, and that member shuts down at almost the same moment. In
 // maintenance mode, the member's resources keep running after the exit, so they must not be started elsewhere.
-func TestControllerExitInMaintenanceDoesNotConfirmFencing(t *testing.T) {
+func TestControllerExitDuringMaintenanceIsNoProofOfFencing(t *testing.T) {
 	maintenance := func(c *cluster, value string) {
 		c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="m" name="maintenance-mode" value="`+value+`"/></cluster_property_set>`)
 	}

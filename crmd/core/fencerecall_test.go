@@ -85,7 +85,7 @@ func TestUnrelatedChangesDoNotRestartFencingDelay(t *testing.T) {
 
 // This test checks that scheduler runs neither cancel nor delay a client's fencing request in a partition without
 // quorum. The scheduler never plans a fencing in such a partition, but a client is allowed to request one.
-func TestSchedulerDoesNotDelayManualFencingWithoutQuorum(t *testing.T) {
+func TestSchedulerDoesNotDelayManualFencingInAMinorityPartition(t *testing.T) {
 	withControl(t, "new plans", func(t *testing.T, replans bool) {
 		c, n := withDelayedFencing(t)
 		survivor := c.dc()

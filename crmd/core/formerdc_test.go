@@ -126,7 +126,7 @@ func TestFailedWriteOfNodeStateCausesNoFencing(t *testing.T) {
 // join. While one node is isolated, the controller of node3 restarts and rejoins. The partition then heals, and
 // the DC crashes before it has become idle. The previously isolated node becomes the DC, and must not delete the
 // promotion score of node3.
-func TestNewDCKeepsNodeAttributesAfterMissedJoin(t *testing.T) {
+func TestNewDCKeepsAttributesOfANodeItDidNotSeeJoin(t *testing.T) {
 	c := formedUnderNode1(t, 2)
 	dc, next, n := c.dc(), c.nodes[1-c.dc().i], c.nodes[2]
 	c.fenceOK = func(target string) bool { return target != next.name }

@@ -127,7 +127,7 @@ func TestMigratedGuestSurvivesCrashOfFormerHost(t *testing.T) {
 // This test checks that r2 does not start while its prerequisite r1 is down. The resource r1 normally runs on a
 // guest node. The guest crashes while its container resource is in maintenance, and an administrator cleans up the
 // failures before the maintenance ends.
-func TestDependentWaitsAfterCleanupOfCrashedGuest(t *testing.T) {
+func TestDependentDoesNotStartWhileItsPrerequisiteIsOnACrashedGuest(t *testing.T) {
 	withControl(t, "cleanup", func(t *testing.T, cleans bool) {
 		s := newOrderedRemote(t, "inner")
 		s.setOwnMeta("vm", "maintenance", true)
@@ -157,7 +157,7 @@ func (s *orderedRemote) banContainer() {
 // This test checks that the service r1 in a guest stops only after its dependent r2, which runs on another node. A
 // network outage during maintenance has disconnected the healthy guest, and a ban forces the guest to move when
 // the maintenance ends.
-func TestDependentStopsFirstAfterGuestOutage(t *testing.T) {
+func TestDependentStopsBeforeItsPrerequisiteOnADisconnectedGuest(t *testing.T) {
 	withControl(t, "outage", func(t *testing.T, outage bool) {
 		s := newOrderedRemote(t, "inner")
 		s.setMaintenance("cluster", true)

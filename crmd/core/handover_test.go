@@ -12,7 +12,7 @@ import (
 // migration of r0 is abandoned, the cluster node that hosts the connection to "far" shuts down. The connection
 // must move to another cluster node. Then r0 must be stopped on both the source and the target of the migration,
 // and be started again on "far".
-func TestAbandonedMigrationIsRecoveredIfConnectionHostShutsDown(t *testing.T) {
+func TestAbandonedMigrationIsRecoveredEvenIfTheRemoteConnectionMoves(t *testing.T) {
 	c := clusterMidMigration(t, "far")
 	c.wantR0On("far")
 	holder := c.nodes[c.holderOf(c.remote("far"))]

@@ -56,7 +56,7 @@ func TestRefreshFailsIfIdleNodeCannotProbe(t *testing.T) {
 	})
 }
 
-func TestUnmanagedResourceKeepsFailedNodeInCluster(t *testing.T) {
+func TestNodeWithAFailedDaemonDoesNotLeaveWhileAResourceIsUnmanaged(t *testing.T) {
 	forEachIdleOutage(t, func(c *cluster, fail func(), setManaged func(bool)) {
 		fail()
 		c.runFor(time.Second)

@@ -88,7 +88,7 @@ func TestEarlierFencingDoesNotCountAfterNodeReboots(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestStatusLossDoesNotGetIdleNodesFenced(t *testing.T) {
+func TestCleanlyStoppedNodeIsNotFencedAfterTheStatusSectionIsLost(t *testing.T) {
 	for want, maintenance := range []string{"false", "true"} {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", maintenance)

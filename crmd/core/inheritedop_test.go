@@ -46,7 +46,7 @@ func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 // This test checks that a new DC keeps waiting for stop operations while slow notify operations delay them. The notify
 // operations began under the previous DC. The new DC cannot see them, because the CIB does not record notify operations
 // as pending.
-func TestNewDCWaitsWhileNotificationsDelayStopActions(t *testing.T) {
+func TestNewDCWaitsForStopsThatAreDelayedByNotifications(t *testing.T) {
 	config := withPromotable(fencedConfig(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
 	config = strings.Replace(config, `<op id="db-promoted"`, `<op id="n" name="notify" interval="0" timeout="600s"/><op id="db-promoted"`, 1)
 	c := newCluster(t, 8, 3, config).bootAndSettle()

@@ -70,7 +70,7 @@ func TestFailedStopAfterRefreshCausesFencing(t *testing.T) {
 // restarts. An administrator refreshes r0, which runs on node1. The refresh deletes r0's history, so the CIB does
 // not show r0 as running until the new probe ends. During that probe, node1 is fenced from storage. Node1 must
 // then either stop r0 or reset itself. It must not leave the cluster cleanly while r0 is active.
-func TestStorageFencingDuringRefreshLeavesNoResourceRunning(t *testing.T) {
+func TestFencedNodeStopsAResourceThatIsBeingRefreshed(t *testing.T) {
 	withAndWithout(t, "controller restart", func(t *testing.T, restart bool) {
 		config := strings.Replace(withStorageFencing(r0OnNode1()), `id="r0m"`, `id="r0m" timeout="60s"`, 1)
 		c := newCluster(t, 2, 3, config).bootAndSettle()

@@ -45,7 +45,7 @@ func TestRebootedNodeStartsNothingWhileFencingIsPending(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestLateFencingResultAppliesToIdleRebootedNode(t *testing.T) {
+func TestRebootedNodeWithoutResourcesIsNotFencedTwice(t *testing.T) {
 	c := rebootDuringFencing(t, 2)
 	c.runFor(4 * time.Second)
 	c.crash(2)

@@ -15,7 +15,7 @@ import (
 // agent is still running an earlier "on" action. During that wait, a third node is briefly
 // isolated and becomes the DC of its own partition. This second DC announces that the fencing
 // is abandoned, and the announcement is delivered after the partitions have merged.
-func TestRecoveryContinuesIfIsolatedDCAbandonsFencing(t *testing.T) {
+func TestFencingCompletesEvenIfAnIsolatedDCDeclaresItAbandoned(t *testing.T) {
 	for early := time.Duration(0); early <= 4*time.Millisecond; early += time.Millisecond {
 		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 		dc := c.dc()

@@ -48,7 +48,7 @@ func remoteBesideStorageFencing(t *testing.T, size int) (c *cluster, dc *simNode
 // The DC begins to fence the remote node, and is isolated while it waits for the slow power switch to answer. The
 // other nodes complete the fencing, reconnect to the rebooted remote node and start r0 there. The partition then
 // heals. Only after that does the power switch answer the DC's original request.
-func TestReturningDCIgnoresStaleResultForRemoteNode(t *testing.T) {
+func TestRejoinedDCIgnoresAStaleFencingResultForARemoteNode(t *testing.T) {
 	for name, size := range map[string]int{"three nodes": 3, "two_node": 2} {
 		t.Run(name, func(t *testing.T) {
 			c, dc := remoteBesideStorageFencing(t, size)
@@ -105,7 +105,7 @@ func TestConnectedRemoteNodeIgnoresStaleFencingResult(t *testing.T) {
 // has no boot ID, so the cluster cannot tell that it is outdated. The member is then isolated
 // before it has stopped its resources. The cluster must not conclude that the member is down,
 // and must fence it.
-func TestNodeLossDoesNotConfirmStaleFencingResult(t *testing.T) {
+func TestLostNodeIsFencedDespiteAStaleFencingResult(t *testing.T) {
 	for name, config := range map[string]string{"power": fencedConfig(), "storage": withStorageFencing(fencedConfig())} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, config).bootAndSettle()

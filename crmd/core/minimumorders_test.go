@@ -103,7 +103,7 @@ func TestAsymmetricalOrderWithCloneMinDoesNotStopDependent(t *testing.T) {
 
 // This test checks that clone-min counts running instances, not promoted ones. A clone with clone-min=2 has three
 // running instances, of which one is promoted. A resource that is ordered after the promotion must start.
-func TestCloneMinDoesNotBlockStartAfterPromotion(t *testing.T) {
+func TestCloneMinCountsRunningInstancesNotPromotedOnes(t *testing.T) {
 	withControl(t, "clone-min", func(t *testing.T, hasMinimum bool) {
 		meta := []string{"promotable=true"}
 		if hasMinimum {

@@ -65,7 +65,7 @@ func TestAsymmetricalResourceSetDoesNotStopDependent(t *testing.T) {
 // This test checks a plain order constraint (without resource sets) that starts a resource after the promotion of
 // a clone with clone-min=2. Three instances of the clone run, and one is promoted. Either the resource must start,
 // or the scheduler must issue a warning.
-func TestStartAfterPromotionWithCloneMin(t *testing.T) {
+func TestOrderAfterPromotionWithCloneMinIsHonoredOrWarnedAbout(t *testing.T) {
 	for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
 		t.Run(kind, func(t *testing.T) {
 			l := layout{basicLayout: basicLayout{

@@ -22,7 +22,7 @@ func powerAndDiskConfig(level string) string {
 	).Replace(fencedConfig())
 }
 
-func TestRebootedNodeSurvivesLatePowerAndStorageFencing(t *testing.T) {
+func TestRebootedNodeIgnoresTheLateResultOfATwoDeviceFencingLevel(t *testing.T) {
 	for _, level := range []string{"fence,port", "port,fence"} {
 		c := newCluster(t, 2, 3, powerAndDiskConfig(level)).bootAndSettle()
 		c.fenceRuns = nil

@@ -58,7 +58,7 @@ func TestStatusShowsUnusableDaemonInMixedVersionCluster(t *testing.T) {
 // This test checks that upgraded nodes do not rely on a watchdog that was disarmed before the upgrade. Node3 shuts
 // down in maintenance mode while the cluster runs Quorate's second release. That release disarms the watchdog
 // during such a shutdown, but the CIB continues to show the watchdog as armed.
-func TestWatchdogDisarmedBeforeUpgradeIsNotTrusted(t *testing.T) {
+func TestUpgradedNodesDoNotRelyOnADisarmedWatchdog(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.dc().changeOption("maintenance-mode", "true")

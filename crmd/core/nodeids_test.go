@@ -27,7 +27,7 @@ func (c *cluster) restoreNodes(entries string) {
 	c.runFor(5 * time.Second)
 }
 
-func TestRestoredNodeIDsCauseNoNeedlessFencing(t *testing.T) {
+func TestRestoringABackupWithOtherNodeIDsCausesNoExtraFencing(t *testing.T) {
 	for _, entries := range []string{
 		"1=node1 2=node2 3=node3",
 		"2=node1 3=node2 1=node3",

@@ -49,7 +49,7 @@ func TestJoinOfUnseenNodeCancelsDelayedFencing(t *testing.T) {
 	})
 }
 
-func TestFencedNodeStaysFencedAfterRestartDuringSplit(t *testing.T) {
+func TestFencedNodeDoesNotUnfenceItselfAfterARestart(t *testing.T) {
 	config := withOption(strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_disk", 1), "no-quorum-policy", "ignore")
 	withAndWithoutNodelist(t, 2, config, func(c *cluster) {
 		loser := c.bootAndSettle().nodes[1]

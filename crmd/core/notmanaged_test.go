@@ -49,7 +49,7 @@ func TestShutdownWithoutDCLeavesUnmanagedServiceRunning(t *testing.T) {
 // This test checks that the watchdog does not reset a node because of a service that the cluster does not manage.
 // The resource r0 is removed from the cluster, but its service keeps running on node3. The nodes then shut down
 // one at a time. Node3 is last, so it loses quorum while the service is still running.
-func TestServiceOutsideClusterControlCausesNoReset(t *testing.T) {
+func TestServiceRemovedFromTheClusterCausesNoWatchdogReset(t *testing.T) {
 	c := armedCluster(t, onlyR0OnNode3(watchdogConfig()))
 	c.releaseR0()
 	c.stopNodesInTurn()

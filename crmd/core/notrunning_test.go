@@ -72,7 +72,7 @@ func TestNodeShutsDownCleanlyAfterCleanupOfFailedProbe(t *testing.T) {
 	}
 }
 
-func TestClearedProbeFailureCausesNoRemoteFencing(t *testing.T) {
+func TestRemoteNodeIsNotFencedForAClearedProbeFailure(t *testing.T) {
 	for name, event := range map[string]func(c *cluster, far *simNode){
 		"restart of the daemon": func(_ *cluster, far *simNode) { announceShutdown(far) },
 		"disabled connection": func(c *cluster, _ *simNode) {

@@ -14,7 +14,7 @@ import (
 // This test checks that the DC does not treat a canceled stop as successful. The stop is canceled on a node that
 // imitates Quorate's second release (70c3bf3). That release acknowledges a canceled stop as if the stop had
 // succeeded. The DC must not run the actions that are ordered after the stop.
-func TestStopCanceledByOlderReleaseIsNotTrusted(t *testing.T) {
+func TestCanceledStopOnAnOlderReleaseDoesNotCountAsSuccessful(t *testing.T) {
 	const monitor = `<op id="r1m"`
 	config := strings.Replace(fencedConfig(), monitor, `<op id="r1s" name="stop" interval="0" start-delay="5s"/>`+monitor, 1)
 	c := newCluster(t, 2, 3, preferNode(config, "node1", "r0", "r1")).bootAndSettle()

@@ -15,7 +15,7 @@ import (
 // fencing. A node is fenced from storage, and the DC's machine is paused immediately afterward. During the pause,
 // the fenced node stops its resources, rejoins, starts r0 and is then isolated. When the DC resumes, it sees only
 // that the fenced node has left the ring. The cluster must fence that node a second time.
-func TestPausedDCRepeatsFencingOfLostNode(t *testing.T) {
+func TestDCFencesALostNodeAgainAfterResumingFromAPause(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.slow["r0 stop"] = 3 * time.Second
 	dc.handleEvent(step.Fence{Token: 7777, Node: host.name, Action: "off"})

@@ -21,7 +21,7 @@ func restartDuringAbsenceOfPeer(t *testing.T, config string, change func(n *simN
 	return c
 }
 
-func TestRestartedNodeKeepsWatchdogTimeoutUntilPeerReturns(t *testing.T) {
+func TestNewWatchdogSettingsWaitForTheAbsentPeer(t *testing.T) {
 	for title, tc := range map[string]struct {
 		option, value string
 		later         time.Duration
@@ -43,7 +43,7 @@ func TestRestartedNodeKeepsWatchdogTimeoutUntilPeerReturns(t *testing.T) {
 	}
 }
 
-func TestNodeThatCannotSelfFenceWaitsForItsPeer(t *testing.T) {
+func TestNodeThatCannotSelfFenceStartsNothingWithoutItsPeer(t *testing.T) {
 	for title, tc := range map[string]struct {
 		config string
 		fail   func(n *simNode)

@@ -51,7 +51,7 @@ func (c *cluster) electWitness() {
 	c.runFor(5 * time.Second)
 }
 
-func TestUnfencedNodeIsFencedAgainAfterSecondLoss(t *testing.T) {
+func TestReadmittedNodeIsFencedAgainIfItIsLostAgain(t *testing.T) {
 	c, _ := readmitUnderAnotherDC(t)
 	c.electWitness()
 	former := c.dc()
@@ -60,7 +60,7 @@ func TestUnfencedNodeIsFencedAgainAfterSecondLoss(t *testing.T) {
 	c.wantFencings("node5", 2)
 }
 
-func TestUnfencedNodeKeepsResourcesDespiteEarlierFencing(t *testing.T) {
+func TestReadmittedNodeKeepsItsResourcesWhenTheDCChanges(t *testing.T) {
 	c, witness := readmitUnderAnotherDC(t)
 	c.electWitness()
 	c.dc().shutDown()

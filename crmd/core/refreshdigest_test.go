@@ -48,7 +48,7 @@ func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 //
 // An unmanaged resource must not be restarted. An administrator might have restarted its
 // service by hand, so the cluster assumes that the service already uses the new parameters.
-func TestRefreshWhileARestartIsPending(t *testing.T) {
+func TestRefreshKeepsAPendingRestartUnlessTheResourceIsUnmanaged(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}

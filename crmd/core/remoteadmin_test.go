@@ -50,7 +50,7 @@ func TestNewRemoteNodeIsNotFencedBeforeFirstConnection(t *testing.T) {
 	})
 }
 
-func TestConnectionHostInMaintenanceShutsDownWithoutFencing(t *testing.T) {
+func TestNodeInMaintenanceShutsDownCleanlyWhileHostingARemoteConnection(t *testing.T) {
 	withControl(t, "the connection has failed", func(t *testing.T, failed bool) {
 		c := withEditedRemotes(t)
 		holder := c.nodes[c.holderOf(c.remote("far"))]
@@ -66,7 +66,7 @@ func TestConnectionHostInMaintenanceShutsDownWithoutFencing(t *testing.T) {
 	})
 }
 
-func TestRemoteShutdownInMaintenanceAfterFailedStart(t *testing.T) {
+func TestRemoteNodeInMaintenanceIsNotFencedForAFailedStart(t *testing.T) {
 	withControl(t, "a start fails as the maintenance begins", func(t *testing.T, fails bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")

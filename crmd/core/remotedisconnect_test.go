@@ -187,7 +187,7 @@ func TestRemoteNodeInMaintenanceSurvivesOutageDuringProbe(t *testing.T) {
 // the result. When maintenance mode ends, the cluster must reconnect to the remote node if the outage is over, and
 // must fence the node otherwise. The simulation's checker fails the test if r0 starts elsewhere while it is active
 // on the remote node.
-func TestRemoteNodeIsReconnectedAfterLostResult(t *testing.T) {
+func TestRemoteNodeIsRecoveredAfterAnOperationResultIsLost(t *testing.T) {
 	for action, roles := range map[string][2]string{"start": {"Stopped", "Started"}, "stop": {"Started", "Stopped"}} {
 		t.Run(action, func(t *testing.T) {
 			withControl(t, "the outage ends", func(t *testing.T, ends bool) {

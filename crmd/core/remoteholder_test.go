@@ -135,7 +135,7 @@ func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
 // still runs resources. The cluster node that hosts the connection crashes, so the resources on the old machine
 // cannot be stopped. An administrator then changes the remote node's address to that of another machine. When
 // another cluster node connects to the new address, it must refuse the new machine.
-func TestActiveRemoteNodeCannotBeReplaced(t *testing.T) {
+func TestRemoteNodeCannotSwitchMachinesWhileItRunsResources(t *testing.T) {
 	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
 		c := withAddressedRemote(t)
 		former := c.remote("far")

@@ -75,7 +75,7 @@ func TestOrderConstraintOnRemoteConnectionDoesNotBlockStartup(t *testing.T) {
 	}
 }
 
-func TestWarningIfResourceMustStartBeforeItsGuest(t *testing.T) {
+func TestOrderingAResourceBeforeItsGuestNodeCausesAWarning(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.modify("constraints", `<rsc_order id="ord" first="r1" then="vm"/>`)
 	if c.runFor(time.Minute); !c.isPlacedOnRemotes() || c.countLogged("r1 runs on inner, but an order constraint makes it start before") == 0 {

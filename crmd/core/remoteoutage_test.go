@@ -63,7 +63,7 @@ func TestUnreachableRemoteNodeIsFencedAfterMaintenance(t *testing.T) {
 // This test checks that the resources on a remote node are still monitored after a network outage if the
 // connection's monitor has on-fail=ignore. The outage begins and ends between two runs of that monitor, so the
 // executor never reports a changed result.
-func TestMonitoringOnRemoteNodeResumesAfterIgnoredOutage(t *testing.T) {
+func TestRemoteResourcesAreStillMonitoredAfterAnOutageWithOnFailIgnore(t *testing.T) {
 	c := withEditedRemotes(t, `interval="20s" timeout="10s"`, `interval="60s" timeout="10s" on-fail="ignore"`)
 	far := c.remote("far")
 	c.cutRemote(far, 20*time.Second)

@@ -48,7 +48,7 @@ func TestAbsentRemoteNodeIsFencedAfterRefresh(t *testing.T) {
 // This test checks that the cluster finds the running resources of a remote or guest node after a reconnection,
 // even with resource-discovery=never. The node disconnects in maintenance mode, which erases its operation history
 // but leaves its resources running.
-func TestReconnectionFindsResourceDespiteDisabledDiscovery(t *testing.T) {
+func TestRemoteResourcesAreFoundOnReconnectEvenIfDiscoveryIsDisabled(t *testing.T) {
 	for _, name := range []string{"far", "inner"} {
 		withControl(t, "resource-discovery=never on "+name, func(t *testing.T, never bool) {
 			c := withEditedRemotes(t)

@@ -49,7 +49,7 @@ func TestSBDWatcherStopsDespiteFailedCIBWrite(t *testing.T) {
 // daemons, but receive no CIB updates, so they do not learn the new timeout. If they later
 // formed a quorum without node1, they would consider node1 fenced as soon as the old, shorter
 // timeout had elapsed.
-func TestWatchdogTimeoutIsNotRaisedWhileMajorityIsStopped(t *testing.T) {
+func TestWatchdogTimeoutIsNotRaisedWhileMostControllersAreDown(t *testing.T) {
 	for stopped, want := range map[int]time.Duration{1: time.Minute, 2: 5 * time.Second} {
 		c := armedCluster(t, watchdogConfig())
 		last := c.nodes[0]

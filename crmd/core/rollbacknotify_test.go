@@ -11,7 +11,7 @@ import (
 // This test checks that two executor crashes during different operations of a clone instance do not cause fencing.
 // The first crash interrupts the start of the instance, so a stop is run to roll the start back. The second crash
 // interrupts that stop. The stop itself has been interrupted only once, so it must be repeated.
-func TestExecutorCrashDuringRollbackOfStartCausesNoFencing(t *testing.T) {
+func TestExecutorCrashesDuringBothStartAndStopCauseNoFencing(t *testing.T) {
 	for _, tc := range []struct {
 		name, notify string
 		crashesAgain bool

@@ -15,7 +15,7 @@ import (
 // throughout, so it must remain able to survive a loss of the disks. This must hold even if the first quorum view
 // after node2's return lacks the vote of the quorum device. That vote usually arrives late, because a ring that
 // contains both nodes forms without waiting for the quorum device.
-func TestSBDDisksStayOptionalWhenAPeerReboots(t *testing.T) {
+func TestNodeCanRunWithoutSBDDisksWhenItsPeerReboots(t *testing.T) {
 	for _, voteIsLate := range []bool{false, true} {
 		t.Run(fmt.Sprint("vote is late: ", voteIsLate), func(t *testing.T) {
 			c := newDevicePair(t, sbdPairConfig())
@@ -44,7 +44,7 @@ func TestSBDDisksStayOptionalWhenAPeerReboots(t *testing.T) {
 // no controller. Node2 stops its controller but keeps voting, and node1 then disappears. Node3 cannot tell whether
 // node1 and node2 briefly formed a quorum without node3. If they did, node1 could have written a poison pill for
 // node3 to the disks.
-func TestPeerWithoutControllerMakesSBDDisksMandatory(t *testing.T) {
+func TestNodeNeedsSBDDisksIfAVotingPeerHasNoController(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.requestShutdown(1)
 	c.runFor(3 * time.Minute)

@@ -14,7 +14,7 @@ import (
 // poison pill. This applies even to node2, whose quorum view is delayed and still lists node1.
 // Node2 keeps receiving its own messages in its new ring, but must not conclude from this that
 // it is still in contact with node1.
-func TestDelayedQuorumViewMakesSBDDisksMandatory(t *testing.T) {
+func TestBothNodesNeedSBDDisksAfterASplitEvenIfOneNoticesItLate(t *testing.T) {
 	c := newCluster(t, 53, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode, c.deadDevice = true, "fence"
 	for i, n := range c.nodes {

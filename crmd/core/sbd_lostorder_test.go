@@ -18,7 +18,7 @@ import (
 // The DC is isolated just as it sends the command, and still believes that the target is in
 // its ring. The target has quorum, and therefore keeps running. In the subtest "control", the
 // DC has noticed the split before it receives the fencing request.
-func TestPoisonPillFailsIfTargetMissedTheAnnouncement(t *testing.T) {
+func TestSBDFencingFailsIfTheTargetNeverSawTheFencingCommand(t *testing.T) {
 	for name, wait := range map[string]time.Duration{"control": 2 * time.Second, "order during the split": 0} {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")

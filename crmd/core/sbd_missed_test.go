@@ -22,7 +22,7 @@ func (n *simNode) reportReturnOf(others ...*simNode) {
 	n.deliverLater("group", 0, step.ConfigChange{Change: change})
 }
 
-func TestPossiblePoisonPillMakesSBDDisksMandatory(t *testing.T) {
+func TestNodeNeedsSBDDisksIfAnotherPartitionCouldFenceIt(t *testing.T) {
 	for name, tc := range map[string]struct {
 		policy      string
 		deviceVotes uint32
@@ -47,7 +47,7 @@ func TestPossiblePoisonPillMakesSBDDisksMandatory(t *testing.T) {
 // even if it did not notice its absence. The messaging daemon of node3 stalls, and the other nodes send node3 a
 // poison pill. When the daemon resumes, node3 sees one quorate ring followed directly by another. Node3 could not
 // read the pill without the disks, so its controller must not tell the executor that the disks are unnecessary.
-func TestUnnoticedAbsenceMakesSBDDisksMandatory(t *testing.T) {
+func TestNodeNeedsSBDDisksAfterUnknowinglyLeavingTheRing(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	n := c.nodes[2]
 	c.pinToNode3()

@@ -15,7 +15,7 @@ import (
 // apply to earlier fencings, so the nodes must still be allowed to run without the disks.
 // Otherwise, a disk outage would reset all nodes at once. For comparison, the subtest
 // "control" lowers the timeout.
-func TestSBDDisksStayOptionalAfterTimeoutIncrease(t *testing.T) {
+func TestNodesCanRunWithoutSBDDisksAfterStonithTimeoutIsRaised(t *testing.T) {
 	for name, timeout := range map[string]string{"control": "30s", "raised": "300s"} {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, fencedConfig(), "lrmd")

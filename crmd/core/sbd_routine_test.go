@@ -69,7 +69,7 @@ func TestControllerNoticesNewSBDWatcher(t *testing.T) {
 
 // This test checks that an isolated node keeps its watchdog armed when its cluster stack stops, if a resource
 // might be migrating to the node.
-func TestRestartedMigrationTargetKeepsWatchdogArmed(t *testing.T) {
+func TestWatchdogStaysArmedIfAResourceMightBeMigratingToTheNode(t *testing.T) {
 	for name, restart := range map[string]bool{"control": false, "controller restarts": true} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithIdleNode3(t, "true")
@@ -88,7 +88,7 @@ func TestRestartedMigrationTargetKeepsWatchdogArmed(t *testing.T) {
 
 // This test checks that the watchdog does not reset the idle node3 when its controller restarts after all other
 // nodes have shut down cleanly.
-func TestLastIdleNodeSurvivesControllerRestart(t *testing.T) {
+func TestLastNodeOfTheClusterCanRestartItsControllerWithoutAReset(t *testing.T) {
 	for _, allowMigrate := range []string{"false", "true"} {
 		t.Run("allow-migrate="+allowMigrate, func(t *testing.T) {
 			c := clusterWithIdleNode3(t, allowMigrate)

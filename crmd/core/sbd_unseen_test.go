@@ -15,7 +15,7 @@ import (
 // live migration. The isolated node cannot know whether a resource is migrating to it. Without the watcher, a
 // poison pill would not reset the node. The fencing would count as successful, but the migrated resource would
 // keep running.
-func TestSBDWatcherKeepsRunningIfMigrationIsPossible(t *testing.T) {
+func TestSBDWatcherKeepsRunningIfAResourceMightBeMigratingToTheNode(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size                  int
 		allowMigrate          string
@@ -98,7 +98,7 @@ func sbdClusterWithIdleNode2(t *testing.T, size int, allowMigrate string) *clust
 // during the delay. A client requests the fencing of node3, with a longer delay than the configuration specifies.
 // The controller of node3 restarts during the delay, so the new controller has not seen the command to run the
 // fence device. Even so, the new controller must not tell the executor that the disks are unnecessary.
-func TestPendingFencingMakesSBDDisksMandatory(t *testing.T) {
+func TestNodeNeedsSBDDisksWhileItsFencingIsPending(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
 	c.runFor(3 * time.Minute)

@@ -58,7 +58,7 @@ func TestMonitorFailureIsCountedAfterClockJump(t *testing.T) {
 	c.waitFor("recovery", 5*time.Minute, c.runsOnce("r0"))
 }
 
-func TestRecoveryAfterCrashOfRemoteNodeAndConnectionHost(t *testing.T) {
+func TestResourceRecoversIfARemoteNodeAndItsConnectionHostBothCrash(t *testing.T) {
 	c, far := formedWithRemotes(t, 1, reconnects)
 	holder := c.nodes[c.holderOf(far)]
 	c.modify("constraints", `<rsc_location id="l0" node="`+holder.name+`"/>`)

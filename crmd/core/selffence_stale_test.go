@@ -14,7 +14,7 @@ import (
 // shuts down in maintenance mode, and records in the CIB that it will not reset itself. Another node, which could
 // run the fence device, does not see this record because its CIB daemon is dead or hung. Node3 must not count as
 // fenced. The simulation also fails the test if r0 runs on two nodes.
-func TestOutdatedCIBCannotProveSelfFencing(t *testing.T) {
+func TestNodeWithAnOutdatedCIBDoesNotAssumeTheTargetWillSelfFence(t *testing.T) {
 	for name, dies := range map[string]bool{"dies": true, "hangs": false} {
 		t.Run(name, func(t *testing.T) {
 			forEachMethod(t, func(c *cluster) {

@@ -106,7 +106,7 @@ func TestColdStartSucceedsWithOneDeadNode(t *testing.T) {
 	})
 }
 
-func TestColdStartWithDeadNodeOnOlderRelease(t *testing.T) {
+func TestColdStartSucceedsIfTheDeadNodeRanAnOlderRelease(t *testing.T) {
 	sbdConfig := strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1)
 	for config, watcher := range map[string]string{watchdogConfig(): "", sbdConfig: "lrmd"} {
 		c := newCluster(t, 43, 3, config)
@@ -139,7 +139,7 @@ func TestColdStartSucceedsWhileCleanlyStoppedNodeIsAbsent(t *testing.T) {
 // This test checks that, after a cold start, node1 and node2 do not assume that the absent node3 has reset itself.
 // Before the cold start, node3 shuts down in maintenance mode. Node3 therefore leaves its resources running and
 // turns off its self-fencing.
-func TestDisarmedNodeDoesNotCountAsFencedAfterColdStart(t *testing.T) {
+func TestColdStartDoesNotAssumeANodeWithSelfFencingOffHasReset(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
 		c.nodes[0].changeOption("maintenance-mode", "true")

@@ -35,7 +35,7 @@ func omitAbsentNodes(v *messaging.QuorumView) {
 // the SBD disks. This must hold even if the quorum view lacks the target's name. Node3 shuts down in maintenance
 // mode, and records in the CIB that it has stopped watching the disks. The other nodes then go through a cold
 // start without node3.
-func TestPoisonPillFailsForUnnamedDisarmedNode(t *testing.T) {
+func TestSBDFencingFailsWithoutAWatcherEvenIfTheTargetNameIsUnknown(t *testing.T) {
 	for name, edit := range map[string]viewEdit{"no names": omitAbsentNames, "no nodelist": omitAbsentNodes} {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, fencedConfig(), "lrmd")
@@ -53,7 +53,7 @@ func TestPoisonPillFailsForUnnamedDisarmedNode(t *testing.T) {
 	}
 }
 
-func TestColdStartWithUnnamedDeadNode(t *testing.T) {
+func TestColdStartSucceedsIfTheNameOfTheDeadNodeIsUnknown(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.crash(2)
 		c.editView = omitAbsentNames

@@ -62,7 +62,7 @@ func TestFencingTargetNeedsSBDDisksDespiteOutdatedCIB(t *testing.T) {
 // the other nodes. The cluster stack of node3 is then started and stopped again. The watchdog
 // must stay armed, because the other nodes still rely on it. The simulation fails the test if
 // r0 runs on two nodes.
-func TestWatchdogIsNotDisarmedByLocalCIBAlone(t *testing.T) {
+func TestWatchdogStaysArmedIfPeersMissedTheRequestToDisarmIt(t *testing.T) {
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }
 	c.pinToNode3()

@@ -49,7 +49,7 @@ func (c *cluster) awaitAgent(n *simNode, rsc, action string, within time.Duratio
 	return found
 }
 
-func TestFencedNodePassesParametersToStopActionAfterRefresh(t *testing.T) {
+func TestFencedNodeStopsARefreshedResourceWithItsParameters(t *testing.T) {
 	c := newCluster(t, 2, 3, withAddress(preferNode(withStorageFencing(fencedConfig()), "node3", "r0")))
 	c.bootAndSettle().startRefresh("")
 	c.runFor(time.Minute)
@@ -60,7 +60,7 @@ func TestFencedNodePassesParametersToStopActionAfterRefresh(t *testing.T) {
 	}
 }
 
-func TestFencedHostStopsGuestResourcesFirst(t *testing.T) {
+func TestFencedHostStopsResourcesInAGuestBeforeTheGuestItself(t *testing.T) {
 	for name, fails := range map[string]bool{"stop succeeds": false, "stop fails": true} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := formedWithRemotes(t, 1, "")

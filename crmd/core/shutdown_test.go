@@ -81,7 +81,7 @@ func TestLossOfTicketStateStopsResourcesWithoutFencing(t *testing.T) {
 	}
 }
 
-func TestAbandonedMigrationIsStoppedOnRemoteTarget(t *testing.T) {
+func TestAbandonedMigrationStopsTheResourceOnTheRemoteTarget(t *testing.T) {
 	for _, name := range []string{"far", "inner"} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := formedWithRemotes(t, 1, "")

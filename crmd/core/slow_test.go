@@ -24,7 +24,7 @@ func unchanged(config string) string { return config }
 
 // This test checks that node3 still knows that it runs r1 after its controller has restarted. Before the restart,
 // an administrator refreshes r1 while r1 is starting.
-func TestControllerRestartAfterRefreshOfStartingResource(t *testing.T) {
+func TestRestartedControllerRemembersAResourceRefreshedWhileStarting(t *testing.T) {
 	c := formedCluster(t, 5, withFastMonitors(preferNode(fencedConfig(), "node3", "r1")))
 	n := c.nodes[2]
 	c.slow["r1 start"] = 5 * time.Second

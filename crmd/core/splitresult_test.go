@@ -17,7 +17,7 @@ import (
 // failed. The node is isolated while it is being fenced from storage, and therefore assumes that the operation has
 // failed. The node rejoins, and the fence device then reports success. The node must stop its resources and leave
 // the cluster.
-func TestTargetLeavesClusterAfterLateFencingResult(t *testing.T) {
+func TestFencedNodeLeavesTheClusterEvenIfTheResultArrivesLate(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)
@@ -39,7 +39,7 @@ func TestTargetLeavesClusterAfterLateFencingResult(t *testing.T) {
 // The DC is isolated while it waits for a slow fence device to answer. The other nodes complete the fencing, and
 // the target reboots and runs r0 again. The partition then heals. Only after that does the fence device answer the
 // DC's original request.
-func TestReturningDCIgnoresStaleResultForClusterNode(t *testing.T) {
+func TestRejoinedDCIgnoresAStaleFencingResultForAClusterNode(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)

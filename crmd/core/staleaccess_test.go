@@ -44,7 +44,7 @@ var waysToBlock = map[string]string{
 	"multiple-active": `name="multiple-active" value="block"`,
 }
 
-func TestRefreshDoesNotUnfenceNodeWithStaleResource(t *testing.T) {
+func TestRefreshDoesNotUnfenceANodeThatStillRunsAResource(t *testing.T) {
 	for name, meta := range waysToBlock {
 		t.Run(name, func(t *testing.T) {
 			c, n := returnedHolder(t, meta)
@@ -79,7 +79,7 @@ func TestBlockedUnfencingDoesNotStopOtherResources(t *testing.T) {
 // This test checks that r0 is stopped on a returning node before the node is unfenced. The node is fenced from
 // storage while it runs r0, and rejoins before the DC has recorded the fencing in the CIB. The DC's late write
 // must not hide the fact that r0 still runs on the node.
-func TestServiceStopsBeforeUnfencingDespiteLateCIBWrite(t *testing.T) {
+func TestServiceStopsBeforeUnfencingEvenIfTheFencingIsRecordedLate(t *testing.T) {
 	c := diskCluster(t, 3, "freeze")
 	d := c.dc()
 	n := c.nodes[(d.i+1)%3]

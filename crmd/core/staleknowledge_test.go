@@ -46,7 +46,7 @@ func (c *cluster) bootBeside(host *simNode) {
 // isolated. During the isolation, the host node boots, takes over r0 and is lost. The witness node sees these
 // events, but then reboots and loses its status section. When the DC merges with the witness node, the DC must
 // fence the host node. The DC must not record the host node as cleanly shut down.
-func TestDCDoesNotRestoreOutdatedShutdownRecord(t *testing.T) {
+func TestRejoinedDCDoesNotRelyOnAnOldCleanShutdown(t *testing.T) {
 	for name, reboots := range map[string]bool{"control": false, "witness reboots": true} {
 		t.Run(name, func(t *testing.T) {
 			c, dc, witness, host := idleDCCluster(t)
@@ -131,7 +131,7 @@ func TestResumedDCIgnoresStaleFencingResult(t *testing.T) {
 // Node5 is fenced by a slow fence device and reboots. During that time, the controller of node2 hangs. The
 // controller then reads all its queued messages at once, and node2 becomes the DC before the device reports its
 // result. Node5 is then lost again, and must be fenced a second time.
-func TestBackloggedDCIgnoresStaleFencingResult(t *testing.T) {
+func TestDCIgnoresAStaleFencingResultAfterItsControllerHangs(t *testing.T) {
 	for name, hangs := range map[string]time.Duration{"control": 0, "next DC hangs": 15 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 5, fencedConfig())

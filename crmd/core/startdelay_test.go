@@ -33,7 +33,7 @@ func TestExecutorCrashDoesNotFailADelayedMonitor(t *testing.T) {
 
 // This test checks that a resource does not start on a second node while its start on the first node is waiting
 // for the start-delay. The simulation fails the test if r0 starts on two nodes.
-func TestNoSecondStartDuringStartDelay(t *testing.T) {
+func TestResourceDoesNotStartElsewhereDuringItsStartDelay(t *testing.T) {
 	withAndWithout(t, "new DC", func(t *testing.T, newDC bool) {
 		const start = `<op id="r0s" name="start" interval="0" timeout="20s" start-delay="2min"/>`
 		c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node2", "r0")).bootAndSettle()

@@ -133,7 +133,7 @@ func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 
 // This test checks that a failed resource is recovered even if the CIB write that records the failure ends with an
 // unknown outcome.
-func TestResourceRecoveryAfterUnconfirmedCIBWrite(t *testing.T) {
+func TestResourceRecoversEvenIfWritingItsFailureIsUnconfirmed(t *testing.T) {
 	c := formedCluster(t, 930, unfencedConfig())
 	c.crashResource("r0")
 	on := 0

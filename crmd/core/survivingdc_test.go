@@ -34,7 +34,7 @@ func (c *cluster) loseAgainAndReadmit(dc, witness, host *simNode) {
 // Node1, the DC, is isolated while it waits for a slow power switch to fence node3. Node1 runs no resources, so
 // its watchdog does not reset it. Meanwhile, node3 reboots, takes over r0 and is lost again. When node1 regains
 // quorum, it must fence node3 again.
-func TestDCPresumedFencedIgnoresStaleFencingResult(t *testing.T) {
+func TestDCIgnoresAStaleFencingResultAfterBeingPresumedFenced(t *testing.T) {
 	config := strings.Replace(fencedConfig(), "node1 node2 node3 node4 node5", "node3", 1)
 	c := newCluster(t, 1, 3, withOption(config, "stonith-watchdog-timeout", "10s"))
 	c.nodes[2].noWatchdog = true

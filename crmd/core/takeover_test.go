@@ -39,7 +39,7 @@ func newClusterWithOlderNodes(t *testing.T, config string) (c *cluster, upgraded
 	return c, upgraded
 }
 
-func TestFreezePolicyPrefersAnUpgradedDC(t *testing.T) {
+func TestUpgradedNodeIsElectedDCIfNoQuorumPolicyIsFreeze(t *testing.T) {
 	for policy, want := range map[string]string{"freeze": "node3", "stop": "node1"} {
 		t.Run(policy, func(t *testing.T) {
 			c, _ := newClusterWithOlderNodes(t, withOption(fencedConfig(), "no-quorum-policy", policy))

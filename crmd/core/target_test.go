@@ -13,7 +13,7 @@ import (
 // This test checks that neither the watchdog nor SBD can fence a node that has shut down cleanly. Both methods
 // require the target to reset itself, which a node no longer does after a shutdown. Node2 shuts down, and the CIB
 // then records a migration of r0 to node2. Node2 must not count as fenced, and r0 must not start on another node.
-func TestCleanlyStoppedMigrationTargetCannotSelfFence(t *testing.T) {
+func TestSelfFencingFailsForAMigrationTargetThatHasShutDown(t *testing.T) {
 	forEachMethod(t, testDepartedMigrationTarget)
 }
 

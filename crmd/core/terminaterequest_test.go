@@ -43,7 +43,7 @@ func TestTerminateRequestSurvivesShortPartition(t *testing.T) {
 // A node is lost, and the cluster keeps retrying a broken fence device. The administrator confirms that the node
 // is down. In half of the runs, the DC's controller then restarts. A few seconds later, the device is repaired and
 // the node boots. The device must not act on the newly booted node.
-func TestNoFencingAfterManualConfirmationAndReboot(t *testing.T) {
+func TestManualConfirmationEndsAllAttemptsToFenceTheNode(t *testing.T) {
 	for seed := range uint64(12) {
 		c := formedCluster(t, 7*seed+1, configWithDeviceDelay([]string{"0s", "5s", "15s"}[seed%3]))
 		lost := c.nodes[c.rng.IntN(3)]

@@ -38,7 +38,7 @@ func (c *cluster) coldStartWithoutNode2() {
 // is fenced from storage but keeps running r0, and r0 is recovered on node2. A cold start then erases the record
 // of the fencing, and node2 is the last node to start. Node3 must not be unfenced, either before or after node2
 // joins.
-func TestColdStartDoesNotUnfenceNodeWithStaleResource(t *testing.T) {
+func TestColdStartDoesNotUnfenceANodeThatStillRunsAResource(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	stale := c.nodes[2]
 	c.prefer(stale)

@@ -48,7 +48,7 @@ func TestFencingRaceLoserIsUnfencedAfterMerge(t *testing.T) {
 	}
 }
 
-func TestStaleResourceBlocksUnfencingAfterFencingRace(t *testing.T) {
+func TestFencingRaceLoserStaysFencedWhileItRunsAResource(t *testing.T) {
 	for loser := range 2 {
 		c, n := mergeAfterRace(t, loser, loser, false)
 		delete(c.nodes[1-loser].lrm.active, "r0") // The administrator stops the service on the winner.

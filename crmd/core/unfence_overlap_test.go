@@ -29,7 +29,7 @@ func diskClusterWithoutNode3(t *testing.T) (*cluster, *simNode) {
 // This test checks that a new DC does not accept an unfencing that used an outdated configuration. A disk is added
 // to the fencing configuration while node3 is being unfenced, and then the DC changes. The fence agent that is
 // already running does not know about the new disk, so node3 must be unfenced again.
-func TestOutdatedUnfencingByFormerDCDoesNotCount(t *testing.T) {
+func TestNewDCRepeatsAnUnfencingThatUsedOldParameters(t *testing.T) {
 	for name, change := range map[string]string{
 		"parameter": deviceParameter("devices", "/dev/new"),
 		"device": `<resources><primitive id="port" class="stonith" type="fence_disk">

@@ -196,7 +196,7 @@ func TestNodeIsNotUnfencedDuringFencing(t *testing.T) {
 // This test checks that a node is not unfenced while it runs an old copy of a resource. Node3 is fenced from
 // storage while it runs r0, and r0 is recovered on another node. Node3 then rejoins, and r0 is still running
 // there. If r0 is unmanaged, the cluster cannot stop r0, and must not unfence node3.
-func TestStaleResourceBlocksUnfencing(t *testing.T) {
+func TestNodeIsNotUnfencedWhileItRunsAnOldCopyOfAResource(t *testing.T) {
 	for name, meta := range map[string]string{
 		"control":   `name="multiple-active" value="stop_start"`,
 		"unmanaged": `name="is-managed" value="false"`,

@@ -18,7 +18,7 @@ func (c *cluster) addLeftoverNode() {
 
 // This test checks that an idle node releases its SBD watcher at shutdown if the only absent node has never joined
 // the cluster. No resource can be migrating from such a node, so the watcher is not needed.
-func TestNeverSeenPeerDoesNotKeepSBDWatcherRunning(t *testing.T) {
+func TestSBDWatcherStopsAtShutdownIfAbsentPeerNeverJoined(t *testing.T) {
 	for name, hasLeftover := range map[string]bool{"only the CIB lists it": true, "the nodelist has it": false} {
 		t.Run(name, func(t *testing.T) {
 			config := withOption(strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1), "startup-fencing", "false")

@@ -41,7 +41,7 @@ func TestTerminateAttributeDoesNotCountAsFencing(t *testing.T) {
 	})
 }
 
-func TestStatusEntryDoesNotPreventStartupFencing(t *testing.T) {
+func TestStartupFencingAlsoAppliesToNodesWithAStatusEntry(t *testing.T) {
 	for name, touch := range map[string]func(c *cluster){
 		"control":             func(*cluster) {},
 		"an attribute is set": func(c *cluster) { c.setAttr("node3", "standby", "on") },

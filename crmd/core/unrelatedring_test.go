@@ -14,7 +14,7 @@ import (
 // reports success without acting, so the target stays in the ring. While the client waits for the result, a
 // different node boots, which forms a new ring. The client must not be told that the fencing has succeeded. In the
 // control case, no node boots.
-func TestBootOfUnrelatedNodeDoesNotConfirmFencing(t *testing.T) {
+func TestFencingIsNotConfirmedJustBecauseAnotherNodeBoots(t *testing.T) {
 	for title, prepare := range map[string]func(*cluster, *simNode){
 		"member":              func(*cluster, *simNode) {},
 		"controller has died": func(c *cluster, n *simNode) { c.killCRM(n.i, time.Hour) },

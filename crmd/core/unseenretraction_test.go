@@ -58,7 +58,7 @@ func TestPoisonPillFailsAfterShutdownInMaintenanceMode(t *testing.T) {
 // This test checks that node1 does not mistake a brief return of node2 for a clean shutdown. Node2 is fenced.
 // While it boots, it enters the ring for a moment but does not receive the CIB. Node2 could still get the quorum
 // device's vote later, so node1 must leave its watchdog armed when node1 shuts down in maintenance mode.
-func TestWatchdogStaysArmedAfterFencedPeerReturnsBriefly(t *testing.T) {
+func TestBriefReturnOfAFencedPeerDoesNotCountAsCleanShutdown(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]
 	stored := second.storedCIB()

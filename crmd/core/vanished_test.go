@@ -11,7 +11,7 @@ import (
 
 // The simulation's checker fails these tests if a resource is started or promoted on a second node.
 
-func TestPromotionWaitsForFencingAfterStatusLoss(t *testing.T) {
+func TestPromotionWaitsForFencingEvenIfStatusSectionIsLost(t *testing.T) {
 	scenario := func(c *cluster, host *simNode, loses bool) {
 		c.fenceOK = func(string) bool { return false }
 		c.killCRM(host.i, time.Hour)

@@ -17,7 +17,7 @@ import (
 // This test checks that the watchdog protects a resource that was left running during a restart of the cluster
 // stack. Node3 restarts its stack in maintenance mode and leaves r0 running. Node3 is then isolated, either before
 // or after it has probed r0. The simulation fails the test if r0 runs on two nodes.
-func TestWatchdogCoversUnprobedResourceAfterStackRestart(t *testing.T) {
+func TestWatchdogFencingIsSafeAfterARestartInMaintenanceMode(t *testing.T) {
 	for _, everyStack := range []bool{false, true} {
 		for _, probed := range []bool{true, false} {
 			t.Run(fmt.Sprint("all stacks ", everyStack, " probed ", probed), func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestWatchdogCoversUnprobedResourceAfterStackRestart(t *testing.T) {
 
 // This test checks that no resource runs on two nodes when an administrator issues random commands before and
 // after node3 is isolated.
-func TestWatchdogFencingIsSafeDuringAdministration(t *testing.T) {
+func TestWatchdogFencingIsSafeWhileAnAdministratorRunsCommands(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := newCluster(t, seed, 3, withOption(watchdogConfig(), "no-quorum-policy", []string{"stop", "freeze"}[seed%2]))
@@ -127,7 +127,7 @@ func (c *cluster) breakRingAroundNode3() {
 
 // This test checks that r0 is recovered safely if its stop or monitor fails on an isolated node, whatever the exit
 // code is.
-func TestWatchdogFencingOfIsolatedNodeWithFailedOperation(t *testing.T) {
+func TestWatchdogFencingIsSafeIfAStopOrMonitorFails(t *testing.T) {
 	for _, action := range []string{"stop", "monitor"} {
 		for _, code := range []int{1, 2, 3, 4, 5, 6} {
 			t.Run(fmt.Sprint(action, " ", code), func(t *testing.T) {

@@ -24,7 +24,7 @@ func clusterWithIdleNode3(t *testing.T, allowMigrate string) *cluster {
 
 // This test checks that the watchdog resets an isolated, idle node only if a resource might be migrating to that
 // node.
-func TestWatchdogResetsIdleNodeOnlyIfResourcesCanMigrate(t *testing.T) {
+func TestWatchdogResetsAnIdleNodeOnlyIfItMightBeAMigrationTarget(t *testing.T) {
 	order := &wire.Invoke{To: 1, Action: graph.Action{
 		Operation: "migrate_to", Attributes: []graph.Attr{{Name: "CRM_meta_migrate_target", Value: "node3"}},
 	}}

@@ -14,7 +14,7 @@ import (
 
 // This test checks that the cluster remembers that a lost node has no watchdog, even after the status section has
 // been erased. If the cluster forgot, it would consider the node fenced and start a second copy of r0.
-func TestMissingWatchdogIsRememberedAfterStatusLoss(t *testing.T) {
+func TestClusterRemembersThatALostNodeHasNoWatchdog(t *testing.T) {
 	c := newCluster(t, 11, 3, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 	for i, n := range c.nodes {
 		n.noWatchdog = i == 2
@@ -85,7 +85,7 @@ func TestDisarmedWatchdogIsRememberedAfterColdStart(t *testing.T) {
 // This test checks that the watchdog protects a bundle's container after a restart of the cluster stack. Node3 is
 // isolated, and its stack restarts while the container keeps running. Node3 must still count the container as an
 // active resource. The simulation fails the test if the container runs on two nodes.
-func TestWatchdogProtectsBundleContainerAfterStackRestart(t *testing.T) {
+func TestContainerNeverRunsTwiceAfterAnIsolatedNodeRestartsItsDaemons(t *testing.T) {
 	config := strings.Replace(watchdogConfig(), "</resources>", `<bundle id="b"><podman image="web" replicas="1"/></bundle></resources>`, 1)
 	constraints := `<rsc_location id="at" rsc="b" node="node3" score="INFINITY"/>`
 	for _, r := range all {

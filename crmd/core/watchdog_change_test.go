@@ -31,7 +31,7 @@ func changeTimeoutWithoutNode3(t *testing.T) *cluster {
 
 // This test checks that watchdog fencing keeps working while a change of the watchdog timeout is postponed until
 // an absent node returns.
-func TestWatchdogFencingWorksWhileNewTimeoutIsPostponed(t *testing.T) {
+func TestWatchdogFencingWorksWhileATimeoutChangeIsPending(t *testing.T) {
 	c := changeTimeoutWithoutNode3(t)
 	c.prefer(c.nodes[1])
 	c.crash(1)

@@ -15,7 +15,7 @@ import (
 // then shuts down all other nodes and boots them again, but they cannot reach the node that runs r0. An even
 // cluster size is the difficult case: a four-node cluster loses quorum once two nodes have left, but it takes
 // three nodes to form a new quorum. The simulation fails the test if r0 runs on two nodes.
-func TestWatchdogFencingAfterManualMoveAtEachClusterSize(t *testing.T) {
+func TestWatchdogFencingIsSafeAfterAManualMoveInClustersOfAnySize(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		size   int

@@ -37,7 +37,7 @@ func powerSwitchAndWatchdog() map[string]string {
 // In maintenance mode, the controllers of node1 and node2 shut down. An administrator then moves r0 to node3 by
 // hand, refreshes r0, and stops the cluster stack on node3. Node1 and node2 then boot without node3. The
 // simulation fails the test if r0 runs on two nodes.
-func TestWatchdogFencingAfterManualMoveToLastNode(t *testing.T) {
+func TestWatchdogFencingFailsIfTargetShutDownWithAResourceRunning(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config     string
 		movesFirst bool
@@ -81,7 +81,7 @@ func TestWatchdogFencingAfterManualMoveToLastNode(t *testing.T) {
 // shutdown. A watchdog record is a CIB entry that shows a node's watchdog as armed. Node2 shuts down in
 // maintenance mode, and should retract the record of node3, which stays online. The retraction fails if CIB
 // updates are so slow that node2's controller stops waiting for them.
-func TestFailureToMarkWatchdogDisarmedIsLogged(t *testing.T) {
+func TestErrorIsLoggedIfAWatchdogCannotBeMarkedAsDisarmed(t *testing.T) {
 	for lag, want := range map[time.Duration]int{time.Second: 0, 7 * time.Second: 1} {
 		c := clusterWithResourcesOnNode1(t, watchdogConfig())
 		c.enterMaintenance()
@@ -98,7 +98,7 @@ func TestFailureToMarkWatchdogDisarmedIsLogged(t *testing.T) {
 // This test checks that node3 counts as fenced only if its watchdog has really reset the node. In maintenance
 // mode, an administrator moves r0 to node3 by hand and reboots node1 and node2. After the reboot, node1 and node2
 // cannot reach node3. The simulation fails the test if r0 runs on two nodes.
-func TestWatchdogFencingAfterManualMoveAndPeerReboots(t *testing.T) {
+func TestWatchdogFencingIsSafeAfterPeersRebootInMaintenanceMode(t *testing.T) {
 	for name, config := range powerSwitchAndWatchdog() {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, config)

@@ -72,7 +72,7 @@ func TestWatchdogResetsIsolatedNodeAfterManualMove(t *testing.T) {
 // of a probe. An administrator moves the unmanaged resource r0 to node3 by hand. A monitor with role=Stopped finds
 // r0 running, so the CIB shows r0 as active on node3. Node3 is then isolated, and its watchdog must reset the
 // node. The simulation fails the test if r0 runs on two nodes.
-func TestWatchdogCoversResourceFoundByAMonitor(t *testing.T) {
+func TestWatchdogResetsAnIsolatedNodeThatRunsAManuallyMovedResource(t *testing.T) {
 	for name, refreshes := range map[string]bool{"control in which a probe finds it": true, "only the monitor finds it": false} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, watchdogConfig())
@@ -118,7 +118,7 @@ func (c *cluster) showsActive(rsc, node string) bool {
 // This test checks that the watchdog resets an isolated node whose service was started by hand after a reboot.
 // Node3 reboots in maintenance mode, and an administrator starts r0 there again. Node3 is isolated before the
 // administrator refreshes r0. The simulation fails the test if r0 runs on two nodes.
-func TestWatchdogCoversManuallyStartedService(t *testing.T) {
+func TestWatchdogResetsAnIsolatedNodeThatRunsAManuallyStartedService(t *testing.T) {
 	for name, config := range map[string]string{"control with a power switch": fencedConfig(), "watchdog": watchdogConfig()} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithResourcesOnNode1(t, config)

@@ -16,7 +16,7 @@ import (
 // seems to have no controller. In that release, a controller feeds the watchdog as soon as it has read the CIB.
 // The controller might crash repeatedly before it joins the process group. The other nodes then never see the
 // controller, and yet the watchdog never fires.
-func TestWatchdogFencingFailsIfOlderControllerKeepsCrashing(t *testing.T) {
+func TestWatchdogFencingFailsIfTargetRunsAnOldRelease(t *testing.T) {
 	c := newCluster(t, 31, 3, watchdogConfig())
 	old := c.nodes[2]
 	c.imitateSecondRelease(old)

@@ -118,7 +118,7 @@ func TestWatchdogCountsAsDisarmedIfDeviceRejectsTimeout(t *testing.T) {
 	}
 }
 
-func TestSilentlyPartitionedNodeRequiresSBDDisks(t *testing.T) {
+func TestSilentlyIsolatedNodeMayNotRunWithoutItsSBDDisks(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.setRingTimeouts(30 * time.Second)
 	c.deadDevice = "fence"

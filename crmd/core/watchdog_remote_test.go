@@ -31,7 +31,7 @@ func pairWithRemote(t *testing.T, onNode2 bool) *devicePair {
 // Node1 is isolated and stops its resources in time, so its watchdog does not reset it. Node2 starts r0 on the
 // remote node, and node2 then crashes. Node1 regains quorum with a status section that shows r0 as stopped on the
 // remote node. The simulation fails the test if r0 runs on two nodes.
-func TestRemoteNodeHistoryIsDistrustedAfterQuorumReturns(t *testing.T) {
+func TestNodeThatRegainsQuorumDistrustsOldStatusOfRemoteNodes(t *testing.T) {
 	for name, regainQuorum := range map[string]func(*devicePair){
 		"remote node is reachable":   func(*devicePair) {},
 		"remote node is unreachable": func(c *devicePair) { c.cutRemote(c.remote("far"), time.Hour) },

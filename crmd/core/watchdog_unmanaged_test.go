@@ -14,7 +14,7 @@ import (
 // This test checks that a node that has disarmed its watchdog does not count as fenced. The nodes shut down one
 // after another while r0 is unmanaged. Node3 is the last, and it leaves r0 running and disarms its watchdog. Node1
 // and node2 then boot without node3. The simulation fails the test if r0 runs on two nodes.
-func TestDisarmedLastNodeCannotBeFencedByWatchdog(t *testing.T) {
+func TestNodeThatDisarmedItsWatchdogDoesNotCountAsFenced(t *testing.T) {
 	for name, setManaged := range map[string]func(c *cluster, managed bool){
 		"is-managed":       func(c *cluster, managed bool) { c.setMeta("r0", "is-managed", fmt.Sprint(managed)) },
 		"maintenance-mode": func(c *cluster, managed bool) { c.nodes[0].changeOption("maintenance-mode", fmt.Sprint(!managed)) },

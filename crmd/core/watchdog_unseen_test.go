@@ -30,7 +30,7 @@ func loseAllNodesInMaintenance(t *testing.T) *cluster {
 // This test checks that watchdog fencing fails against a node that has been absent since a cold start in
 // maintenance mode. Node3 boots without contact to the other nodes, so it does not arm its watchdog. An
 // administrator then starts r0 on node3 by hand.
-func TestWatchdogCannotFenceNodeThatMissedMaintenance(t *testing.T) {
+func TestWatchdogFencingFailsIfTargetBootedAloneInMaintenanceMode(t *testing.T) {
 	for name, boot := range map[string]func(*cluster, int){
 		"its stack has no quorum":  (*cluster).boot,
 		"its stack is not started": (*cluster).bootWithoutController,
@@ -53,7 +53,7 @@ func TestWatchdogCannotFenceNodeThatMissedMaintenance(t *testing.T) {
 // This test checks that watchdog fencing fails against the absent node3 even if maintenance mode ends before the
 // cluster has quorum. The CIB still shows node3's watchdog as armed, and only a node with quorum can retract that
 // record. When maintenance mode ends, node1 is the only node that has started its cluster stack.
-func TestWatchdogIsNotTrustedAfterInquorateMaintenance(t *testing.T) {
+func TestWatchdogFencingFailsIfMaintenanceEndedWithoutQuorum(t *testing.T) {
 	c := loseAllNodesInMaintenance(t)
 	c.bootWithoutController(2)
 	c.startUnmanagedService("r0", c.nodes[2])
@@ -99,7 +99,7 @@ func TestWatchdogCanFenceNodeThatJoinedDuringMaintenance(t *testing.T) {
 // retract node3's watchdog record. An administrator then moves r0 to node3 by hand, refreshes r0, and stops the
 // cluster stack on node3. Node1 and node2 then boot without node3. The simulation fails the test if r0 runs on two
 // nodes.
-func TestWatchdogFencingAfterManualMoveWithLaggingCIB(t *testing.T) {
+func TestWatchdogFencingIsSafeIfTheCIBWronglyShowsAnArmedWatchdog(t *testing.T) {
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	stop := func(n *simNode, lag time.Duration) {
 		n.last["cib"] = c.now + lag

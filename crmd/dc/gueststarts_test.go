@@ -46,7 +46,7 @@ func TestFailedStartOfGuestIsRecorded(t *testing.T) {
 	}
 }
 
-func TestUnmanagedContainerClearsFailedGuestStart(t *testing.T) {
+func TestFailedStartOfAGuestIsForgottenIfItsContainerIsUnmanaged(t *testing.T) {
 	for isManaged, want := range map[bool]string{true: "true", false: "false"} {
 		d := controllerWithGuest(t, true, isManaged)
 		delaysPlan := d.transitions.forgetFailedGuestStarts()
@@ -56,7 +56,7 @@ func TestUnmanagedContainerClearsFailedGuestStart(t *testing.T) {
 	}
 }
 
-func TestGuestStateIsDeletedIfProbeFindsContainer(t *testing.T) {
+func TestGuestStateBecomesUnknownIfAProbeFindsItsContainerRunning(t *testing.T) {
 	for title, tc := range map[string]struct {
 		found, inRing string
 		isKept        bool

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-func TestOnlySuccessfulMigrateToPassesOnItsKey(t *testing.T) {
+func TestMigrateFromCarriesTheTransitionKeyOfASuccessfulMigrateTo(t *testing.T) {
 	const source = `<node_state id="3" uname="node3"><lrm id="3"><lrm_resources><lrm_resource id="vm">` +
 		`<lrm_rsc_op id="vm_migrate_to_0" operation="migrate_to" transition-key="key" migrate_target=%q rc-code=%q/>` +
 		`</lrm_resource></lrm_resources></lrm></node_state>`

@@ -25,7 +25,7 @@ func recordWrite(n int, rsc string, pending bool) step.Write {
 	}}
 }
 
-func TestQueuedRecordsAreBatched(t *testing.T) {
+func TestQueuedHistoryWritesAreBatched(t *testing.T) {
 	waiting := newQueue[step.Action]()
 	for _, a := range []step.Action{recordWrite(1, "b", true), recordWrite(2, "a", false), step.Attr{}, recordWrite(3, "c", true)} {
 		waiting.push(a)

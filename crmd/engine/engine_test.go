@@ -199,7 +199,7 @@ func TestCleanShutdownStopsResourcesAndEngine(t *testing.T) {
 	})
 }
 
-func TestNodeStatusQueriesAnotherNode(t *testing.T) {
+func TestControllerCanQueryTheStatusOfAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newTestCluster(t)
 		defer l.close()

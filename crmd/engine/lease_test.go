@@ -18,7 +18,7 @@ import (
 
 // This test checks that the stored watchdog lease is not updated after a failed attempt to feed the watchdog. A
 // restarted controller uses the stored lease to tell whether the watchdog is armed.
-func TestLeaseIsStoredOnlyAfterSuccessfulFeed(t *testing.T) {
+func TestLeaseIsSavedOnlyIfTheWatchdogWasFed(t *testing.T) {
 	for _, err := range []error{nil, os.ErrNotExist} {
 		synctest.Test(t, func(t *testing.T) {
 			stored := false

@@ -61,7 +61,7 @@ func (slowSnapshotExecutor) Forget(context.Context, string) error { return nil }
 // The state machine must get the snapshot first. If the snapshot came second, the state machine would rebuild its
 // history from outdated data. Monitors that the refresh had canceled would then appear to be running, and would
 // never be restarted.
-func TestResultOfRefreshDoesNotOvertakeSnapshot(t *testing.T) {
+func TestExecutorSnapshotArrivesBeforeTheResultOfALaterRefresh(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := slowSnapshotExecutor{arrives: make(chan struct{})}
 		e := New(Config{

@@ -20,7 +20,7 @@ import (
 // tells the watcher whether the node may keep running without its SBD disks, so an outdated
 // report could prevent a necessary reset. The deadline must therefore count from when the
 // controller made its decision, not from when the report is sent.
-func TestDeadlineOfSBDReportIncludesSendDelay(t *testing.T) {
+func TestDelayedSendingDoesNotExtendTheDeadlineOfAnSBDHealthReport(t *testing.T) {
 	for age, want := range map[time.Duration]time.Duration{0: feedLimit, feedLimit / 4: feedLimit * 3 / 4, 2 * feedLimit: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			var left time.Duration

@@ -17,7 +17,7 @@ import (
 // This test checks that a single-host fence device is not used if its "list" action fails. A single-host device
 // ignores the requested target and always switches the same machine. Only the "list" action can confirm that this
 // machine is the target.
-func TestSingleHostDeviceRequiresWorkingListAction(t *testing.T) {
+func TestSingleHostFenceDeviceIsNotUsedIfItsListActionFails(t *testing.T) {
 	all := []string{"list", "status", "off", "reboot"}
 	for name, c := range map[string]struct {
 		agent  string

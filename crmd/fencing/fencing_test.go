@@ -37,7 +37,7 @@ func ids(prefix string) func() string {
 	return func() string { n++; return fmt.Sprintf("%s.%d", prefix, n) }
 }
 
-func TestCoordinator(t *testing.T) {
+func TestFencingCoordinatorBehavesAsScripted(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		log := NewLog()
 		s := &script{log: log, c: log.Coordinator(ids("dc")), runners: []Runner{{Name: "node1"}, {Name: "node2"}, {Name: "node3"}}}

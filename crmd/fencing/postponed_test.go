@@ -75,7 +75,7 @@ func failsOn(device string) func(Run) Answer {
 // outlet B times out, so the level is postponed. A client then requests a reboot, which switches outlet A on
 // again. Finally, the cluster requests a fencing of the rebooted node, and this request can share the pending
 // power-off. The cluster's request must succeed only if both outlets are off.
-func TestPostponedPowerOffDetectsInterveningReboot(t *testing.T) {
+func TestPostponedPowerOffSucceedsOnlyIfBothOutletsAreStillOff(t *testing.T) {
 	for name, isRebootedByClient := range map[string]bool{"control": false, "reboot by a client": true} {
 		t.Run(name, func(t *testing.T) {
 			s, target := newTwoSupplies(t), Target{BootID: "first"}
@@ -106,7 +106,7 @@ func TestPostponedPowerOffDetectsInterveningReboot(t *testing.T) {
 // after another. Meanwhile, a reboot switches outlet A on again. The coordinator notices the new boot only during
 // the final attempt with ipmi. In the control case, the coordinator notices the new boot before that attempt
 // begins.
-func TestPowerOffDetectsRebootDuringFallback(t *testing.T) {
+func TestPowerOffNoticesIfTargetRebootsWhileAFallbackDeviceIsTried(t *testing.T) {
 	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last attempt": 2} {
 		t.Run(name, func(t *testing.T) {
 			s, target := newTwoSupplies(t), Target{BootID: "first"}
@@ -135,7 +135,7 @@ func TestPowerOffDetectsRebootDuringFallback(t *testing.T) {
 // device for outlet B times out, so the level is postponed. A reboot then switches outlet A on again. The fallback
 // device ipmi fails on all nodes, so the coordinator retries outlet B. The coordinator notices the new boot during
 // that retry. In the control case, the coordinator notices the new boot before the retry begins.
-func TestPowerOffDetectsRebootDuringLastStep(t *testing.T) {
+func TestPowerOffNoticesARebootWhileSwitchingTheLastOutlet(t *testing.T) {
 	for name, failuresBefore := range map[string]int{"control": 1, "noticed during the last step": 3} {
 		t.Run(name, func(t *testing.T) {
 			s, target := newTwoSupplies(t), Target{BootID: "first"}
@@ -163,7 +163,7 @@ func TestPowerOffDetectsRebootDuringLastStep(t *testing.T) {
 // level resets the target instead of switching it off, as with pcmk_off_action=reboot. All other devices always
 // fail, and the target has booted again by the time that each failure is reported. The coordinator must not
 // restart the level forever. In the control case, the target stays down after the reset.
-func TestPowerOffTerminatesDespiteRepeatedReboots(t *testing.T) {
+func TestPowerOffIsNotRetriedForeverIfTheTargetKeepsRebooting(t *testing.T) {
 	const maxRuns = 200
 	for name, boots := range map[string]bool{"control": false, "target boots": true} {
 		t.Run(name, func(t *testing.T) {
@@ -194,7 +194,7 @@ func TestPowerOffTerminatesDespiteRepeatedReboots(t *testing.T) {
 // again. The power-off switches the first outlet off, but the fence agent answers late. The devices allow
 // concurrent actions, so a reboot switches the same outlet on again before that answer arrives. In the control
 // case, each device runs only one action at a time.
-func TestPowerOffDetectsConcurrentReboot(t *testing.T) {
+func TestPowerOffNoticesIfARebootSwitchesAnOutletBackOn(t *testing.T) {
 	for name, limit := range map[string]int{"control": 1, "concurrent actions": -1} {
 		t.Run(name, func(t *testing.T) {
 			a, b := Device{ID: "a"}, Device{ID: "b"}

@@ -87,7 +87,7 @@ func TestWarningIfFenceSBDSwitchesNodesOff(t *testing.T) {
 	}
 }
 
-func TestHintListsKnownNodes(t *testing.T) {
+func TestHintForAnUnknownFencingTargetListsTheNodes(t *testing.T) {
 	root := device(t, "", "")
 	if got, want := Hint(root, "node1.example.com"), "there is no node named node1.example.com: the nodes are node1, node2, rem1"; got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -97,7 +97,7 @@ func TestHintListsKnownNodes(t *testing.T) {
 	}
 }
 
-func TestHintForMissingDevice(t *testing.T) {
+func TestHintNamesTheMissingFenceDevices(t *testing.T) {
 	const level = `<fencing-level id="l%d" index="%d" target="node1" devices="%s"/>`
 	broken := fmt.Sprintf(level, 1, 1, "pdu,pdu2") + fmt.Sprintf(level, 2, 2, "ipmi")
 	for topology, want := range map[string]string{

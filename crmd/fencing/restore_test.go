@@ -11,7 +11,7 @@ import (
 // This test checks that a reboot restores the power of its target even after the fence device has timed out in
 // another operation. Node2 and node3 share a power strip. The power strip switches node2 off, and then times out
 // while switching node3 off. The reboot must still use the power strip to switch node2 on again.
-func TestRebootRestoresPowerAfterSharedDeviceTimesOut(t *testing.T) {
+func TestRebootRestoresPowerEvenIfTheDeviceTimedOutForAnotherNode(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))
 	answer := func(r Run, cause Cause) []Run {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestLevelWithInvalidPatternKeepsDevicesTogether(t *testing.T) {
+func TestFencingLevelWithAnInvalidTargetPatternStillUsesAllItsDevices(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><fencing-topology>
 <fencing-level id="l" index="1" target-pattern="(n)\1.*" devices="a,b"/></fencing-topology></configuration></cib>`))
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 // This test checks the conditions under which the record of a failed stop gets the attribute
 // known-active=false. The attribute means that the resource was never seen active on the node.
 // It must be set only if the probe was inconclusive and no start was attempted.
-func TestFailedStopRecordsWhetherResourceWasEverActive(t *testing.T) {
+func TestRecordOfAFailedStopShowsWhetherTheResourceWasEverActive(t *testing.T) {
 	probe, start, stop := op("monitor", 0, "1:1:7:"+uuid), op("start", 0, "2:1:0:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	monitor := op("monitor", 10*time.Second, "4:1:0:"+uuid)
 	for name, tc := range map[string]struct {

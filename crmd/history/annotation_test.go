@@ -17,7 +17,7 @@ import (
 // writes a new operation into the record, it leaves the annotations of the previous operation
 // in place. If the scheduler trusted those annotations, it would conclude that the parameters
 // had changed, and would restart the instance again and again.
-func TestStaleAnnotationsAreIgnored(t *testing.T) {
+func TestStaleAttributesInAnOperationRecordAreIgnored(t *testing.T) {
 	n := NewNode("1", "node1")
 	result := func(call int, action string) lrmd.Result {
 		key := fmt.Sprintf("%d:1:0:00000000-0000-0000-0000-000000000000", call)

@@ -81,7 +81,7 @@ func ids(n *Node, res lrmd.Result) string {
 	return strings.Join(list, " ")
 }
 
-func TestRecordIDs(t *testing.T) {
+func TestOperationRecordsGetTheExpectedIDs(t *testing.T) {
 	notify := op("notify", 0, "9:2:0:"+uuid)
 	notify.Params["CRM_meta_notify_type"], notify.Params["CRM_meta_notify_operation"] = "post", "start"
 	for _, tc := range []struct {

@@ -16,7 +16,7 @@ import (
 
 // This test checks that a new record carries the promoted role even if only a recurring monitor has seen that
 // role. The scheduler would treat the instance as unpromoted if the record lacked the role.
-func TestPendingRecordInheritsPromotedRoleFromMonitor(t *testing.T) {
+func TestHistoryKeepsAPromotedRoleThatOnlyAMonitorHasSeen(t *testing.T) {
 	for _, c := range []struct {
 		actions    []string
 		isPromoted bool

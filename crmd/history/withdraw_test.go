@@ -47,7 +47,7 @@ func TestStartDigestSurvivesPromotionAndDemotion(t *testing.T) {
 	}
 }
 
-func TestSimulatedFailureKeepsDigestOfMigration(t *testing.T) {
+func TestDigestOfAMigrationSurvivesAnInjectedFailure(t *testing.T) {
 	n := NewNode("1", "node1")
 	var last *etree.Element
 	for i, action := range []string{"stop", "migrate_from", "promote", "asyncmon", "demote"} {

@@ -49,7 +49,7 @@ func nodeRunning(t *testing.T, cib string, resources ...string) *Node {
 // stops its resources one at a time, in reverse start order. If the node is also the DC, the DC's transition stops
 // the same resources, so a resource can have two stop results. Here, the second result for "web" arrives while
 // "ip" is stopping, and must not start the stop of "fs".
-func TestDuplicateResultDoesNotTriggerNextStop(t *testing.T) {
+func TestDuplicateStopResultDoesNotStopTheNextResourceEarly(t *testing.T) {
 	l := nodeRunning(t, fmt.Sprintf(quorumLossConfig, "false", "stop"), "fs", "ip", "web")
 	next := func() (x step.Execute) {
 		t.Helper()

@@ -44,7 +44,7 @@ func TestResourcesStopInOrderAfterQuorumLoss(t *testing.T) {
 // This test checks that a node that has lost quorum does not stop an unmanaged resource that it has only just
 // discovered. The node submits a probe of the unmanaged resource "app", loses quorum, and begins to stop its
 // resources. The probe then reports that "app" is running. The node must stop only the managed resource "log".
-func TestUnmanagedResourceFoundAfterQuorumLossIsNotStopped(t *testing.T) {
+func TestQuorumLossDoesNotStopANewlyDiscoveredUnmanagedResource(t *testing.T) {
 	l := nodeRunning(t, withMeta(orderedConfig, "is-managed", "false"), "log")
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.GotMetadata(stopOfFS.Agent, "<resource-agent/>", nil)
@@ -61,7 +61,7 @@ func TestUnmanagedResourceFoundAfterQuorumLossIsNotStopped(t *testing.T) {
 // This test checks that a node that is stopping its resources without a DC resubmits a canceled stop. The node
 // loses quorum and submits a stop of "app". A refresh of "app" cancels the stop while the stop is still queued in
 // the executor. The node must then stop "app" and "fs", in that order.
-func TestNodeWithoutDCResubmitsStopThatRefreshCanceled(t *testing.T) {
+func TestNodeWithoutADCRetriesACanceledStop(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "app")
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.GotMetadata(stopOfFS.Agent, "<resource-agent/>", nil)

@@ -36,7 +36,7 @@ func TestSnapshotDoesNotRestoreAnErasedResult(t *testing.T) {
 	}
 }
 
-func TestRecoverySupersedesInjectedFailure(t *testing.T) {
+func TestResourceCountsAsRecoveredAfterAnInjectedFailure(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "ip", "web")
 	for _, rsc := range []string{"web", "ip", "fs"} {
 		l.OnFail(&wire.Fail{To: l.Cfg.Self, Resource: rsc})

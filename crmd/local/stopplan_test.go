@@ -16,7 +16,7 @@ import (
 // This test checks what a shutdown without a DC does with a resource that a blocked resource depends on. The
 // resource "app" is unmanaged, depends on "fs", and has failed to stop. If fencing is enabled, the node must leave
 // "fs" running. If fencing is disabled, the node must stop "fs".
-func TestShutdownWithoutDCWithABlockedDependent(t *testing.T) {
+func TestShutdownWithoutDCLeavesPrerequisiteOfBlockedResourceToFencing(t *testing.T) {
 	const app = `<primitive id="app" template="dummy">`
 	const unmanaged = `<meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`
 	for fencing, want := range map[string][]string{"true": nil, "false": {"stop fs"}} {

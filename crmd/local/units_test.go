@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-func TestExecutorIsToldAboutConfiguredUnits(t *testing.T) {
+func TestExecutorIsToldWhichSystemdUnitsAreResources(t *testing.T) {
 	l := nodeRunning(t, `<cib><configuration><crm_config/><nodes/><resources>
 		<primitive id="db" class="systemd" type="postgresql"/>
 		<template id="shared" class="service" type="worker"/>

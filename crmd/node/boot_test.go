@@ -30,7 +30,7 @@ func TestBootIDChangesWhenRunDirectoryIsEmptied(t *testing.T) {
 	}
 }
 
-func TestUptimeOfSharedKernelIsIgnored(t *testing.T) {
+func TestKernelUptimeIsIgnoredInsideAContainer(t *testing.T) {
 	for _, tt := range []struct {
 		name, root, namespace string
 		parent                int

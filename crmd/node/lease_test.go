@@ -13,7 +13,7 @@ import (
 )
 
 // This test checks that a stored lease is loaded only if the boot ID is known and has not changed.
-func TestStoredLeaseRequiresSameBootID(t *testing.T) {
+func TestSavedWatchdogLeaseIsIgnoredAfterAReboot(t *testing.T) {
 	lease := step.Lease{From: time.Second, Until: time.Minute}
 	for _, tt := range []struct {
 		writer, reader string

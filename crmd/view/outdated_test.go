@@ -12,7 +12,7 @@ import (
 // This test checks how long the DC waits if its CIB might be outdated. If quorum requires a majority of the nodes,
 // the DC must wait indefinitely. If the cluster can have quorum without a majority, the wait must end after
 // cibWait.
-func TestDurationOfTheWaitForANewerCIB(t *testing.T) {
+func TestDCWaitsIndefinitelyForANewerCIBOnlyIfQuorumNeedsAMajority(t *testing.T) {
 	in, out := messaging.Node{Member: true}, messaging.Node{}
 	for name, tc := range map[string]struct {
 		quorum messaging.QuorumView

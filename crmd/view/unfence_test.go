@@ -46,7 +46,7 @@ func twoNodes(t *testing.T, flags ...string) *Cluster {
 // This test checks the conditions under which node1 may unfence nodes after losing contact with node2. With
 // two_node, both nodes can have quorum at the same time, so quorum is not enough. node1 must also be certain that
 // node2 is not using the shared disks.
-func TestUnfencingInTwoNodeClusterRequiresMoreThanQuorum(t *testing.T) {
+func TestQuorumAloneDoesNotAllowUnfencingInATwoNodeCluster(t *testing.T) {
 	for name, tc := range map[string]struct {
 		flag      string
 		devices   []string // the devices that have fenced node2

@@ -49,7 +49,7 @@ func TestKernelOptionNoclusterDisablesClusterServices(t *testing.T) {
 
 // A unit with After=network-online.target must also list that target in Wants. According to systemd.special(7), the
 // ordering has no effect unless some unit pulls the target in.
-func TestUnitsThatWaitForNetworkAlsoWantIt(t *testing.T) {
+func TestUnitsOrderedAfterNetworkOnlineAlsoListItInWants(t *testing.T) {
 	waiting := 0
 	for name, u := range parseUnits(t) {
 		if !slices.Contains(u["After"], "network-online.target") {

@@ -77,7 +77,7 @@ func TestRealTimePriorityExpiresUnlessRenewed(t *testing.T) {
 	})
 }
 
-func TestMemoryIsLockedWhileFileExists(t *testing.T) {
+func TestMemoryStaysLockedUntilTheWatchedFileIsRemoved(t *testing.T) {
 	requirePrivileges(t)
 	synctest.Test(t, func(t *testing.T) {
 		path := t.TempDir()

@@ -180,7 +180,7 @@ func TestPacketsAreLostAndDuplicatedAtConfiguredRates(t *testing.T) {
 	}
 }
 
-func TestResumedHostCanRunTimersBeforePackets(t *testing.T) {
+func TestResumedHostCanFireTimersBeforeReceivingPackets(t *testing.T) {
 	w := New(1)
 	h := NewHost(w)
 	h.Start()
@@ -195,7 +195,7 @@ func TestResumedHostCanRunTimersBeforePackets(t *testing.T) {
 	}
 }
 
-func TestHostClockHasOriginAndDrift(t *testing.T) {
+func TestSimulatedClockCanBeOffsetAndRunFast(t *testing.T) {
 	w := New(1)
 	h := NewHost(w)
 	h.Start()

@@ -221,7 +221,7 @@ func TestFencingWorksWithOlderExecutor(t *testing.T) {
 	}
 }
 
-func TestResetReturnsErrorFromExecutor(t *testing.T) {
+func TestFailedMachineResetIsReportedToTheClient(t *testing.T) {
 	refused := errors.New("the kernel refuses")
 	d, _, start := setUpFencing(t, func() error { return refused })
 	start()

@@ -207,7 +207,7 @@ func TestRetryDurationDependsOnNetworkError(t *testing.T) {
 // node "one" begins to send its claim first, but the claim is delayed. Meanwhile, cluster node "two" claims the
 // remote node and attaches to it. When the claim from "one" arrives, the remote node must refuse that claim and
 // keep its session with "two".
-func TestRemoteNodeRefusesOutdatedClaim(t *testing.T) {
+func TestDelayedConnectionCannotTakeARemoteNodeFromItsNewOwner(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	successor := attached(t, d, m.from("two"))
 	cfg, err := d.Files.clientConfig(nil)

@@ -140,7 +140,7 @@ func TestProbeIsNotRepeatedNeedlessly(t *testing.T) {
 	}
 }
 
-func TestRoleIsRecheckedWithOldParameters(t *testing.T) {
+func TestProbeIsRepeatedWithOldParametersToConfirmTheRole(t *testing.T) {
 	for second, device := range map[lrmd.ExitCode]string{8: "old", 1: "old", 0: "new"} {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)
@@ -162,7 +162,7 @@ func TestRoleIsRecheckedWithOldParameters(t *testing.T) {
 // parameters and finds the instance unpromoted. The second run uses the old parameters to confirm the role, and
 // fails. If earlier operations show that the instance is unpromoted, the failure must be ignored. If the instance
 // might be in the promoted role, the probe must report a generic error.
-func TestProbeResultAfterFailedRoleCheck(t *testing.T) {
+func TestFailureOfARepeatedProbeCountsOnlyIfInstanceMightBePromoted(t *testing.T) {
 	promotable := func(action, device string) lrmd.Op {
 		op := operation(action, device)
 		op.Params["CRM_meta_promoted_max"] = "1"
@@ -185,7 +185,7 @@ func TestProbeResultAfterFailedRoleCheck(t *testing.T) {
 	}
 }
 
-func TestProbeCanKeepRecordedParameters(t *testing.T) {
+func TestProbeCanLeaveTheSavedParametersUnchanged(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	c.Forget(0, "")

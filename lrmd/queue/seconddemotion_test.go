@@ -51,7 +51,7 @@ func TestDemotionRunsOnceAfterSuccessfulReload(t *testing.T) {
 //
 // In the test, a reload with new parameters fails. An administrator then restores the old
 // parameters and runs a cleanup, so the first run of the next probe uses the old parameters.
-func TestProbeChecksRoleWithParametersOfFailedReload(t *testing.T) {
+func TestProbeIsRepeatedWithTheParametersOfAFailedReload(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	runToEnd(t, c, operation("reload-agent", "new"), 1)

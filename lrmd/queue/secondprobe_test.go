@@ -35,7 +35,7 @@ func TestRejectedProbeIsRetriedWithOldParameters(t *testing.T) {
 // This test checks which parameters are reported for a probe that is marked by PreferringRecordedParams. The first
 // run uses the new parameters and finds the service running. The second run uses the old parameters. The old
 // parameters must be reported only if both runs return the same exit code.
-func TestProbeCanPreferRecordedParameters(t *testing.T) {
+func TestProbeCanReportOldParametersIfTheyGiveTheSameResult(t *testing.T) {
 	for name, tt := range map[string]struct {
 		first, second lrmd.ExitCode
 		want          string

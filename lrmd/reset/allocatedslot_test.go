@@ -14,7 +14,7 @@ import (
 // node stops its cluster stack, leaves its resources running and frees its SBD slot. An administrator then
 // allocates a new slot for the node. The node does not monitor the new slot, so a poison pill in that slot must
 // not count as delivered.
-func TestSBDFencingFailsForUnmonitoredSlot(t *testing.T) {
+func TestSBDFencingFailsIfTheTargetIsNotReadingItsSlot(t *testing.T) {
 	for name, allocates := range map[string]bool{"slot stays free": false, "slot is allocated": true} {
 		t.Run(name, func(t *testing.T) {
 			onMachine(t, func(m *machine) {

@@ -28,7 +28,7 @@ PATH=/usr/sbin:/usr/bin:/sbin:/bin
 mount -t proc proc /proc
 mount -t tmpfs run /run
 $TREE/bin/busybox insmod $TREE/usr/lib/uml/modules/*/kernel/drivers/watchdog/softdog.ko nowayout=$NOWAYOUT
-$PROGRAM -test.run '^TestGuest$'
+$PROGRAM -test.run '^TestHelperRunsInsideUserModeLinux$'
 `
 
 // This test checks that a real kernel watchdog resets the machine. Each test case boots a User-Mode Linux kernel
@@ -85,9 +85,9 @@ func bootGuest(t *testing.T, tree, row string) string {
 	return console.String()
 }
 
-// TestGuest runs only inside the User-Mode Linux guest that TestRealKernelWatchdogResetsMachine boots. It waits in
+// TestHelperRunsInsideUserModeLinux runs only inside the User-Mode Linux guest that TestRealKernelWatchdogResetsMachine boots. It waits in
 // real time for a real watchdog, and resets the machine that it runs on.
-func TestGuest(t *testing.T) {
+func TestHelperRunsInsideUserModeLinux(t *testing.T) {
 	row := os.Getenv("GUEST_ROW")
 	if cpu, _ := os.ReadFile("/proc/cpuinfo"); row == "" || !strings.Contains(string(cpu), "User Mode Linux") {
 		t.Skip("runs only in the guest of TestRealKernelWatchdogResetsMachine")

@@ -33,7 +33,7 @@ func (m *machine) startInBackground(delay string) (stop func()) {
 // daemons are restarting. The node leaves the cluster with its resources still running, and frees its SBD slot.
 // While the node's daemons are starting again, a peer that missed the node's departure sends a poison pill. Either
 // the node must reset, or the fencing must fail.
-func TestPoisonPillDuringNodeRestart(t *testing.T) {
+func TestSBDFencingIsSafeWhileTheTargetRestartsItsDaemons(t *testing.T) {
 	for name, tt := range map[string]struct {
 		delay     string
 		pillAfter time.Duration

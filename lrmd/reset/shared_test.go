@@ -16,7 +16,7 @@ import (
 // This test checks that a restart of the executor does not shorten the controller's watchdog timeout, which here
 // is much longer than SBD's timeout. The executor restarts while the controller is not feeding the watchdog. That
 // can happen if the controller is restarting too, or is stopping resources after it has lost quorum.
-func TestRestartedExecutorKeepsDeadlineSetByController(t *testing.T) {
+func TestExecutorRestartDoesNotShortenTheControllersWatchdogTimeout(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.advance(5*time.Second, nil, m.vouch, func() { m.Feed(30 * time.Second) })
 		for range 2 {
@@ -31,7 +31,7 @@ func TestRestartedExecutorKeepsDeadlineSetByController(t *testing.T) {
 // This test checks that a restart of the executor does not shorten SBD's watchdog timeout. Here SBD's timeout is
 // much longer than the controller's timeout, so that the node can survive a stall of its storage. The executor
 // restarts during such a stall.
-func TestRestartedExecutorKeepsDeadlineSetBySBD(t *testing.T) {
+func TestExecutorRestartDoesNotShortenTheSBDWatchdogTimeout(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.stop()
 		slow := sbd.Timeouts{Watchdog: 30 * time.Second, Allocate: time.Second, Loop: time.Second, MsgWait: time.Minute}

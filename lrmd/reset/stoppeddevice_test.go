@@ -54,7 +54,7 @@ func TestExecutorResetsIsolatedNodeAfterWatchdogFailure(t *testing.T) {
 // This test checks that a node is not reset if its watchdog failed long before the node was cut off from the
 // cluster. The node had announced in the CIB that it would reset itself if it was cut off. It has had time to
 // withdraw that announcement, so no peer expects a reset.
-func TestIsolatedNodeSurvivesIfWatchdogFailedMuchEarlier(t *testing.T) {
+func TestIsolatedNodeIsNotResetIfPeersKnowItsWatchdogIsBroken(t *testing.T) {
 	read := startPCIWatchdogGuest(t, "cd /sys/bus/pci/drivers/i6300*; echo 0000* >unbind; sleep 15; isolate; sleep 10; echo survived")
 	if <-time.After(20 * time.Second); !strings.Contains(read("console"), "survived") {
 		t.Error("the node was reset")

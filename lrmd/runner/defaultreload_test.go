@@ -28,7 +28,7 @@ esac
 // is empty. The service starts on port 8080. A reload without parameters opens the default port and then fails.
 // The executor restarts, and the stop that follows must close both ports. For comparison, one test case omits the
 // restart, and another gives the reload a parameter.
-func TestStopRunsTwiceAfterFailedReloadWithoutParameters(t *testing.T) {
+func TestStopIsRepeatedAfterAFailedReloadToDefaultParameters(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		reloaded map[string]string

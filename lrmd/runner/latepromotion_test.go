@@ -30,7 +30,7 @@ esac
 // This test checks that a demotion fails if an earlier promotion or reload has failed and left a daemon running.
 // That daemon could still promote the resource. The executor must therefore report a failure even if the agent
 // exits with code 0 or 7, because the scheduler interprets both codes as "not promoted".
-func TestLeftoverProcessFromPromotionMakesDemotionFail(t *testing.T) {
+func TestDemotionFailsIfAFailedPromotionLeftADaemonRunning(t *testing.T) {
 	for name, c := range map[string]struct{ failing, restarts string }{
 		"the agent returns 0": {"promote", "no"},
 		"the agent returns 7": {"promote", "yes"},
@@ -59,7 +59,7 @@ func TestLeftoverProcessFromPromotionMakesDemotionFail(t *testing.T) {
 // This test checks that a probe of a non-promotable resource succeeds after a failed reload. The reload action
 // starts a daemon and then fails, and the daemon keeps running. Because the resource has no roles, that daemon
 // cannot invalidate the probe's result "running".
-func TestProbeOfNonPromotableResourceAfterFailedReload(t *testing.T) {
+func TestProbeOfANonPromotableResourceSucceedsAfterAFailedReload(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "DB", restartingAgent)
 	e := open(t, config(t, ocf.New(ocf.Config{Dirs: []string{dir}, Env: os.Environ()})))

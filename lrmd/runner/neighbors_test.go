@@ -24,7 +24,7 @@ func (c observingClass) Run(_ context.Context, req agents.Request) agents.Result
 	return agents.Result{}
 }
 
-func TestActionInProgressSeesNewlyConfiguredUnits(t *testing.T) {
+func TestRunningActionSeesNewlyConfiguredSystemdResources(t *testing.T) {
 	var e *Executor
 	var got []agents.Neighbors
 	cfg := config(t, nil)

@@ -55,7 +55,7 @@ func TestExecutorRemembersActiveResourcesAfterHistoryIsDeleted(t *testing.T) {
 
 // This test checks that after Disown, the executor does not report the resource as possibly running. The executor
 // must still keep the resource's parameters, even after it restarts.
-func TestDisownedResourceKeepsOnlyItsParameters(t *testing.T) {
+func TestDisownMarksAResourceInactiveButKeepsItsParameters(t *testing.T) {
 	d := conformance.NewDouble()
 	d.Answer("start", agents.Result{})
 	cfg := config(t, d)

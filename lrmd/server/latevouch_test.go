@@ -24,7 +24,7 @@ import (
 // controller first reports that the node is healthy, and then that the node has left the cluster. Next, the
 // executor handles an older health report whose deadline has passed, as can happen if the executor was paused.
 // When the executor stops, it must still disarm the watchdog.
-func TestExpiredHealthReportDoesNotLeaveWatchdogArmed(t *testing.T) {
+func TestWatchdogIsDisarmedOnExitDespiteAnExpiredHealthReport(t *testing.T) {
 	for name, hasExpiredReport := range map[string]bool{"control": false, "expired report": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

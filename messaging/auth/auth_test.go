@@ -88,7 +88,7 @@ func runHandshake(t testing.TB, a, b *Guard) int {
 	return n
 }
 
-func TestHandshakeTakesFourHellos(t *testing.T) {
+func TestHandshakeTakesFourMessages(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	wantReason(t, func() error { _, err := open(b, seal(t, a, 0, "early")); return err }(), UnknownBoot)
 	if n := runHandshake(t, a, b); n != 4 {

@@ -65,7 +65,7 @@ func dial(t testing.TB, path string) *client.Bus {
 
 func TestBusConformanceOverDirectStreams(t *testing.T) { runConformance(t, dial) }
 
-func TestBusConformanceWithMemoryReuse(t *testing.T) {
+func TestBusPassesConformanceTestsWhenBuffersAreReused(t *testing.T) {
 	runConformance(t, func(t testing.TB, path string) *client.Bus {
 		b := dial(t, path)
 		b.ReuseMemory()
@@ -274,7 +274,7 @@ func BenchmarkOrder(b *testing.B) {
 // separate connection that bypasses gRPC. The generated gRPC client adds call options of its
 // own, and those options must not cause a fallback to gRPC. The test joins the CIB's process
 // group in order to cover the credential check that the server performs for that group.
-func TestGroupsUseDirectStreams(t *testing.T) {
+func TestProcessGroupTrafficBypassesGRPC(t *testing.T) {
 	_, path := serveOne(t)
 	g, err := dial(t, path).Join(t.Context(), messaging.GroupCIB)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 
 // This test checks that unsafe quorum settings cause a warning even if quorum.provider is not set. The warning is
 // needed because the quorum settings take effect without a provider if the file has a nodelist.
-func TestUnsafeOptionsProduceWarningWithoutQuorumProvider(t *testing.T) {
+func TestUnsafeQuorumOptionsCauseAWarningEvenIfNoProviderIsSet(t *testing.T) {
 	text := "totem {\nversion: 2\ncluster_name: lab\n}\nquorum {\nexpected_votes: 2\n}\nnodelist {\n"
 	for id := 1; id <= 4; id++ {
 		text += fmt.Sprintf("node {\nnodeid: %d\nname: node%d\nring0_addr: 192.0.2.%d\n}\n", id, id, id)

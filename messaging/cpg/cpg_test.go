@@ -315,7 +315,7 @@ func compareIntervals(t *rapid.T, nodes []*wnode) {
 	}
 }
 
-func TestJoinTakesEffectOnDelivery(t *testing.T) {
+func TestMembershipChangeIsDeliveredBeforeMessagesFromTheNewMember(t *testing.T) {
 	w := newRingModel(2, t.Fatalf)
 	ids := []messaging.NodeID{1, 2}
 	w.changeRings([][]messaging.NodeID{{1}}, nil)

@@ -335,7 +335,7 @@ func TestQuorumEndsAsSoonAsDeviceVoteExpires(t *testing.T) {
 // This test checks that a node loses quorum as soon as the quorum device withdraws its vote, even while the node
 // is waiting for a quorum lease to expire. After a split, node 1 waits for node 2's lease to expire. During that
 // wait, the device grants its vote to node 1 and then withdraws the vote.
-func TestWithdrawnVoteEndsQuorumDuringLeaseWait(t *testing.T) {
+func TestNodeWaitingForALeaseLosesQuorumIfTheDeviceWithdrawsItsVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "lease: 20000\n")
 		splitInto(l, side{1}, side{2})

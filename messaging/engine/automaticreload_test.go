@@ -38,7 +38,7 @@ func moveNode(c *engine.Config, id messaging.NodeID, to netip.Addr) {
 // a reload by the administrator, this reload does not imply that the absent nodes 1 and 2 are
 // down. At most one side may have quorum. In the control case, node 3 gets the edited file by
 // restarting instead.
-func TestNoSplitBrainAfterAutomaticReloadForNewAddress(t *testing.T) {
+func TestAutomaticReloadAfterAnAddressChangeCausesNoSplitBrain(t *testing.T) {
 	for _, c := range []struct{ name, before, after string }{
 		{"add a server", "", serverSection("203.0.113.1")},
 		{"add a disk", "", diskSection("/a")},
@@ -136,7 +136,7 @@ func removeFourthNode(t *testing.T, isInterrupted bool) *fileLab {
 // if the reload that removes the node is interrupted. Only node 3 applies the reload at first.
 // Nodes 1 and 2 apply it once the network has recovered. Node 1 then fails, and nodes 2 and 3
 // must keep quorum. In the control case, the reload is not interrupted.
-func TestExpectedVotesDropAfterInterruptedReloadRemovesNode(t *testing.T) {
+func TestRemovingANodeLowersExpectedVotesEvenIfReloadIsInterrupted(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		first []side // the first step of the network's recovery
@@ -173,7 +173,7 @@ func TestExpectedVotesDropAfterInterruptedReloadRemovesNode(t *testing.T) {
 // of the quorum device. A network split interrupts the reload, and node 1 fails before it has
 // confirmed the new device. Nodes 2 and 3 must get quorum once the administrator sets the key
 // to assert that node 1 is down. In the control case, the reload is not interrupted.
-func TestAdministratorCanRestoreQuorumAfterInterruptedDeviceChange(t *testing.T) {
+func TestAdministratorCanRestoreQuorumAfterAnInterruptedReload(t *testing.T) {
 	withControl(t, func(t *testing.T, isInterrupted bool) {
 		l := newDeviceLab(t, 3, serverSection("203.0.113.1"))
 		l.lastVoter = 3

@@ -17,7 +17,7 @@ import (
 // 2 then reconnects to node 3 and applies the reload that it missed. Node 1 still uses the old
 // device. At most one side may have quorum. In the control case, nodes 2 and 3 are never
 // separated.
-func TestNoSplitBrainAfterLateDeviceChange(t *testing.T) {
+func TestNoSplitBrainIfANodeSwitchesQuorumDevicesLate(t *testing.T) {
 	for _, c := range []struct{ name, before, after string }{
 		{"replace the server", serverSection("203.0.113.1"), serverSection("203.0.113.2")},
 		{"replace the disk", diskSection("/a"), diskSection("/b")},
@@ -69,7 +69,7 @@ func TestNoSplitBrainWhenDeviceGainsVotes(t *testing.T) {
 
 // Node 2 is down, and node 1 cannot reach the arbitration server. This test checks the documented way to give node 1
 // quorum, which is to unregister the device and lower the expected votes.
-func TestLastNodeGetsQuorumAfterUnregisteringUnreachableDevice(t *testing.T) {
+func TestLoneNodeCanRegainQuorumByUnregisteringTheQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWitness()
 		l := votingLab(t, 2, lmsDevice, w.attach)
@@ -95,7 +95,7 @@ func TestLastNodeGetsQuorumAfterUnregisteringUnreachableDevice(t *testing.T) {
 // three to one. The network separates the nodes just before node 3 approves the reload, so
 // only node 3 applies it. Node 2 then reconnects to node 3 and applies the reload too. At most
 // one side may have quorum. In the control case, nodes 2 and 3 are never separated.
-func TestNoSplitBrainAfterLateVoteChange(t *testing.T) {
+func TestNoSplitBrainIfANodeAppliesAVoteChangeLate(t *testing.T) {
 	withControl(t, func(t *testing.T, catchesUp bool) {
 		l := reweighedLab(t, []uint32{3, 1, 1}, []uint32{1, 1, 1})
 		gate := l.gate(3)

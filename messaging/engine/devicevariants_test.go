@@ -136,7 +136,7 @@ func TestSettingExpectedVotesBeforeASplitIsSafe(t *testing.T) {
 // not forget that their servers differ. Node 1 is down. Node 3 restarts with a new server, while node 2 keeps the old
 // server. The administrator sets the key on node 3 to assert that node 1 is down. The network then splits nodes 2 and
 // 3, and at most one of them may have quorum. The control case does not set the key.
-func TestCancelWaitForAllIsSafeWithMismatchedDevices(t *testing.T) {
+func TestCancelingWaitForAllIsSafeIfNodesUseDifferentQuorumDevices(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, cancels bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))
@@ -186,7 +186,7 @@ func TestNoSplitBrainAfterRollbackOfDeviceChange(t *testing.T) {
 // device. Node 1 is down, and the device is removed from corosync.conf. Node 3 restarts, and then the
 // configuration is reloaded. Afterwards, nodes 2 and 3 must be quorate with two of the three votes. In the control
 // case, node 3 does not restart.
-func TestReloadRemovesQuorumDeviceAfterNodeRestart(t *testing.T) {
+func TestReloadCanRemoveAQuorumDeviceThatOneNodeAlreadyDropped(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))

@@ -106,7 +106,7 @@ func TestIsolatedNodeStaysInquorateAfterDiskStall(t *testing.T) {
 // (heuristic) hangs on the disk's leader. The leader is the node that controls the vote. The
 // fake health check ignores its deadline, like a program that is blocked in uninterruptible
 // I/O. In the control case, the health check fails at its deadline.
-func TestDiskVoteMovesIfLeaderHeuristicHangs(t *testing.T) {
+func TestHealthyNodeGetsQuorumDiskVoteIfHeuristicsHangOnTheLeader(t *testing.T) {
 	withControl(t, func(t *testing.T, hangs bool) {
 		var isBroken atomic.Bool
 		release := make(chan struct{})

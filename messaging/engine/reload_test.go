@@ -522,7 +522,7 @@ func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 // This test checks that a reload that changes all addresses survives the loss of its final message, which is node
 // 2's approval. Node 3 misses that message and stays on its old address, while nodes 1 and 2 switch to their new
 // addresses. Nodes 1 and 2 must still be able to retransmit the message to node 3.
-func TestAddressChangeSurvivesLossOfLastApproval(t *testing.T) {
+func TestReloadChangesAddressesEvenIfItsLastMessageIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()

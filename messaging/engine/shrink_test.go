@@ -100,7 +100,7 @@ func (s *logSearch) Write(line []byte) (int, error) {
 
 // This test checks that the log warns about a second quorate partition if a reload replaces the quorum device
 // while a node is absent. The absent node still uses the old device, and could get the old device's vote.
-func TestWarningIfAbsentNodeMissesDeviceChange(t *testing.T) {
+func TestReplacingTheQuorumDeviceWhileANodeIsAbsentLogsAWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &logSearch{text: "second quorate partition"}
 		l := votingLab(t, 2, lmsDevice, func(c *engine.Config) {

@@ -95,7 +95,7 @@ func (p pauseCase) check(t *testing.T) {
 
 // This test makes a second node fail while the ring is still removing the first failed node. The new ring must form
 // before the watchdog leases of the healthy nodes expire.
-func TestRingRecoversFromTwoFailuresBeforeWatchdogLeasesExpire(t *testing.T) {
+func TestRingRecoversFromTwoNodeFailuresBeforeWatchdogsFire(t *testing.T) {
 	for _, first := range []string{"deaf", "off"} {
 		for _, second := range []string{"deaf", "off"} {
 			for _, after := range []time.Duration{0, 5 * time.Second, 9 * time.Second, 26 * time.Second} {
@@ -109,7 +109,7 @@ func TestRingRecoversFromTwoFailuresBeforeWatchdogLeasesExpire(t *testing.T) {
 // node, which is a node that sends packets but receives none. A deaf node normally reports its
 // fault in its heartbeats. If the other nodes miss or ignore the report, the removal takes so
 // long that their watchdog leases almost expire.
-func TestSendOnlyNodeIsEvictedPromptlyDuringMembershipChange(t *testing.T) {
+func TestMembershipChangeDoesNotDelayEvictingANodeThatCannotReceive(t *testing.T) {
 	for second, after := range map[string]time.Duration{"start": 31 * time.Second, "stop": 31 * time.Second, "off": 21 * time.Second} {
 		pauseCase{first: "deaf", second: second, after: after, ignoresDeafFlag: true}.check(t)
 	}

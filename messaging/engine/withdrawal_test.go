@@ -16,7 +16,7 @@ import (
 // even if the withdrawal refers to the node's previous ring. Nodes 1 and 2 depend on the device's vote, and node 2
 // leaves. Before the device learns of the new ring, it withdraws its vote from the old two-node ring. A real device
 // withdraws its vote in this way when it is about to vote for another partition.
-func TestVoteWithdrawalForPreviousRingEndsQuorum(t *testing.T) {
+func TestQuorumIsLostEvenIfTheDeviceWithdrawsItsVoteFromAnOldRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
 		l := votingLab(t, 3, "lease: 20000\n"+lmsDevice, func(c *engine.Config) { c.Device.Arbiter = devices[c.Self] })

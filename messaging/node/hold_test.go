@@ -11,7 +11,7 @@ import (
 // This test checks the value of the cmap key runtime.config.quorum.hold. The value is the longest time for which
 // message delivery can pause after a ring change. The cluster controller uses the value to compute how long it may
 // keep feeding the watchdog.
-func TestMaximumDeliveryPauseIsPublishedInCmap(t *testing.T) {
+func TestCmapShowsHowLongMessageDeliveryCanPause(t *testing.T) {
 	const net = "device {\nmodel: net\nvotes: 1\nnet {\nhost: 192.0.2.1\n}\n"
 	const disk = "device {\nmodel: disk\nvotes: 1\ndisk {\npath: /disk\n}\n"
 	for lines, want := range map[string]string{

@@ -177,7 +177,7 @@ type writerFunc func([]byte) (int, error)
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
 // With transport knet, window_size and max_messages count frames of up to 64 KiB.
-func TestKnetFlowControlSettingsAreScaled(t *testing.T) {
+func TestWindowSizeAndMaxMessagesCountLargeFramesWithKnet(t *testing.T) {
 	usual := totem.DefaultConfig(1, 1)
 	for _, tc := range []struct {
 		transport, lines string

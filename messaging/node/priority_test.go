@@ -18,7 +18,7 @@ const asDaemon = "NODE_TEST_AS_DAEMON"
 // This test checks that RaisePriority also raises the priority of the daemon's session (the kernel's autogroup) if
 // the daemon has its own session. If the daemon shares a session with other processes, the session's priority must
 // not change.
-func TestPriorityOfSharedSessionIsNotRaised(t *testing.T) {
+func TestAutogroupPriorityIsRaisedOnlyIfTheDaemonHasItsOwnSession(t *testing.T) {
 	if os.Getenv(asDaemon) != "" {
 		RaisePriority(slog.New(slog.DiscardHandler), -3)
 		b, err := os.ReadFile(autogroup)
@@ -32,7 +32,7 @@ func TestPriorityOfSharedSessionIsNotRaised(t *testing.T) {
 		t.Skip("this kernel does not group by session")
 	}
 	for _, alone := range []bool{true, false} {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestPriorityOfSharedSessionIsNotRaised$", "-test.v")
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestAutogroupPriorityIsRaisedOnlyIfTheDaemonHasItsOwnSession$", "-test.v")
 		cmd.Env = append(os.Environ(), asDaemon+"=1")
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: alone}
 		out, err := cmd.CombinedOutput()

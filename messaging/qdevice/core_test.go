@@ -44,7 +44,7 @@ func show(s *strings.Builder, as []Action) {
 // This test runs the scripts in testdata/scripts. The command "node [lms] [tls=off|required] [checks=on|sync]"
 // creates a client. Each step of a script then sends an event to that client. The step "wait MS" advances time,
 // and the step "let in" simulates a successful handshake with a server that does not use TLS.
-func TestArbitrationClientScripts(t *testing.T) {
+func TestQdeviceClientBehavesAsScripted(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		var c *Core
 		now := time.Duration(0)

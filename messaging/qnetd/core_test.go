@@ -136,7 +136,7 @@ func pickNodes(ids []uint32) (out []qnet.Node) {
 //   - "status" and "list" print the state.
 //
 // Lower-level steps are implemented in runRawStep.
-func TestArbitrationScripts(t *testing.T) {
+func TestQnetdServerBehavesAsScripted(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		b := newTestServer(Config{TLS: qnet.TLSSupported})
 		b.now = time.Minute

@@ -187,7 +187,7 @@ func TestLeaseIsNotExtendedByTheNextRing(t *testing.T) {
 // count. The node and a peer form a ring, but the ring breaks before the node has counted the votes. The peer is
 // missing from the next ring. The node must wait for the peer's lease, because the peer might have finished
 // counting and might consider itself quorate.
-func TestPeerLeaseIsHonoredAfterInterruptedVoteCount(t *testing.T) {
+func TestNodeWaitsForALostPeersLeaseEvenIfVotesWereNeverCounted(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()

@@ -242,7 +242,7 @@ func TestUpgradedNodeAcceptsLoweredExpectedVotes(t *testing.T) {
 // Older releases (such as 70c3bf3) count a node's votes if the node's [Info.Epoch] is at least [Info.Base]. Node 4
 // must therefore announce a Base that is higher than node 3's Epoch. Otherwise an older release on node 3 would
 // count node 3's vote in a ring with node 4.
-func TestOlderReleaseDetectsReplacementOfAVoter(t *testing.T) {
+func TestOlderReleaseNoticesWhenOneVotingNodeReplacesAnother(t *testing.T) {
 	b := newTestCluster()
 	all, first, second := nodeIDs{1, 2, 3, 4}, nodeIDs{1, 2, 3}, nodeIDs{1, 2, 4}
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true}, all...)

@@ -24,7 +24,7 @@ func (b *testCluster) requireAllQuorate(t *testing.T, ring nodeIDs) {
 // 2, 3 and 4 form a ring and cancel the wait for the other nodes. Node 1 then joins, and node
 // 2 restarts. After each step, all members must be quorate. Node 5 stays down. In the control
 // case, the cluster never had last_man_standing.
-func TestLateNodeGetsQuorumAfterCancelWaitForAll(t *testing.T) {
+func TestJoiningNodeGetsQuorumAfterPeersCanceledWaitForAll(t *testing.T) {
 	for _, hadOption := range []bool{false, true} {
 		t.Run(fmt.Sprint("had the option: ", hadOption), func(t *testing.T) {
 			b, first := newTestCluster(), nodeIDs{2, 3, 4}

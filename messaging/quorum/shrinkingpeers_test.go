@@ -174,7 +174,7 @@ func runMixedLastManStanding(t *testing.T, seed uint64) {
 // added a quorum device in the meantime. Node 4 is down during both changes, and then returns.
 // After a full restart, three of the four nodes must get quorum. In the control case, node 4
 // is never down.
-func TestImplicitWaitForAllEndsDespiteNewQuorumDevice(t *testing.T) {
+func TestTemporaryWaitForAllEndsEvenIfAQuorumDeviceIsAdded(t *testing.T) {
 	for _, isNodeDown := range []bool{false, true} {
 		t.Run(fmt.Sprint("node down: ", isNodeDown), func(t *testing.T) {
 			b, all, majority := newTestCluster(), idsUpTo(4), idsUpTo(3)

@@ -152,8 +152,8 @@ func ids(t *testing.T, d *datadriven.TestData, key string) []messaging.NodeID {
 	return out
 }
 
-// TestReloadScripts runs the scripts in testdata/cases.
-func TestReloadScripts(t *testing.T) {
+// TestReloadBehavesAsScripted runs the scripts in testdata/cases.
+func TestReloadBehavesAsScripted(t *testing.T) {
 	datadriven.Walk(t, "testdata/cases", func(t *testing.T, path string) {
 		var c *cluster
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

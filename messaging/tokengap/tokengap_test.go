@@ -50,7 +50,7 @@ func TestTimeoutRecommendationIsStable(t *testing.T) {
 	}
 }
 
-func TestLongestGapIsKeptForEachHour(t *testing.T) {
+func TestLongestWaitForTheTokenIsRecordedEachHour(t *testing.T) {
 	var r Record
 	at := func(hour int, after time.Duration) time.Duration { return time.Duration(hour)*time.Hour + after }
 	pair := func(hour int, after, gap time.Duration) {
@@ -87,7 +87,7 @@ func TestLongestGapIsKeptForEachHour(t *testing.T) {
 // This test checks that a wait for the token counts as a gap even if the ring ended during the wait. Two
 // conditions must hold: the ring ended because of a token timeout, and all of its members are also in the next
 // ring. Otherwise, no gap must be recorded.
-func TestSpuriousTokenTimeoutCountsAsAGap(t *testing.T) {
+func TestSpuriousTokenTimeoutIsRecordedAsATokenDelay(t *testing.T) {
 	for _, tc := range []struct {
 		name      string
 		late, all bool

@@ -84,7 +84,7 @@ func TestBackwardClockJumpIsIgnored(t *testing.T) {
 	}
 }
 
-func TestTimerRestartsAfterEarlyExpiry(t *testing.T) {
+func TestTimerIsSetAgainIfItFiresEarly(t *testing.T) {
 	c, err := New(DefaultConfig(1, 1))
 	if err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 )
 
 // This test checks that a msgSet does not confuse two sequence numbers that map to the same slot of its buffer.
-func TestMessageSetDistinguishesSequenceNumbersThatShareSlot(t *testing.T) {
+func TestMessageSetHandlesCollidingSequenceNumbers(t *testing.T) {
 	s := newMsgSet(messaging.RingID{})
 	s.put(1, []byte("first"), 1, false)
 	if !s.has(1) || s.has(1+firstSlots) {

@@ -415,10 +415,10 @@ func set(t *testing.T, c *Config, name, value string) {
 	}
 }
 
-// TestRingScripts runs the scripts in testdata/ring. Each is named after the behavior
+// TestRingBehavesAsScripted runs the scripts in testdata/ring. Each is named after the behavior
 // that it checks.
-func TestRingScripts(t *testing.T) { runScripts(t, "testdata/ring") }
+func TestRingBehavesAsScripted(t *testing.T) { runScripts(t, "testdata/ring") }
 
-// TestCornerCases runs the scripts for the corner cases listed in
+// TestRingHandlesDocumentedCornerCases runs the scripts for the corner cases listed in
 // docs/design/messaging-checks.md.
-func TestCornerCases(t *testing.T) { runScripts(t, "testdata/corner") }
+func TestRingHandlesDocumentedCornerCases(t *testing.T) { runScripts(t, "testdata/corner") }

@@ -139,7 +139,7 @@ func TestSocketOpensBeforeAddressExists(t *testing.T) {
 
 // This test checks how many packets are combined into one message for segmentation offload. The packets must have
 // the same length, except that the last packet may be shorter. The kernel's limits on size and count also apply.
-func TestSegmentCount(t *testing.T) {
+func TestSegmentationOffloadCombinesPacketsOfEqualLength(t *testing.T) {
 	packets := func(sizes ...int) (out [][]byte) {
 		for _, n := range sizes {
 			out = append(out, make([]byte, n))

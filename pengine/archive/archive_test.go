@@ -91,7 +91,7 @@ func TestSeriesWrapsAroundAtMaximum(t *testing.T) {
 
 // This test checks that the archive limits the number of files even in a series that is configured as unlimited.
 // Pacemaker would keep such inputs until the disk is full.
-func TestUnlimitedSeriesIsCapped(t *testing.T) {
+func TestArchiveLimitsFileCountEvenIfConfiguredAsUnlimited(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "pe-error.last"), []byte(strconv.Itoa(Most)), 0o600); err != nil {
 		t.Fatal(err)
@@ -105,7 +105,7 @@ func TestUnlimitedSeriesIsCapped(t *testing.T) {
 
 // This test checks that the archive drops some inputs if they arrive faster than they can be written. The archive
 // must first drop idle inputs, for which the scheduler produced no actions.
-func TestOverloadedArchiveDropsIdleInputsFirst(t *testing.T) {
+func TestOverloadedArchiveFirstDropsInputsWithoutActions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := open(t, t.TempDir())
 		over := make(chan struct{}) // blocks the first write until all inputs have arrived

@@ -41,11 +41,11 @@ type answerStats struct {
 	offered, hold, answers, answersHold        int
 }
 
-// TestSuggestedChangesWorkOnCorpus asks typical questions about every cluster state in the corpus: why a
+// TestSuggestedChangesHaveThePredictedEffectInRegressionCases asks typical questions about every cluster state in the corpus: why a
 // resource moves, stops, restarts, does not start, or runs on one node and not on another. It
 // applies each suggested change to the CIB, simulates the transition and compares the result with
 // the prediction.
-func TestSuggestedChangesWorkOnCorpus(t *testing.T) {
+func TestSuggestedChangesHaveThePredictedEffectInRegressionCases(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(corpusDir, "tests.json"))
 	if err != nil {
 		t.Skipf("the conformance corpus is not available: %v", err)

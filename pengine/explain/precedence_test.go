@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func TestEditOverridesSharedMetaAttribute(t *testing.T) {
+func TestSuggestedEditOverridesAMetaAttributeInheritedByIDRef(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.8"><configuration><crm_config/><nodes/><resources>
 		<template id="t" class="lsb" type="x">
 		<meta_attributes id="shared"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes></template>

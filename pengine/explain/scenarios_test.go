@@ -250,7 +250,7 @@ func TestUnknownNamesAreRejected(t *testing.T) {
 }
 
 // If no single edit is enough, the answer must suggest a combination in which every edit is needed.
-func TestSuggestedCombinationHasNoUnnecessaryEdits(t *testing.T) {
+func TestSuggestionContainsOnlyNecessaryEdits(t *testing.T) {
 	s := scenario{rsc: dummy("web", ""), cons: banNode1, nodeAttrs: map[string]string{"node1": "standby=on"}, running: "web@node2"}
 	in := sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}
 	a, err := explain.Explain(in, explain.Question{Resource: "web", Node: "node1"})

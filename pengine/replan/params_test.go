@@ -17,7 +17,7 @@ import (
 // of the resource's prerequisites. That list can change when a constraint on another resource
 // is edited. If the actions counted as different, the new plan could not take over the running
 // action, and all related resources would have to wait for it.
-func TestActionComparisonIgnoresPrerequisiteLists(t *testing.T) {
+func TestActionsAreEqualIfOnlyTheirPrerequisitesDiffer(t *testing.T) {
 	start := func(name, value string) *graph.Action {
 		return &graph.Action{Operation: "start", Attributes: []graph.Attr{{Name: name, Value: value}}}
 	}

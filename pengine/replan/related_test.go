@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestSetsOfRelatedResources(t *testing.T) {
+func TestRelatedResourcesAreGroupedTogether(t *testing.T) {
 	const resources = `<template id="heavy"><utilization id="u3"/></template><primitive id="h" template="heavy"/><template id="tpl" class="ocf" type="T"/><primitive id="a" template="tpl"/><primitive id="b" template="tpl"/><primitive id="c"/><primitive id="d"/>` +
 		`<group id="g"><primitive id="g1"/><primitive id="g2"/></group><clone id="cl"><primitive id="i"/></clone><bundle id="web"><primitive id="inner"/></bundle>` +
 		`<primitive id="vm"><meta_attributes id="m"><nvpair id="m1" name="remote-node" value="guest"/></meta_attributes><utilization id="u"/></primitive><primitive id="big"><utilization id="u2"/></primitive>` +

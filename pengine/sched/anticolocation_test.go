@@ -38,7 +38,7 @@ colocation apart b a -INFINITY`)
 // This test checks that a resource is not started or promoted on a node where an
 // anti-colocated resource is stuck. The resource "a" prefers n1. The anti-colocated resource
 // "b" is active on n1, and cannot be moved because it is blocked or unmanaged.
-func TestResourceAvoidsNodeWhereAntiColocatedResourceIsStuck(t *testing.T) {
+func TestAntiColocationHoldsIfTheOtherResourceCannotMove(t *testing.T) {
 	const (
 		running   = "ran n1 b start\n"
 		managed   = "primitive b\n" + running
@@ -90,7 +90,7 @@ func TestResourceAvoidsNodeWhereAntiColocatedResourceIsStuck(t *testing.T) {
 // promoted replica. The unmanaged bundle "b" has a promoted replica on n1, which is the only
 // node that the resource "a" may use. Resource "a" must start on n1. The control case uses a
 // managed bundle.
-func TestAntiColocationWithUnpromotedRoleIgnoresPromotedReplica(t *testing.T) {
+func TestAntiColocationWithUnpromotedRoleDoesNotApplyToPromotedReplica(t *testing.T) {
 	const rest = `
   primitive bp
 xml status <node_state id="b-0" uname="b-0" remote_node="true" in_ccm="true" absent="false"><lrm id="b-0"><lrm_resources/></lrm></node_state>

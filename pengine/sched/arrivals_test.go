@@ -61,7 +61,7 @@ func TestResourceWaitsForItsGuestToRestart(t *testing.T) {
 	w.checkOrder(t, "g_start_0@n1", "m_start_0@g")
 }
 
-func TestHalfMigratedResourceStopsBeforeTargetGuestStops(t *testing.T) {
+func TestPartlyMigratedResourceStopsBeforeItsDestinationVMRestarts(t *testing.T) {
 	const begun = "ran n2 m migrate_to migrate_source=n2 migrate_target=g op-sequence=3\n"
 	for name, restart := range guestRestarts {
 		t.Run(name, func(t *testing.T) {

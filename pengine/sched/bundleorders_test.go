@@ -17,7 +17,7 @@ func dbBundle(bundle, primitive string) string {
 		"\n  primitive db op.monitor=10s meta.container-attribute-target=host " + primitive + "\nlocation prefer box n1 10\n"
 }
 
-func TestDependentRestartsWithSingleInstanceOfBundle(t *testing.T) {
+func TestDependentRestartsWhenTheOnlyReplicaOfABundleFails(t *testing.T) {
 	for kind, b := range kindsOf("b", "") {
 		t.Run(kind, func(t *testing.T) {
 			root := settledStack(t, dbBundle("", "")+b+"order o box "+topOf("b", kind))
@@ -32,7 +32,7 @@ func TestDependentRestartsWithSingleInstanceOfBundle(t *testing.T) {
 	}
 }
 
-func TestRestartInsideReplicaAffectsOnlyLocalDependents(t *testing.T) {
+func TestFailureInABundleRestartsOnlyDependentsOnTheSameHost(t *testing.T) {
 	root := settledStack(t, dbBundle("podman.replicas=2", "")+`primitive near
 primitive far
 location l1 near n1 10

@@ -12,7 +12,7 @@ import (
 // moves, stops or restarts in the same transition. The cancellation needs the connection, so
 // it must run entirely before or entirely after that change. It must also not block a
 // demotion.
-func TestCancellationDoesNotOverlapWithChangeOfRemoteConnection(t *testing.T) {
+func TestMonitorIsNotCanceledWhileItsRemoteConnectionMovesOrStops(t *testing.T) {
 	const base = "primitive base\norder o base far\n"
 	for title, change := range map[string]string{
 		"none":    "",

@@ -43,7 +43,7 @@ func TestDependentOfGroupMemberRestartsWhenGroupRestarts(t *testing.T) {
 	}
 }
 
-func TestCloneMinHoldsWhileDependentCannotStop(t *testing.T) {
+func TestCloneStaysAtCloneMinWhileItsDependentCannotStop(t *testing.T) {
 	for name, c := range map[string]struct {
 		cutOff  func(*etree.Element, string)
 		results []string
@@ -62,7 +62,7 @@ func TestCloneMinHoldsWhileDependentCannotStop(t *testing.T) {
 	}
 }
 
-func TestBlockedDependentAllowsStopOfSurplusInstance(t *testing.T) {
+func TestInstanceBeyondCloneMinCanStopDespiteABlockedDependent(t *testing.T) {
 	root := settledStack(t, "node n3\nclone a meta.clone-min=2\n  primitive ap\n"+
 		"primitive b "+blocksOnFailedStop+"\nlocation l b n1 10\norder o a b")
 	banFrom(root, "a", "n2")

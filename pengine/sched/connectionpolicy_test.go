@@ -8,7 +8,7 @@ import "testing"
 // This test checks that on-fail=fence and on-fail=standby on a remote connection do not apply
 // to the cluster node that hosts the connection. Otherwise, a remote node that is down would
 // take out all cluster nodes, as one after another tried to connect to it and failed.
-func TestConnectionFailurePolicyDoesNotAffectItsHost(t *testing.T) {
+func TestOnFailPolicyOfARemoteConnectionDoesNotApplyToItsHost(t *testing.T) {
 	for _, policy := range []string{"fence", "standby"} {
 		config := `xml resources <primitive id="far" class="ocf" provider="pacemaker" type="remote"><operations>` +
 			`<op id="m" name="monitor" interval="30s" on-fail="` + policy + `"/>` +

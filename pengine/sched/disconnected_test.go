@@ -5,7 +5,7 @@ package sched_test
 
 import "testing"
 
-func TestDependentsOfInstanceOnDisconnectedRemoteNode(t *testing.T) {
+func TestDependentNeitherStartsNorStopsWhileItsPrerequisiteIsUnreachable(t *testing.T) {
 	const text = `primitive far ocf:pacemaker:remote meta.maintenance=true
 clone c meta.promotable=true
   primitive p

@@ -46,7 +46,7 @@ func withGuestPrerequisite(ending, prerequisite string) string {
 
 // This test checks that a dependent does not start if its unmanaged prerequisite runs on a guest node that stops.
 // The prerequisite stops together with the guest, and the cluster never starts an unmanaged resource.
-func TestDependentIsBlockedWhenUnmanagedPrerequisiteLosesGuest(t *testing.T) {
+func TestDependentDoesNotStartIfUnmanagedPrerequisiteIsOnAStoppingGuest(t *testing.T) {
 	const probed = "primitive p\nran n1 p monitor rc=7\nran n2 p monitor rc=7\n"
 	dependents := map[string]string{
 		"stopped":           probed + "ran g p monitor rc=7\norder o a p",
@@ -80,7 +80,7 @@ func TestDependentStopsAfterLossOfUnmanagedPrerequisite(t *testing.T) {
 
 // This test checks that a dependent starts if its unmanaged prerequisite is on a guest node that keeps running.
 // The prerequisite then satisfies both order and colocation constraints.
-func TestUnmanagedPrerequisiteInRunningGuestSatisfiesDependent(t *testing.T) {
+func TestDependentStartsIfUnmanagedPrerequisiteIsOnARunningGuest(t *testing.T) {
 	const dependent = "primitive p\nran n1 p monitor rc=7\nran n2 p monitor rc=7\nran g p monitor rc=7\n"
 	for _, constraint := range []string{"order o a p\nlocation l p g 100", "colocation c p a INFINITY"} {
 		text := withGuestPrerequisite("primitive vm meta.remote-node=g\n", unmanagedPrerequisites["unmanaged primitive"])

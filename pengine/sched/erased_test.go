@@ -114,7 +114,7 @@ func TestPossiblyActiveResourceWithObsoleteIDIsStopped(t *testing.T) {
 	}
 }
 
-func TestPrerequisiteWaitsForFencingOfUnprobedDependent(t *testing.T) {
+func TestPrerequisiteRunsUntilTheNodeOfAnUnprobedDependentIsFenced(t *testing.T) {
 	const listed, after = "p/ocf/pacemaker/Dummy", stoppingBase + "order o base top\n"
 	for name, tc := range map[string]struct{ list, text string }{
 		"no history":     {listed, "group top\n  primitive p\n"},

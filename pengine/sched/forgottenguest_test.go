@@ -49,7 +49,7 @@ func TestSchedulerMakesProgressWithDisconnectedGuest(t *testing.T) {
 // guest's container has to migrate from n1 to n2, and the resource p is waiting to start on the guest. The
 // migration must not prevent the connection. The control case runs the same scenario without deleting the
 // node_state.
-func TestMigratingGuestIsReconnectedDespiteDeletedState(t *testing.T) {
+func TestClusterReconnectsToAMigratingGuestWithoutANodeState(t *testing.T) {
 	const config = `primitive vm meta.remote-node=g meta.allow-migrate=true
 primitive p
 location h vm n2 100

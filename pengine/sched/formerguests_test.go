@@ -64,7 +64,7 @@ ran g p start
 	w.checkAbsent(t, "vm_stop")
 }
 
-func TestReplacementContainerWaitsEvenOnRemoteNode(t *testing.T) {
+func TestNewGuestContainerOnARemoteNodeWaitsForTheOldOneToStop(t *testing.T) {
 	const far = "primitive far ocf:pacemaker:remote\nlocation lv vm2 far 100\n" + runningRemote
 	scheduleOnTwoNodes(t, "", runningGuest+reassignedName+far).checkAbsent(t, "vm2_start_0@far")
 }

@@ -112,7 +112,7 @@ func TestDeletedClonedGroupHasNoRedundantOrders(t *testing.T) {
 // resources. Resource "b" once migrated while it was ordered after "a", and the migration's
 // history entry recorded that order. The constraint was then reversed, and both resources were
 // restarted. The scheduler must use the order that the newer start entries have recorded.
-func TestDeletedResourcesIgnoreOrderingFromPastMigration(t *testing.T) {
+func TestDeletedResourcesStopInTheMostRecentlyRecordedOrder(t *testing.T) {
 	const (
 		first     = "ran n1 a start\n"
 		migration = "ran n2 b migrate_from migrate_source=n1 migrate_target=n2\n"

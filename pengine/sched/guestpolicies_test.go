@@ -21,7 +21,7 @@ ran g p start
 // This test checks that a guest node counts as fenced only once its container has stopped on n1, where the
 // container is actually running. A probe of the container has failed on n2, so the container appears to be active
 // on n2 too. Under every multiple-active policy, stopping the container on n2 must not count as fencing the guest.
-func TestFencingOfGuestWithMultiplyActiveContainer(t *testing.T) {
+func TestGuestCountsAsFencedOnlyWhenItsContainerStopsOnTheRealHost(t *testing.T) {
 	plan := func(policy string) string {
 		return runningGuest + "primitive vm meta.remote-node=g meta.multiple-active=" + policy + "\n" +
 			serviceLeavingGuest + "ran n2 vm monitor rc=1\n"
@@ -82,7 +82,7 @@ func TestReplicaStaysPromotedIfContainerCannotStop(t *testing.T) {
 // This test checks that the resource p does not start if its unmanaged prerequisite was running on a guest node
 // that has failed. Recovery restarts the guest, and the prerequisite goes down with the guest. The prerequisite
 // then stays down, because the cluster never starts an unmanaged resource.
-func TestUnmanagedPrerequisiteInFailedGuestBlocksDependent(t *testing.T) {
+func TestDependentDoesNotStartIfUnmanagedPrerequisiteWasOnAFailedGuest(t *testing.T) {
 	const guest = runningGuest + "primitive vm meta.remote-node=g op.monitor=10s\nran n1 vm monitor interval=10s rc=1\n"
 	for _, prerequisite := range []string{
 		"primitive a meta.maintenance=true",

@@ -15,7 +15,7 @@ import (
 //
 // In one test case, the guest also runs an instance of "c". The loss of that instance must not
 // make "app" stop earlier, because "app" can use the instance on n2.
-func TestPrerequisiteWaitsForDisconnectedGuestWithCloneInstance(t *testing.T) {
+func TestPrerequisiteKeepsRunningUntilADisconnectedGuestHasStopped(t *testing.T) {
 	hidden := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="top"`, 1)
 	const chain = "primitive app meta.target-role=Stopped\nran n2 app start\nprimitive top\nlocation inside top g 100\n" +
 		"clone c meta.interleave=true\n  primitive p\nran n2 p start\norder o1 c app\norder o2 app top\n"

@@ -15,7 +15,7 @@ const intentsCIB = `<cib have-quorum="1"><configuration><crm_config/><nodes><nod
 <primitive id="f" class="stonith" type="x"/><primitive id="r" class="ocf" provider="pacemaker" type="Dummy"/></resources><constraints/></configuration><status>
 <node_state id="1" uname="a" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
 
-func TestStopRequiredOnOfflineNodeCausesFencing(t *testing.T) {
+func TestOfflineNodeIsFencedIfAResourceMustStopThere(t *testing.T) {
 	root, err := document.Parse([]byte(intentsCIB))
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ ran n2 app start
 	w.checkOrder(t, "app_stop_0@n2", "svc_stop_0@n1")
 }
 
-func TestReconnectionDoesNotRestartMonitorsOfDepartingResources(t *testing.T) {
+func TestMonitorsResumeOnlyForResourcesThatStayOnAReconnectedNode(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `primitive far ocf:pacemaker:remote
 xml status <node_state id="far" uname="far" remote_node="true" in_ccm="true" absent="false" kind="remote"/>
 primitive leaves op.monitor=10s

@@ -14,7 +14,7 @@ import (
 // This test checks whether an unprobed remote node is fenced after its connection has failed to start on n1. If
 // the settings let the cluster retry the connection forever, the remote node must be fenced immediately. With the
 // default settings, the remote node must not be fenced yet, because the other cluster nodes try to connect first.
-func TestUnlimitedRetriesCauseFencingOfUnprobedRemoteNode(t *testing.T) {
+func TestUnreachableRemoteNodeIsFencedAtOnceIfRetriesAreUnlimited(t *testing.T) {
 	const failedStart = `primitive p
 location l p n2 100
 xml nodes <node id="far" uname="far" type="remote"/>
@@ -108,7 +108,7 @@ ran n1 b-podman-1 stop
 // This test checks that the start of the resource p waits until a guest's container has been probed on n1. The
 // guest node was fenced, but a refresh has erased the container's history on n1. An administrator might have
 // started the container there by hand.
-func TestResourceWaitsForProbeOfFencedGuestContainer(t *testing.T) {
+func TestStartWaitsUntilTheContainerOfAFencedGuestIsProbed(t *testing.T) {
 	const rest = `
 primitive p
 location l p n2 100

@@ -151,7 +151,7 @@ order o a b first-action=demote then-action=promote`)
 // This test checks that the Promoted role does not move while a dependent of that role might be running on the
 // pending node n3. The demotion must wait for the dependent, and no other instance may be promoted in the
 // meantime.
-func TestPromotedRoleStaysWhileDependentNodeIsPending(t *testing.T) {
+func TestDemotionWaitsIfADependentMightRunOnAPendingNode(t *testing.T) {
 	for name, cutOff := range map[string]func(*etree.Element, string){"pending": awaitController, "unprobed": awaitFirstJoin} {
 		t.Run(name, func(t *testing.T) {
 			root := settledStack(t, "node n3\n"+promotableDB+

@@ -14,7 +14,7 @@ import (
 // unmanaged. The resource "app" is ordered after the bundle. The test puts n1 in standby, which moves the bundle's
 // container. The cluster does not start an unmanaged primitive, so the new container runs no service, and "app"
 // must not start again.
-func TestDependentStaysStoppedIfUnmanagedPrimitiveLosesContainer(t *testing.T) {
+func TestDependentStopsIfABundleMovesWithoutItsUnmanagedPrimitive(t *testing.T) {
 	for isManaged, wantStart := range map[string]bool{"true": true, "false": false} {
 		root := settledStack(t, dbBundle("", "meta.is-managed=true")+"primitive app\nlocation near app n2 10\norder o box app")
 		setValue(root, "db-meta-is-managed", isManaged)
@@ -33,7 +33,7 @@ func TestDependentStaysStoppedIfUnmanagedPrimitiveLosesContainer(t *testing.T) {
 // container is unmanaged. The container is unmanaged because its host is in maintenance. The primitive db is still
 // managed, because a different node hosts the connection to the container. The test changes a parameter of db. The
 // dependent resource "app" must then stop before db stops, and start after db has started.
-func TestDependentRestartsWithPrimitiveInUnmanagedContainer(t *testing.T) {
+func TestDependentRestartsWithABundledResourceEvenIfContainerIsUnmanaged(t *testing.T) {
 	root := settledStack(t, `primitive far ocf:pacemaker:remote
 xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a"><nvpair id="m" name="maintenance" value="false"/></instance_attributes></node>
 `+dbBundle("", "params.size=1")+"location there box far 500\nprimitive app\nlocation near app n2 INFINITY\norder o box app")

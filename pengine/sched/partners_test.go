@@ -81,7 +81,7 @@ func TestInstanceIsPromotedWherePrerequisiteRuns(t *testing.T) {
 	}
 }
 
-func TestAsymmetricalOrderingKeepsUnpairedInstanceRunning(t *testing.T) {
+func TestInterleavedInstanceOutlivesItsPrerequisiteIfOrderingIsAsymmetrical(t *testing.T) {
 	for _, action := range []string{"start", "promote"} {
 		root := settledStack(t, `clone a
   primitive ap

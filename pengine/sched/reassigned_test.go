@@ -9,7 +9,7 @@ import "testing"
 // its node name. The name "far" originally belonged to a remote node or a guest node. The configuration then
 // assigns that name to the guest node of a new container, which is stopped. A stopped new container does not prove
 // that the original machine is down. The original machine must therefore be fenced or stopped before p starts.
-func TestOldMachineIsFencedAfterContainerChange(t *testing.T) {
+func TestOldMachineIsFencedWhenANewGuestTakesItsNodeName(t *testing.T) {
 	const (
 		service   = "primitive p\nlocation home p n1 100\nran n1 vm monitor rc=7\nran n2 vm monitor rc=7\n"
 		container = "primitive vm meta.target-role=Stopped"

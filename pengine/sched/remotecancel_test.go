@@ -9,7 +9,7 @@ import "testing"
 // stops for good. The demotion has to wait until the monitor for the promoted role has been
 // canceled. Both the cancellation and the demotion must therefore run while the connection
 // still works.
-func TestInstanceIsDemotedBeforeFinalDisconnection(t *testing.T) {
+func TestInstanceIsDemotedBeforeItsRemoteConnectionStops(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `xml nodes <node id="far" uname="far" type="remote"/>
 xml status <node_state id="far" uname="far" remote_node="true" in_ccm="true" absent="false"/>
 primitive far ocf:pacemaker:remote

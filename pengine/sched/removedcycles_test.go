@@ -15,7 +15,7 @@ import (
 // and adds new order and location constraints for the remaining ones. The recorded orderings
 // must not add a cycle to the graph, or make an action wait for an action that is missing from
 // the graph.
-func TestRecordedOrderingsNeverStallATransition(t *testing.T) {
+func TestOrderingsOfDeletedResourcesNeverStallATransition(t *testing.T) {
 	stalled := func(w waitingGraph) (count int) {
 		for name := range w {
 			if w.waits(name, name, map[string]bool{}) || w.waits(name, "", map[string]bool{}) {

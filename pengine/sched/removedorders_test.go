@@ -109,7 +109,7 @@ func TestRemovedResourcesStopInTheirFormerOrder(t *testing.T) {
 // This test checks that a stop records the orderings that involve removed resources, just as
 // the start did. The history entry of the pending stop replaces the entry of the start, and a
 // later plan must still be able to find those orderings.
-func TestStopOperationRecordsOrderingsOfRemovedResources(t *testing.T) {
+func TestHistoryKeepsOrderingsOfRemovedResourcesWhileTheyStop(t *testing.T) {
 	const history = "ran n1 a start\nran n1 b monitor rc=7\nran n2 b start\nran n2 a monitor rc=7\n"
 	for _, kept := range []string{"", "primitive a\n", "primitive b meta.target-role=Stopped\n"} {
 		g := planWithPrerequisites(t, kept+history, map[string]string{"b": "stop/a/stop"}, nil)

@@ -7,7 +7,7 @@ import "testing"
 
 // This test checks that the connection to a bundle replica is probed at once if a node lists that connection as
 // possibly active. The probe of the connection must not wait for the probe of the container.
-func TestConnectionToReplicaIsProbedImmediatelyIfPossiblyActive(t *testing.T) {
+func TestProbeOfABundleConnectionNeedNotWaitForItsContainer(t *testing.T) {
 	w := scheduleWithActiveList(t, "", "web-podman-0/ocf/heartbeat/podman web-0/ocf/pacemaker/remote/web-podman-0", webBundle)
 	if inputs, isProbed := w["web-0_monitor_0@n1"]; !isProbed || len(inputs) > 0 {
 		t.Errorf("the connection is not probed at once in %v", w)

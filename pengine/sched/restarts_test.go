@@ -91,7 +91,7 @@ func TestUnmanagedInstanceIsMonitoredInCurrentRole(t *testing.T) {
 	}
 }
 
-func TestAsymmetricalOrderingAppliesToRestartInsideBundle(t *testing.T) {
+func TestBundledResourceCannotRestartWithoutItsAsymmetricalPrerequisite(t *testing.T) {
 	root := settledStack(t, "bundle b"+twoReplicas+"\n  "+monitoredDB+"\nprimitive disk\norder o disk b symmetrical=false")
 	banFrom(root, "disk", "n1", "n2")
 	_, root = runTransition(t, root)
@@ -101,7 +101,7 @@ func TestAsymmetricalOrderingAppliesToRestartInsideBundle(t *testing.T) {
 	}
 }
 
-func TestDependentDoesNotMigrateDuringRestartInsideBundle(t *testing.T) {
+func TestDependentDoesNotMigrateWhileABundledResourceRestarts(t *testing.T) {
 	for _, interrupted := range []bool{false, true} {
 		root := settledStack(t, "bundle b"+twoReplicas+"\n  primitive db params.x=1\n"+
 			"primitive vm meta.allow-migrate=true\nlocation l vm n1 10\norder o b vm")

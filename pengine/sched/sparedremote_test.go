@@ -82,7 +82,7 @@ location l4 far n1 100
 	}
 }
 
-func TestAttributeBasedBanDoesNotSkipRemoteProbe(t *testing.T) {
+func TestStartWaitsForARemoteNodeIfTheBanDependsOnItsAttributes(t *testing.T) {
 	config := func(expression string) string {
 		return entryOfFar + `primitive far ocf:pacemaker:remote
 primitive p
@@ -109,7 +109,7 @@ func TestUnprobedResourceWaitsForGuestWithoutHistory(t *testing.T) {
 	scheduleOnTwoNodes(t, "", config+"ran n1 vm start").checkAbsent(t, "p_start")
 }
 
-func TestPromotionWaitsForRemoteNodeUnlessConnectionNeedsPromotion(t *testing.T) {
+func TestPromotionWaitsForARemoteConnectionUnlessThatWouldDeadlock(t *testing.T) {
 	const config = entryOfFar + `primitive far ocf:pacemaker:remote
 clone c meta.promotable=true
   primitive db
@@ -180,7 +180,7 @@ location l p far `+score+" resource-discovery=never")
 	}
 }
 
-func TestConstraintsDistinguishNewRemoteNodesByName(t *testing.T) {
+func TestConstraintsDoNotConfuseTwoNewRemoteNodes(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive other ocf:pacemaker:remote
 primitive base

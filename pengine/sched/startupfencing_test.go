@@ -36,7 +36,7 @@ const (
 	fencingOfFar = "stonith-far-reboot@far"
 )
 
-func TestRemoteFencingWaitsForAConnectionHost(t *testing.T) {
+func TestRemoteNodeIsNotFencedWhileNoNodeCanHostItsConnection(t *testing.T) {
 	for name, c := range map[string]struct{ nodeState, history string }{
 		"standby":                      {"attr.standby=on", ""},
 		"shutdown":                     {shuttingDown, ""},

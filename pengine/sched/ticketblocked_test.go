@@ -14,7 +14,7 @@ import (
 // dependent on a reachable node. After a ticket loss, the resource does not wait for
 // dependents on unreachable nodes. That exception must not extend to a clone instance whose
 // stop has failed on a reachable node.
-func TestTicketLossStillWaitsForReachableBlockedDependent(t *testing.T) {
+func TestStopAfterTicketLossWaitsForABlockedDependentOnALiveNode(t *testing.T) {
 	for _, name := range []string{"control", "lost node", "pending node"} {
 		t.Run(name, func(t *testing.T) {
 			root := settledStack(t, `option no-quorum-policy=freeze

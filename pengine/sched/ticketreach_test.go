@@ -29,7 +29,7 @@ func cutOffNode(root *etree.Element, node, how string) {
 // This test checks that a resource stops when its ticket is revoked, even though its dependent
 // is unreachable. The dependent runs either on an unreachable cluster node, or on a remote
 // node, guest node or bundle replica that can be reached only through that cluster node.
-func TestTicketRevocationIgnoresDependentBehindLostHost(t *testing.T) {
+func TestTicketRevocationStopsAResourceEvenIfItsDependentIsUnreachable(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control": "primitive b\nlocation lb b n3 INFINITY\n",
 		"remote":  "primitive far ocf:pacemaker:remote op.monitor=10s\nlocation lf far n3 100\nprimitive b\nlocation lb b far INFINITY\n",
@@ -57,7 +57,7 @@ func TestTicketRevocationIgnoresDependentBehindLostHost(t *testing.T) {
 // resource. Resource "c" loses its ticket, and stops without waiting for resource "b", which
 // is active on an unreachable node. Skipping that wait must not allow "b" to be started or
 // promoted on another node.
-func TestTicketRevocationDoesNotDuplicateUnreachableResource(t *testing.T) {
+func TestTicketRevocationNeverStartsASecondCopyOfAnotherResource(t *testing.T) {
 	const promotable = "clone b meta.promotable=true OPT\n  primitive drbd op.monitor=10s op.monitor=11s,role=Promoted\n"
 	for name, b := range map[string]string{
 		"primitive":  "primitive b\nlocation lb b n3 100\n",
@@ -100,7 +100,7 @@ func TestTicketRevocationDoesNotDuplicateUnreachableResource(t *testing.T) {
 
 // This test stops an unpromoted clone at a site that has never held the ticket for the promoted role. The ticket is
 // not the cause of the stop, so the stop must wait for the dependent on the unreachable node.
-func TestOrdinaryStopWaitsForUnreachableDependent(t *testing.T) {
+func TestStopUnrelatedToATicketWaitsForAnUnreachableDependent(t *testing.T) {
 	for name, ticket := range map[string]string{
 		"control":       "granted T true\n",
 		"never granted": "",

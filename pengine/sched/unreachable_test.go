@@ -151,7 +151,7 @@ const oneReplica = "bundle b podman.image=i podman.promoted-max=1 network.contro
 // This test checks that the cluster does not promote a second instance of a clone while the first cannot be
 // demoted. The promoted instance runs on a guest node that has been removed from the configuration. The guest's
 // host is in maintenance, so the guest keeps running and the instance stays promoted.
-func TestRemovedGuestInMaintenanceBlocksPromotion(t *testing.T) {
+func TestPromotedInstanceOnARemovedGuestPreventsASecondPromotion(t *testing.T) {
 	const maintenance = "attr.maintenance=true"
 	scheduleOnTwoNodes(t, maintenance, promotableClone+"ran n2 p start\n"+runningGuest+"ran g p promote").checkAbsent(t, "p_promote")
 	scheduleOnTwoNodes(t, maintenance, oneReplica+runningReplicas+"ran b-1 p promote").checkAbsent(t, "p_promote")

@@ -42,7 +42,7 @@ func TestUnprobedResourceWaitsForUnreachableNode(t *testing.T) {
 	}
 }
 
-func TestUnprobedResourceWaitsWhenContainerCannotRestart(t *testing.T) {
+func TestUnprobedResourceStartsOnlyAfterAFailedGuestHasStopped(t *testing.T) {
 	const text = "primitive vpn meta.target-role=Stopped\nprimitive vm meta.remote-node=g\norder ov vpn vm\n" + failedGuest
 	scheduleOnTwoNodes(t, "", text+preferringN2).checkOrder(t, "vm_stop_0@n1", "p_start_0@n2")
 }
@@ -67,7 +67,7 @@ func TestUnaffectedResourcesStartWhileConnectionIsBlocked(t *testing.T) {
 	}
 }
 
-func TestBundleWithoutPrimitiveWaitsForUnreachableGuest(t *testing.T) {
+func TestPlainContainerStartsOnlyAfterAnUnreachableGuestHasStopped(t *testing.T) {
 	const text = "bundle b podman.image=i\nlocation l b n2 100\n" + failedGuest + "primitive vm meta.remote-node=g "
 	scheduleOnTwoNodes(t, "", text+"meta.target-role=Stopped").checkOrder(t, "vm_stop_0@n1", "b-podman-0_start_0@n2")
 	scheduleOnTwoNodes(t, "", text+"meta.is-managed=false\nran n1 g stop").checkAbsent(t, "b-podman-0_start")

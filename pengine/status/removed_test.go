@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestIsReplicaPart(t *testing.T) {
+func TestImplicitBundleResourcesAreRecognizedByNameAndAgent(t *testing.T) {
 	for resource, want := range map[string]bool{
 		"box-1 remote":               true,
 		"box-podman-12 podman":       true,

@@ -86,7 +86,7 @@ const (
 	wrongOrder = `<constraints><rsc_order id="x" first="d" first-action="break" then="d"/></constraints>`
 )
 
-func TestToolsPrintIntentionallyRewordedMessages(t *testing.T) {
+func TestMessagesThatDifferFromPacemakerHaveTheIntendedWording(t *testing.T) {
 	tools := slices.Concat(quick.Tools(), simulate.Tools())
 	tests := 0
 	for _, w := range messageDifferences {

@@ -18,7 +18,7 @@ var reservations string
 const keyRequiringAgent = `[ "$1" != start ] || grep -qr "$(uname -n)" /run/lab/disks/one || exit 1
 exec quorate ocf Dummy "$1"`
 
-func TestDebianFabricAgentsRevokeDiskAccess(t *testing.T) {
+func TestDebianSCSIFenceAgentsRevokeDiskAccess(t *testing.T) {
 	needServers(t)
 	for agent, params := range map[string]string{
 		"fence_scsi":  `pcmk_host_list="node1 node2 node3" sg_persist_path=/usr/local/bin/persist sg_turs_path=/bin/true`,

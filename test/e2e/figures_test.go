@@ -23,7 +23,7 @@ const quickAddress = `<primitive id="address" class="ocf" provider="lab" type="s
 // default timeouts. On an idle test machine, the outage lasts at most 1.6 s if fencing is disabled. It lasts at
 // most 1.2 s with a fence device that responds immediately. Outages are longer on a busy machine, so the test
 // reports the times but does not enforce a limit.
-func TestFiguresOfFailover(t *testing.T) {
+func TestFailoverTimeIsMeasured(t *testing.T) {
 	if os.Getenv("E2E_FIGURES") == "" {
 		t.Skip("set E2E_FIGURES=1 to run this measurement")
 	}

@@ -32,7 +32,7 @@ esac
 
 // This test checks that a poweroff causes no fencing if the stop command of a systemd resource stops a helper that is
 // ordered before the network mounts. That systemctl process is not in the executor's control group.
-func TestPoweroffLetsStopCommandStopServiceOrderedBeforeMount(t *testing.T) {
+func TestExecStopCanStopAHelperServiceAtPoweroff(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, options string }{{"control", "rw"}, {"network mount", "_netdev"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestPoweroffLetsStopCommandStopServiceOrderedBeforeMount(t *testing.T) {
 
 // This test checks that a resource keeps running at poweroff while the agent of a later resource stops a unit of the
 // same name on another host. The stand-in for ssh only waits, and connects to nothing.
-func TestPoweroffKeepsUnitWhileAgentStopsNamesakeThroughStandInSSH(t *testing.T) {
+func TestStoppingAUnitOverSSHAtPoweroffDoesNotStopTheLocalUnit(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, unit string }{{"control", "other"}, {"same name", "db"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -76,7 +76,7 @@ func TestPoweroffKeepsUnitWhileAgentStopsNamesakeThroughStandInSSH(t *testing.T)
 
 // This test checks that a network mount outlasts its user at poweroff if the administrator has switched to
 // multi-user.target earlier, as "init 3" does. That switch must not stop the hold units.
-func TestPoweroffAfterIsolateKeepsNetworkFilesystem(t *testing.T) {
+func TestSystemctlIsolateDoesNotBreakTheUnmountOrderAtPoweroff(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, verb string }{{"control", "start"}, {"isolate", "isolate"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestPoweroffAfterIsolateKeepsNetworkFilesystem(t *testing.T) {
 }
 
 // This test checks that monitors restore the hold units that an administrator has stopped.
-func TestMonitorsRestoreStoppedHoldUnits(t *testing.T) {
+func TestMonitorsRestartTheUnitsThatEnforceShutdownOrder(t *testing.T) {
 	t.Parallel()
 	c := clusterWithUnits(t, map[string]string{"app.service": mountUser})
 	n := c.Node(1)
@@ -119,7 +119,7 @@ var mountUserAgent = agentWithActions("touch /run/app",
 	"test -e /run/app")
 
 // This test checks that a remote node keeps its stop order after a stop of pacemaker.service, which is inactive there.
-func TestPoweroffOfRemoteNodeKeepsOrderAfterStopOfInactiveStack(t *testing.T) {
+func TestStoppingPacemakerServiceDoesNotBreakShutdownOrderOnARemoteNode(t *testing.T) {
 	t.Parallel()
 	c, far := clusterWithRemoteMachine(t, map[string]string{"app.service": mountUser})
 	c.crmConfigure(c.Node(1), "primitive fs ocf:quorate:Filesystem params device=data directory=/srv/data fstype=tmpfs options=_netdev "+

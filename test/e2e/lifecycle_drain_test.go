@@ -52,7 +52,7 @@ func TestGroupStopsInOrderAtPoweroffDespiteRestartRequest(t *testing.T) {
 // This test checks that a slow "systemctl daemon-reload" does not get a node fenced while the node is stopping its
 // resources. The test requests a restart of the cluster stack twice. Five daemons then keep asking systemd to extend
 // their stop timeouts, but systemd reads none of those requests until the reload ends.
-func TestSlowReloadDuringDrainCausesNoFencing(t *testing.T) {
+func TestSlowSystemdReloadWhileResourcesStopCausesNoFencing(t *testing.T) {
 	t.Parallel()
 	const agent = `#!/bin/sh
 case $1 in

@@ -85,7 +85,7 @@ func TestServiceIsRecoveredIfDCHangsDuringItsShutdown(t *testing.T) {
 
 // This test checks that a badly timed restart of the cluster stack does not get a node fenced. An administrator
 // requests the restart while the node is already stopping its resources because of an earlier shutdown or restart.
-func TestRestartDuringDrainCausesNoFencing(t *testing.T) {
+func TestStackRestartWhileResourcesStopCausesNoFencing(t *testing.T) {
 	for _, tc := range []struct{ name, first, second string }{
 		{"control", "", "restart corosync pacemaker"},
 		{"target after stop", "stop pacemaker", "restart quorate.target"},
@@ -173,7 +173,7 @@ func TestCorosyncRestartIsCleanAfterConfigurationFix(t *testing.T) {
 }
 
 // This test checks that powering off a machine causes no fencing if its stack is already stopping or restarting.
-func TestPoweroffDuringDrainCausesNoFencing(t *testing.T) {
+func TestPoweroffWhileResourcesStopCausesNoFencing(t *testing.T) {
 	for _, first := range []string{"stop pacemaker", "restart corosync"} {
 		t.Run(first, func(t *testing.T) {
 			c := clusterWithSlowService(t)

@@ -73,7 +73,7 @@ func TestReinstallationDoesNotFailResources(t *testing.T) {
 
 // This test checks that the uninstaller refuses to run on an active remote node, just as it
 // refuses to run on an active cluster node.
-func TestUninstallerRefusesRunningRemoteNode(t *testing.T) {
+func TestUninstallerRefusesToRunOnAnActiveRemoteNode(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"control", "remote node"} {
 		t.Run(name, func(t *testing.T) {

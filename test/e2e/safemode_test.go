@@ -70,7 +70,7 @@ func stall(n *lab.Node) { n.Signal("messagingd", syscall.SIGSTOP) }
 
 // This test checks that a two-node cluster with watchdogs fails over when its quorum disk is a shared file. Each
 // node accesses the file through its own bindfs mount, which the test can suspend to simulate a hung NFS mount.
-func TestSafeModeFailsOverWithQuorumFile(t *testing.T) {
+func TestSafeModeFailsOverWithASharedFileAsQuorumDisk(t *testing.T) {
 	needSBDPackages(t)
 	p := newSafePair(t, "truncate -s 2M /run/lab/witness && mkdir -p /srv/server && "+
 		"{ [ -e /dev/fuse ] || mknod /dev/fuse c 10 229; } && bindfs /run/lab /srv/server",
@@ -102,7 +102,7 @@ func TestSafeModeFailsOverWithQuorumFile(t *testing.T) {
 	lab.For(t, 15*time.Second, "neither partition starts the service", p.notHeld(addressThing))
 }
 
-func TestSafeModeFailoverWithTieBreakerAndPing(t *testing.T) {
+func TestSafeModeMovesServiceOffNodeThatCannotPingTheRouter(t *testing.T) {
 	p := newSafePair(t, "true", "auto_tie_breaker: 1", "auto_tie_breaker_node: 1")
 	one, two, router := p.Node(1), p.Node(2), p.Node(3)
 	page, err := os.ReadFile("../../docs/operations/two-nodes.md")

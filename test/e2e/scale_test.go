@@ -18,7 +18,7 @@ import (
 
 // This test starts 300 resources on sixteen nodes that share one machine. That takes 4,800 probes,
 // and every node has to apply each probe result to its CIB.
-func TestFiguresOfSixteenNodes(t *testing.T) {
+func TestSixteenNodesStart300Resources(t *testing.T) {
 	if os.Getenv("E2E_FIGURES") == "" {
 		t.Skip("set E2E_FIGURES=1 to run this measurement")
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestFiguresOfMemoryUsage(t *testing.T) {
+func TestMemoryUsageOfDaemonsIsMeasured(t *testing.T) {
 	if os.Getenv("E2E_FIGURES") == "" {
 		t.Skip("set E2E_FIGURES=1 to run this measurement")
 	}

@@ -14,7 +14,7 @@ import (
 // This test checks how the peers of a node react when messagingd dies on that node. If systemd is going to restart
 // the daemon, the peers must wait for up to the token timeout, because a restart can take seconds on a busy
 // machine. If systemd is not going to restart the daemon, the peers must remove the node without waiting.
-func TestPeersWaitOnlyIfMessagingDaemonWillRestart(t *testing.T) {
+func TestPeersWaitForDeadMessagingDaemonOnlyIfSystemdWillRestartIt(t *testing.T) {
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {\n", "totem {\n\ttoken: 15000\n", 1))

@@ -12,7 +12,7 @@ import (
 // it is configured as a resource, so a probe finds it. The service later starts the worker,
 // which holds the floating IP address and has BindsTo= on the service. The service then
 // crashes before its next monitor. In the control case, the cluster starts the service.
-func TestWorkerStopFailureIsDetectedForManuallyStartedService(t *testing.T) {
+func TestFailedStopOfWorkerIsNoticedIfServiceWasStartedByHand(t *testing.T) {
 	for _, title := range []string{"control", "adopted"} {
 		t.Run(title, func(t *testing.T) {
 			c := clusterWithUnits(t, map[string]string{

@@ -9,7 +9,7 @@ import "testing"
 // resource's own start has failed. The worker starts before the resource's unit, and holds the
 // floating IP address. The worker has BindsTo= on the resource's unit, so systemd stops the
 // worker as soon as that unit fails to start. This happens before lrmd checks the unit again.
-func TestBoundWorkerStopFailureIsDetected(t *testing.T) {
+func TestFailedStopOfWorkerWithBindsToIsNoticed(t *testing.T) {
 	for _, tc := range []struct{ name, tie, stop string }{
 		{"control with a working command", "BindsTo", deleteAddressCommand},
 		{"control with a part", "PartOf", "/bin/false"},

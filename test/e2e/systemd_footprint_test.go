@@ -53,7 +53,7 @@ func TestProbeFindsServiceAfterAliasMovesToNewUnit(t *testing.T) {
 // This test checks that a systemd target does not move to another node while one of its file systems is still
 // mounted. The mount unit starts and stops together with the target, but the file system is busy when the cluster
 // stops the target. Each test case ties the mount unit to the target with a different setting.
-func TestBusyMountPinsSystemdTargetWithAnyDependency(t *testing.T) {
+func TestBusyMountBlocksMoveOfSystemdTargetForEveryDependencyType(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{
 		{"control", "PartOf=app.target"},
 		{"BindsTo", "BindsTo=app.target"},

@@ -51,7 +51,7 @@ func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]
 // This test checks that the stop of a service fails if a mount that is tied to the service
 // with PartOf= is busy. This must hold even if the mount used to be a separate systemd
 // resource.
-func TestBusyFormerMountResourceMakesStopFail(t *testing.T) {
+func TestStopFailsIfMountThatWasOnceAResourceIsBusy(t *testing.T) {
 	for _, title := range []string{"control", "former resource"} {
 		t.Run(title, func(t *testing.T) {
 			c := handOverToApp(t, "srv-data.mount", title != "control", map[string]string{
@@ -89,7 +89,7 @@ func TestFailedStopOfDeletedSystemdResourceIsNoticed(t *testing.T) {
 // "old", and ties its unit to the resource r0 with PartOf=. The cases vary the circumstances
 // of the deletion. For example, the unit is first stopped by hand, or the resource's ID is
 // reused.
-func TestStopFailureOfFormerResourceIsDetected(t *testing.T) {
+func TestFailedStopOfUnitThatWasOnceAResourceIsNoticed(t *testing.T) {
 	const (
 		remove  = "crm -F configure delete old; crm_resource --refresh"
 		byHand  = "systemctl stop worker; crm_resource --refresh; crm_resource --wait; " + remove

@@ -148,7 +148,7 @@ var lateUnitRuns = []string{"early", "late", "late", "late", "late"}
 
 // This test checks that a mount resource stops without fencing at poweroff, even if a second resource has a unit
 // with After=multi-user.target. That setting orders the unit after the cluster's own units.
-func TestUnitAfterMultiUserTargetDoesNotBlockUnmount(t *testing.T) {
+func TestMountStopsAtPoweroffDespiteUnitOrderedAfterMultiUserTarget(t *testing.T) {
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
 			files := maps.Clone(orderedStopUnits)
@@ -163,7 +163,7 @@ func TestUnitAfterMultiUserTargetDoesNotBlockUnmount(t *testing.T) {
 
 // This test checks that resources stop in the configured order at poweroff, even if an unrelated resource has a
 // unit with After=multi-user.target. That setting orders the unit after the cluster's own units.
-func TestUnitAfterMultiUserTargetPreservesStopOrder(t *testing.T) {
+func TestResourcesStopInOrderDespiteUnitOrderedAfterMultiUserTarget(t *testing.T) {
 	for _, unit := range lateUnitRuns {
 		t.Run(unit, func(t *testing.T) {
 			c := clusterWithUnits(t, orderedStopUnits)

@@ -49,7 +49,7 @@ func TestSharedPIDFileDoesNotGetAnotherDaemonKilled(t *testing.T) {
 // This test checks that a PID file on a hung file system does not block the actions of other
 // resources. The file belongs to a unit that is tied to a systemd target but has never
 // started. A named pipe simulates the hang. The control case has no pipe.
-func TestHungPIDFileDoesNotBlockOtherResources(t *testing.T) {
+func TestPIDFileOnHungFileSystemDoesNotBlockOtherResources(t *testing.T) {
 	for _, tc := range []struct{ name, fault string }{{"control", "true"}, {"blocked", "mkfifo /run/spare.pid"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := clusterWithUnits(t, unitsWithIdlePart("/run/spare.pid"))

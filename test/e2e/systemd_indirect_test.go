@@ -48,7 +48,7 @@ func TestStopWaitsForSlowDaemonOfUmbrellaUnit(t *testing.T) {
 
 // This test checks that a monitor reports a failure when the only daemon of a systemd target is killed. In each
 // test case, the daemon is tied to the target only indirectly.
-func TestMonitorDetectsCrashOfIndirectlyBoundDaemon(t *testing.T) {
+func TestMonitorDetectsCrashOfDaemonTiedIndirectlyToSystemdTarget(t *testing.T) {
 	const daemon = "[Service]\nExecStart=/bin/sh -c 'echo $$$$ >/run/db.pid; exec sleep infinity'\n"
 	nested := func(tie string) map[string]string {
 		return map[string]string{

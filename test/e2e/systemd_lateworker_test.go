@@ -9,7 +9,7 @@ import "testing"
 // seconds later than its resource. The resource is a service, which activates a timer, which in turn starts the worker.
 // The worker holds the floating IP address. The service crashes before its next monitor, and systemd stops the worker
 // because of BindsTo=.
-func TestStopFailureOfLateWorkerIsDetected(t *testing.T) {
+func TestFailedStopOfWorkerStartedByATimerIsNoticed(t *testing.T) {
 	for _, tc := range []struct{ name, wants, stop string }{
 		{"control with a working command", "worker.timer", deleteAddressCommand},
 		{"control with an immediate start", "worker.service", "/bin/false"},

@@ -57,7 +57,7 @@ func TestMaskedUnitWaitsForItsWorkerToStop(t *testing.T) {
 // on another node. The resource has moved from node1 to node2. On node1, the daemon's exit
 // status has left the unit in the state "failed", and an idle timer that is tied to the unit
 // with PartOf= is active. A refresh must not restart the resource on node2.
-func TestProbeIgnoresIdleTimerOnFormerNode(t *testing.T) {
+func TestIdleSystemdTimerOnAnotherNodeDoesNotRestartResource(t *testing.T) {
 	const move = "crm -w resource move r0 node2; "
 	for _, tc := range []struct{ name, command string }{
 		{"control", move + "systemctl reset-failed app"},

@@ -116,7 +116,7 @@ func TestRemovedWorkerUnitFileCausesNoFencing(t *testing.T) {
 // This test checks that a mount is not unmounted until the worker unit that uses it has
 // stopped, even after the mount's unit file has been removed. Both the mount and the worker
 // are tied to the resource's unit with PartOf=.
-func TestWorkerStopsBeforeMountWithoutUnitFile(t *testing.T) {
+func TestWorkerStopsBeforeUnmountEvenIfMountUnitFileIsRemoved(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
 		{"removed", "rm /etc/systemd/system/srv-data.mount; "},

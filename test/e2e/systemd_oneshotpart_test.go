@@ -104,7 +104,7 @@ func TestStopFailureOfUnmonitoredWorkerIsDetected(t *testing.T) {
 // re-executes itself. The worker is tied to the resource's unit with PartOf=. systemd had to
 // kill a leftover process during that stop, and therefore marks the worker as failed. Several
 // monitors run before the re-execution. The resource must then move without fencing.
-func TestSuccessfulWorkerStopSurvivesSystemdReexec(t *testing.T) {
+func TestSystemdReexecDoesNotMakeAStoppedWorkerCountAsFailed(t *testing.T) {
 	const leftover = "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep 1000 &'\nTimeoutStopSec=2\n"
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},

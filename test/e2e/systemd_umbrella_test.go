@@ -39,7 +39,7 @@ func TestUmbrellaUnitFailsIfDaemonCannotStart(t *testing.T) {
 // (see umbrellaService) is killed, even though a prerequisite (logger.service) is still
 // running. The prerequisite does not do the umbrella unit's work, so it must not make the
 // resource appear healthy.
-func TestActivePrerequisiteDoesNotHideDeadDaemon(t *testing.T) {
+func TestDeadDaemonIsNoticedEvenIfItsPrerequisiteStillRuns(t *testing.T) {
 	for name, relation := range map[string]string{
 		"control":      "After=logger.service",
 		"prerequisite": "After=logger.service\nWants=logger.service",

@@ -74,7 +74,7 @@ func TestProbeDetectsRunningWorkerOfCrashedUnit(t *testing.T) {
 
 // This test checks that a monitor reports a failure when the only daemon of a resource is killed. The daemon
 // either belongs to a unit that is tied to a systemd target, or runs under a supervisor process.
-func TestMonitorDetectsDeathOfOnlyDaemon(t *testing.T) {
+func TestMonitorFailsWhenTheOnlyDaemonOfAResourceDies(t *testing.T) {
 	const daemon = "[Service]\nExecStart=/bin/sh -c 'echo $$$$ >/run/db.pid; exec sleep infinity'\n"
 	target := func(tie string) map[string]string {
 		return map[string]string{"app.target": "[Unit]\nWants=db.service\n", "db.service": "[Unit]\n" + tie + "\n" + daemon}

@@ -76,7 +76,7 @@ esac
 // This test checks that a resource whose unit has After=multi-user.target stops without fencing at poweroff. When the
 // cluster's own units are enabled, systemd orders them before multi-user.target. They are therefore also ordered before
 // the resource's unit.
-func TestUnitAfterMultiUserTargetStopsAtPoweroff(t *testing.T) {
+func TestPoweroffCleanlyStopsUnitOrderedAfterMultiUserTarget(t *testing.T) {
 	const enable = "systemctl enable quorate.target pacemaker"
 	for _, tc := range []struct{ name, agent, before, after string }{
 		{"script enabled first", "lsb:late", enable, "true"},

@@ -63,9 +63,9 @@ const (
 	journalPath = "run/quorate/lrmd/journal"
 )
 
-// TestWriteState creates a release's directory in testdata. It builds the commit in $QUORATE_WRITE_STATE, runs one
+// TestGenerateTestdataForARelease creates a release's directory in testdata. It builds the commit in $QUORATE_WRITE_STATE, runs one
 // node of that build and saves the node's state.
-func TestWriteState(t *testing.T) {
+func TestGenerateTestdataForARelease(t *testing.T) {
 	commit := os.Getenv("QUORATE_WRITE_STATE")
 	if commit == "" {
 		t.Skip("set QUORATE_WRITE_STATE to a commit to save the state of that release")

@@ -106,7 +106,7 @@ func ringSizes(rings string) []int {
 // This test checks that an excluded node does not later replace a member of the ring. If the link between two
 // nodes fails, one of the two is excluded from the ring. The cluster then starts to fence the excluded node. The
 // excluded node must therefore not rejoin and push out the node at the other end of the failed link.
-func TestExcludedNodeDoesNotReplaceMember(t *testing.T) {
+func TestExcludedNodeDoesNotPushAnotherNodeOutOfTheRing(t *testing.T) {
 	for seed := range uint64(40) {
 		c, _ := formEncryptedRing(t, seed, 3)
 		c.net.Cut(1, 0, true)

@@ -133,7 +133,7 @@ func TestPeersSurviveOneWayOutageWithCustomTimeout(t *testing.T) {
 // member, it must stay in the ring. Excluding the node would leave two single-node rings, although the two-node
 // ring might still work. However, if the delayed node leaves and then starts again, the healthy node must not let
 // it join.
-func TestPacketDelayInTwoNodeCluster(t *testing.T) {
+func TestTwoNodeRingKeepsAHighLatencyNodeButDoesNotReadmitIt(t *testing.T) {
 	for seed := range uint64(5) {
 		c, nodes := formDefaultRing(t, seed, 2, 1, true)
 		delayFor(c, time.Hour, c.cfg.Token*120/100, func(from, _ int) bool { return from == nodes[0].index })

@@ -53,7 +53,7 @@ func setLossCheck(c *cluster, isOn bool) {
 
 // This test checks that two healthy nodes stay in one ring when the third node loses most of its incoming packets.
 // This must hold even if the daemon on one of the healthy nodes has recently restarted.
-func TestRecentlyRestartedPeerToleratesLossyNode(t *testing.T) {
+func TestLossyNodeDoesNotSplitPeersAfterOneOfThemRestarts(t *testing.T) {
 	checkSeeds(t, "restart", 10, func(c *cluster, nodes []*node, restarts bool) bool {
 		c.w.Run(c.w.Now()+3*time.Minute, nil)
 		if restarts {

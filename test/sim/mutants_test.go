@@ -140,7 +140,7 @@ var mutants = []mutant{
 
 	{"a ring is agreed to before its number is durable", "core.go", "	if seq <= c.durable {", "	if true {", "ring number durable", ""},
 	{"a slot outside of the window is used", "msgset.go", "if seq <= s.released || seq > s.released+uint64(len(s.slots)) {",
-		"if seq <= s.released {", "", "^TestMessageSetDistinguishesSequenceNumbersThatShareSlot$"},
+		"if seq <= s.released {", "", "^TestMessageSetHandlesCollidingSequenceNumbers$"},
 	{"a node ignores the window", "flow.go", "max(min(most, cfg.Window-int(t.Fcc)), 0)", "most", "window", ""},
 	{"the retransmit flag stays", "recovery.go", "t.Retransmit, c.setRetrans = false, false", "c.setRetrans = false", "one ring after the faults", ""},
 	{"a suspicion is never cleared", "gather.go", "c.suspects = c.suspects.minus(nodeSet{n})", "_ = n", "", ""},

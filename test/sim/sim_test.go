@@ -159,9 +159,9 @@ var seedsThatFailed = []uint64{
 	131824, // a bug that needed many requests and a narrow window
 }
 
-// TestRegressionSeeds reruns the seeds that once exposed a bug. Each of those bugs also has a
+// TestSeedsThatOnceExposedBugsNowPass reruns the seeds that once exposed a bug. Each of those bugs also has a
 // dedicated test, because a seed may stop reproducing its bug when the scenario generator changes.
-func TestRegressionSeeds(t *testing.T) {
+func TestSeedsThatOnceExposedBugsNowPass(t *testing.T) {
 	for _, seed := range seedsThatFailed {
 		if res := newScenario(seed).run(); len(res.faults) > 0 {
 			report(t, seed, res)

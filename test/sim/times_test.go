@@ -193,7 +193,7 @@ func TestRejoiningAndMergingAreFast(t *testing.T) {
 // This test checks that the nodes form one ring immediately when their links come up late, without forming
 // single-node rings first. The nodes start before the links are up, so the first JOIN message of each node is
 // lost.
-func TestSingleRingFormsDespiteLateLinks(t *testing.T) {
+func TestNodesFormOneRingEvenIfLinksComeUpLate(t *testing.T) {
 	c := newCluster(1, 3, totem.DefaultConfig(1, 3))
 	c.net.SetFaults(lan)
 	c.net.Partition([]int{0, 1, 2})

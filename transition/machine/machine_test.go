@@ -16,13 +16,13 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// TestMachine runs the scripts in testdata. The command "graph" builds a graph with one line for
+// TestStateMachineFollowsTestdataScripts runs the scripts in testdata. The command "graph" builds a graph with one line for
 // each action:
 //
 //	ID KIND OPERATION [node=N] [prio=P] [in=ID,ID] [ATTR=VALUE]…
 //
 // The commands "start", "confirm", "abort" and "tick" then drive the machine.
-func TestMachine(t *testing.T) {
+func TestStateMachineFollowsTestdataScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var m *Machine
 		var now time.Duration

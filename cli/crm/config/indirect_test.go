@@ -53,7 +53,7 @@ func TestGroupDeletionConflictsWithConstraintEdit(t *testing.T) {
 	}
 }
 
-func TestRebaseDetectsConcurrentCopyOfEditedConstraint(t *testing.T) {
+func TestRebaseReportsAConflictIfAnEditedConstraintWasCopied(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;group g a b;order o Optional: c g")
 	ours := New(base.root, nil)
 	old, _ := ours.Find("o")
@@ -82,7 +82,7 @@ func TestRebaseDetectsConflictBetweenOptionAliases(t *testing.T) {
 	}
 }
 
-func TestRebaseDetectsOverrideByNewAttributeSet(t *testing.T) {
+func TestRebaseReportsAConflictIfANewSetOverridesTheEdit(t *testing.T) {
 	const resource = "primitive a lsb:a"
 	for _, tc := range []struct{ base, ours, owner, tag, name, conflicts string }{
 		{resource, "rsc_defaults k=ours", "rsc_defaults", "meta_attributes", "k", "[added.k]"},
@@ -126,7 +126,7 @@ func TestLoadWarnsIfAnotherSetOverridesResourceDefault(t *testing.T) {
 	}
 }
 
-func TestSetCommandReportsTheChangedGroupMember(t *testing.T) {
+func TestSetCommandOnAGroupReportsWhichMemberItChanged(t *testing.T) {
 	c := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b meta target-role=Started;group g a b;set g.target-role Stopped")
 	if notes := fmt.Sprint(c.Notes()); !strings.Contains(notes, "only for its member b") {
 		t.Errorf("got the notes %s", notes)

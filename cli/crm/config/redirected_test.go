@@ -23,7 +23,7 @@ func redefined(t *testing.T, c *Config, line string) *Config {
 	return c
 }
 
-func TestEditsToOppositeEndsOfAConstraintConflict(t *testing.T) {
+func TestConcurrentEditsToBothEndsOfAConstraintCauseAConflict(t *testing.T) {
 	base := edited(t, begin(t), fiveResources+"order o Mandatory: x d")
 	merged, conflicts := redefined(t, base, "order o Mandatory: c d").Rebase(redefined(t, base, "order o Mandatory: x a").root)
 	if len(conflicts) == 0 {

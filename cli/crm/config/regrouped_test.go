@@ -9,7 +9,7 @@ import "testing"
 // The first client edits an ordering constraint on a group. The second client deletes the group, and the deletion
 // copies the constraint to each former member. In some cases, the second client then creates a new group. The conflict
 // must be reported regardless of which client commits last.
-func TestConstraintEditConflictsWithConcurrentCopy(t *testing.T) {
+func TestEditingAConstraintConflictsWithDeletingItsGroup(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive d lsb:d;group g a d;order o Optional: c g")
 	for _, edit := range []string{"delete g", "delete g;group h a b", "delete g;group g a b"} {
 		copied, changed := edited(t, base, edit), edited(t, base, "delete o;order o Mandatory: c g")
@@ -24,7 +24,7 @@ func TestConstraintEditConflictsWithConcurrentCopy(t *testing.T) {
 // This test checks that a rebase reports a conflict if one client deletes or renames a constraint while another client
 // copies it. The constraint is an ordering constraint on a group. The second client deletes the group, and the deletion
 // copies the constraint to each former member.
-func TestConstraintRemovalConflictsWithConcurrentCopy(t *testing.T) {
+func TestRemovingAConstraintConflictsWithDeletingItsGroup(t *testing.T) {
 	base := edited(t, begin(t), "primitive a lsb:a;primitive c lsb:c;primitive d lsb:d;group g a d;order o Optional: c g")
 	for _, edit := range []string{"delete o", "delete o;order p Mandatory: c g", "rename o p"} {
 		copied, changed := edited(t, base, "delete g"), edited(t, base, edit)

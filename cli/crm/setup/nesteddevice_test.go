@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestClonedOrTemplatedSCSIDeviceBlocksNodeRemoval(t *testing.T) {
+func TestNodeRemovalFindsSCSIFencingInClonesAndTemplates(t *testing.T) {
 	const (
 		device = `<primitive id="disk" class="stonith" type="fence_scsi"/>`
 		unique = `<meta_attributes id="m"><nvpair id="u" name="globally-unique" value="true"/></meta_attributes>`
@@ -35,7 +35,7 @@ func TestClonedOrTemplatedSCSIDeviceBlocksNodeRemoval(t *testing.T) {
 
 // This test checks that renaming the cluster is refused if the cluster uses fence_scsi and a running resource is
 // unmanaged. The rename must be allowed if all resources are managed, or if the fence agent is fence_mpath.
-func TestSCSIFencingCanBlockClusterRename(t *testing.T) {
+func TestClusterRenameIsRefusedWithSCSIFencingAndUnmanagedResources(t *testing.T) {
 	for setup, isRefused := range map[string]bool{"fence_scsi true": true, "fence_scsi false": false, "fence_mpath true": false} {
 		agent, maintenance, _ := strings.Cut(setup, " ")
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o">

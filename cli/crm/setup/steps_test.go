@@ -15,7 +15,7 @@ import (
 // This test checks that backing up a node's old cluster files also deletes /run/quorate/cib-unsaved. When cibd
 // cannot write to disk, it keeps a copy of the CIB at that path, and the copy remains if the daemons are killed.
 // If the node later joined another cluster, a leftover copy could replace that cluster's CIB.
-func TestBackupStepDeletesUnsavedCIB(t *testing.T) {
+func TestBackingUpOldClusterFilesRemovesTheTemporaryCIBCopy(t *testing.T) {
 	root := t.TempDir()
 	unsaved := filepath.Join(root, "run/quorate/cib-unsaved")
 	if err := os.MkdirAll(unsaved, 0o750); err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestPositionBasedSCSIKeysBlockNodeRemoval(t *testing.T) {
+func TestNodeRemovalIsRefusedIfSCSIKeysDependOnNodeOrder(t *testing.T) {
 	for device, isRefused := range map[string]bool{
 		"fence_scsi devices /a": true, "fence_scsi key_value id": true,
 		"fence_scsi key_value hash": false, "fence_scsi key 1": false, "fence_mpath devices /a": false,

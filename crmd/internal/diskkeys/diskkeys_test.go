@@ -39,7 +39,7 @@ func TestReservationKeyIsDerivedFromAgentArguments(t *testing.T) {
 	}
 }
 
-func TestOnlyRegisteredKeyMayBeRevoked(t *testing.T) {
+func TestOnlyTheRegisteredReservationKeyMayBeRevoked(t *testing.T) {
 	r := Record{"data": "1", "logs": "2"}
 	for _, tc := range []struct {
 		record  Record
@@ -79,7 +79,7 @@ func TestReservationKeyIsUnknownAfterFailedUnfencing(t *testing.T) {
 	}
 }
 
-func TestReorderingNodelistInvalidatesPositionBasedKey(t *testing.T) {
+func TestReservationKeyIsNotTrustedAfterTheNodelistIsReordered(t *testing.T) {
 	r := Record{"data": "position-2"}
 	for _, key := range []Key{"position-1", "position-2", "hash-of-a"} {
 		u := Use{key, []string{"data"}}

@@ -42,7 +42,7 @@ func parse(t *testing.T, text string) *etree.Element {
 	return root
 }
 
-func TestOnlyChangesThatAffectFencingAreAnnounced(t *testing.T) {
+func TestPeersAreToldOnlyAboutCIBChangesThatAffectFencing(t *testing.T) {
 	for _, tc := range []struct {
 		old, new string
 		want     bool
@@ -69,7 +69,7 @@ func TestOnlyChangesThatAffectFencingAreAnnounced(t *testing.T) {
 	}
 }
 
-func TestObsoleteAnnouncementOfFencingChangeIsDiscarded(t *testing.T) {
+func TestNodeStopsWaitingForAFencingChangeThatArrivedOrWasLost(t *testing.T) {
 	peer := messaging.MemberID{Node: 2, Client: 1}
 	local, newer := cib.Version{Epoch: 4, NumUpdates: 9}, cib.Version{Epoch: 5}
 	for title, end := range map[string]func(*Tracker){
@@ -90,7 +90,7 @@ func TestObsoleteAnnouncementOfFencingChangeIsDiscarded(t *testing.T) {
 	}
 }
 
-func TestRollbackOfCIBVersionIsAnnounced(t *testing.T) {
+func TestPeersAreToldWhenTheCIBVersionGoesBackward(t *testing.T) {
 	var tracker Tracker
 	tracker.Observe(parse(t, strings.Replace(config, "fence_apc", "fence_wti", 1)), cib.Version{Epoch: 8})
 	tracker.Observe(parse(t, config), cib.Version{Epoch: 9})

@@ -13,7 +13,7 @@ import (
 // fencing cuts the node off from storage. In the second fencing, the device reports success, but the DC rejects
 // that report. The node must still be marked as cut off. If the mark were lost, the node would be unfenced while
 // it was still running services from before the first fencing.
-func TestNodeStaysCutOffAfterRejectedFencingReport(t *testing.T) {
+func TestNodeStaysFencedFromStorageIfASecondFencingFails(t *testing.T) {
 	var g Registry
 	r := g.Get("1")
 	r.Fence(Report{CutsOff: true}, 1)

@@ -53,7 +53,7 @@ func TestReturningNodeNoLongerCountsAsFenced(t *testing.T) {
 // This test checks what happens if the CIB shows a fenced node as a member after two partitions have merged.
 // Normally the node must still count as fenced. However, if other nodes might have had quorum without the local
 // controller, the controller must believe the CIB instead of its own record of the fencing.
-func TestConflictBetweenMergedCIBAndFencingRecord(t *testing.T) {
+func TestNodeStillCountsAsFencedUnlessAnotherPartitionMayHaveHadQuorum(t *testing.T) {
 	g, r := fencedNode(t)
 	r.Reconcile(Entry{Up: true}, true, time.Minute)
 	if !r.IsFenced() {

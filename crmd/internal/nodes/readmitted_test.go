@@ -13,7 +13,7 @@ import (
 // This test checks that a node stops counting as cut off from storage once it has joined with
 // a new controller. The node must also stop counting as cut off if the local controller might
 // have missed such a join, for example because the local node was paused.
-func TestStorageFencingEndsWhenNewControllerJoins(t *testing.T) {
+func TestRejoinedNodeNoLongerCountsAsFencedFromStorage(t *testing.T) {
 	first, later := messaging.MemberID{Node: 1, Client: 1}, messaging.MemberID{Node: 1, Client: 2}
 	for _, row := range []struct {
 		name   string

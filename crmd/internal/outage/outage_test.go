@@ -30,7 +30,7 @@ func TestRepeatedDaemonCrashesCountAsOneOutage(t *testing.T) {
 	}
 }
 
-func TestDaemonStaysDownUntilAllSymptomsClear(t *testing.T) {
+func TestDaemonCountsAsDownUntilItIsConnectedAndResponsive(t *testing.T) {
 	var d Tracker
 	d.Down(0, Disconnected)
 	d.Down(time.Second, Silent)

@@ -12,7 +12,7 @@ import (
 // disk's vote. Node 1, the leader, is cut off from nodes 2 and 3, which keep writing to the disk but never form a
 // new ring. At first node 1 must not use the vote, because nodes 2 and 3 might form a larger partition. Node 1
 // must stop waiting and use the vote within Config.Failover.
-func TestIsolatedDiskLeaderDoesNotWaitForever(t *testing.T) {
+func TestIsolatedLeaderEventuallyUsesTheQuorumDiskVote(t *testing.T) {
 	runSeeds(t, 3, func(w *simulation) {
 		w.calm = true
 		w.populate(3)

@@ -5,7 +5,7 @@ package show
 
 import "testing"
 
-func TestHeaderWithoutItemsStaysBuffered(t *testing.T) {
+func TestListHeadingIsHeldBackUntilTheListHasAnItem(t *testing.T) {
 	var text Text
 	text.Begin("First")
 	text.Item("one")

@@ -12,7 +12,7 @@ import (
 // The service "svc" runs on node1 and is ordered after either "near" (on node1) or "far" (on node2). The test puts
 // node2 in maintenance, stops the cluster daemons on node2, and then makes svc fail. The cluster must restart svc.
 // In the control case, the daemons on node2 keep running.
-func TestRecoveryNeedsOnlyOneAlternativePrerequisite(t *testing.T) {
+func TestServiceRestartsIfOneOfTwoAlternativePrerequisitesRuns(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, hookedService+"\nlocation home svc inf: node1\n"+
 			"primitive near ocf:test:service params mark=near\nlocation here near inf: node1\n"+

@@ -134,7 +134,7 @@ func TestInstanceStaysPromotedAfterProbeWithNewParameter(t *testing.T) {
 }
 
 // This test checks that a parameter change is applied to a resource whose earlier probe reported it as degraded.
-func TestParameterChangeIsAppliedAfterDegradedProbe(t *testing.T) {
+func TestParameterChangeIsAppliedToDegradedResource(t *testing.T) {
 	const plain = "; REFRESH -N node3; SET mode -v B; want 1 stop"
 	clone := "; REFRESH -N node2; SET address -v B; SWITCH;" + promotionScore("node3", "900") + "pause 1"
 	runSizedScenarios(t, map[string]string{

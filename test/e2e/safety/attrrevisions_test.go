@@ -41,7 +41,7 @@ func TestAttributeUpdateSurvivesLongOutageOfCIBDaemon(t *testing.T) {
 // This test checks that a node's own later update of an attribute wins over repeated updates by its peers. While
 // all nodes are isolated, node1 and node2 put node3 in standby, once or twice. Then node3 turns its standby off.
 // After the partitions merge, node3 must not be in standby, however often the peers made their request.
-func TestLaterLocalUpdateOverridesRepeatedPeerUpdates(t *testing.T) {
+func TestLatestAttributeUpdateWinsWhenPartitionsMerge(t *testing.T) {
 	t.Parallel()
 	for title, requests := range map[string]int{"once": 1, "twice": 2} {
 		t.Run(title, func(t *testing.T) {
@@ -66,7 +66,7 @@ func TestLaterLocalUpdateOverridesRepeatedPeerUpdates(t *testing.T) {
 // This test checks that a CIB replica that has missed a cleanup does not restore the deleted fail counts. A
 // cleanup deletes fail counts by name pattern. The test suspends cibd on node3 during the cleanup, and resumes it
 // afterward.
-func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
+func TestFailCountStaysClearedIfOneNodeMissesTheCleanup(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "messagingd"} {
 		t.Run(fault, func(t *testing.T) {

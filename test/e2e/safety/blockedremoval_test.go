@@ -21,7 +21,7 @@ const tellInstancesApart = `|sh for at in db:0.node2 db:1.node1; do ` +
 // clone-max. A dependent resource fails to stop and has on-fail=block, so the instance has to
 // keep running. No other instance may be promoted during that time. In the control case, the
 // promoted instance is banned instead of removed.
-func TestRemovedInstanceIsNotForgottenWhileDependentIsBlocked(t *testing.T) {
+func TestLoweringCloneMaxCausesNoSecondPromotionWhileStopIsBlocked(t *testing.T) {
 	const (
 		blocked = uniquePair + "primitive app ocf:test:traced op stop interval=0 on-fail=block\n" +
 			"order o Mandatory: dbs:promote app:start\nlocation home app 100: node2" +
@@ -40,7 +40,7 @@ func TestRemovedInstanceIsNotForgottenWhileDependentIsBlocked(t *testing.T) {
 // makes the second member unmanaged, and then lowers clone-max. The first member cannot stop
 // before the second, so it keeps running. It must stop once the second member is managed
 // again.
-func TestRemovedInstanceIsNotForgottenWhileMemberIsUnmanaged(t *testing.T) {
+func TestSurplusInstanceOfClonedGroupStopsOnceItIsManagedAgain(t *testing.T) {
 	const (
 		held = tracedDatabase + "primitive tail ocf:test:traced params many=1\ngroup both db tail\n" +
 			"clone dbs both meta clone-max=2 globally-unique=true\n" +
@@ -58,7 +58,7 @@ func TestRemovedInstanceIsNotForgottenWhileMemberIsUnmanaged(t *testing.T) {
 // instance that is still running. An administrator lowers clone-max while the instance is not
 // managed, and then refreshes the clone. Once the instance is managed again, it must stop. No
 // other instance may be promoted before that stop.
-func TestRemovedUniqueInstanceIsNotForgottenAfterRefresh(t *testing.T) {
+func TestSurplusInstanceOfUniqueCloneStopsEvenAfterARefresh(t *testing.T) {
 	const (
 		ready   = uniquePair + "|file top.db.node2" + tellInstancesApart
 		remove  = "|crm resource meta dbs set clone-max 1|idle"

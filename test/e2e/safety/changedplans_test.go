@@ -65,7 +65,7 @@ func TestChangeOfReplicasPerHostRespectsOrdering(t *testing.T) {
 // five nodes, only node4 and node5 run the new release. The test isolates these two nodes, adds a resource in the
 // majority partition, and makes several writes on node4. It then stops all nodes and starts them with the new
 // release. Every node must still have the resource. In the control case, node5 is stopped before the partition.
-func TestMajorityWriteSurvivesIsolationOfTwoUpgradedNodes(t *testing.T) {
+func TestCIBChangeIsNotLostIfTwoUpgradedNodesAreCutOff(t *testing.T) {
 	old := releasePrograms(t)
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 5, "token: 3000")

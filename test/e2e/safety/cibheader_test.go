@@ -16,7 +16,7 @@ import (
 // from a cib.xml that was edited offline, and no administrator changes the CIB afterward. Node3 starts in
 // isolation with an empty disk, so it has never had quorum. An administrator erases the CIB on node3, and node3
 // then joins. In the control case, the administrator makes one write to the cluster before the erasure.
-func TestErasedCIBOfNewNodeLosesMerge(t *testing.T) {
+func TestNewNodeWithErasedCIBDoesNotWipeTheClusterCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing+"primitive kept ocf:test:service params mark=active")
 		defer c.logStatusAtEnd(1)
@@ -75,7 +75,7 @@ func TestEditingRootElementDoesNotSilentlyDisableRecovery(t *testing.T) {
 // This test checks that the erased CIB of a replaced node does not replace the CIB of the cluster. Node3 starts in
 // isolation, and its cib.xml is an old dump with a lower version than the cluster's CIB. An administrator erases
 // the CIB on node3, and node3 then joins. In the control case, node3 starts without a cib.xml.
-func TestErasedCIBOfOutdatedNodeLosesMerge(t *testing.T) {
+func TestOutdatedNodeWithErasedCIBDoesNotWipeTheClusterCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)
 		dump := c.run(1, "cibadmin -Q")

@@ -45,7 +45,7 @@ func (c *cluster) checkDWaitsForSlowC() {
 // This test checks that merging two concurrent edits keeps resource c ordered before resource d. A "crm configure"
 // session renames d or puts d in a group. Before the session commits, another administrator inserts c before d.
 // The cluster is also allowed to refuse the commit.
-func TestConcurrentCommitKeepsPositionOfReplacedMember(t *testing.T) {
+func TestRenamingOrGroupingAResourceKeepsConcurrentlyAddedOrdering(t *testing.T) {
 	t.Parallel()
 	for title, s := range map[string]struct{ list, edit string }{
 		"control": {"group o", "rename x e"},
@@ -103,7 +103,7 @@ func TestUndoKeepsPositionOfRenamedGroupMember(t *testing.T) {
 // This test checks that resource c is still ordered before resource d after a rollback. Every committed version of
 // the configuration has that order. An unconfirmed commit puts c in a group. Before that commit is rolled back, a
 // second commit deletes resource b, which appears in the same order constraint as c and d.
-func TestRollbackOfNewGroupKeepsOrderConstraint(t *testing.T) {
+func TestRollingBackTheCreationOfAGroupKeepsTheStartOrder(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "order o Mandatory: c ( a b d )")
 		c.commitOnTrial("group g c")

@@ -38,7 +38,7 @@ func clusterAfterTimedMaintenance(t *testing.T, operation string, faulty bool) *
 
 // This test checks that a node stops its service when the node loses its messaging daemon. Maintenance mode would
 // prevent that stop, but a date rule has just turned maintenance mode off.
-func TestMessagingLossStopsServiceAfterScheduledMaintenance(t *testing.T) {
+func TestNodeWithoutMessagingDaemonStopsServiceOnceMaintenanceHasExpired(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterAfterTimedMaintenance(t, "lt", faulty)
 		c.signal(3, "messagingd", syscall.SIGTERM)

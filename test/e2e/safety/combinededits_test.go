@@ -53,7 +53,7 @@ func TestFencingLevelsAreReplacedDespiteConcurrentWrites(t *testing.T) {
 
 // This test checks that an undo keeps resource d after resource c. An administrator swaps the two members of a
 // group, inserts d after c, and then undoes the swap. The cluster is also allowed to refuse the undo.
-func TestUndoingASwapDoesNotMoveNewMember(t *testing.T) {
+func TestUndoingAGroupReorderKeepsANewMemberAfterItsPredecessor(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := editableChain(t, "group o a c")
 		c.loadConfig(1, "group o c a")
@@ -125,7 +125,7 @@ func TestConcurrentReorderingDoesNotOverrideCommittedGroupOrder(t *testing.T) {
 // This test checks that a confirmed commit is not rolled back when an administrator restores a dump of the
 // configuration. The dump is taken while the commit is still unconfirmed, and is restored after the deadline for the
 // confirmation has passed.
-func TestRestoredDumpDoesNotRollBackConfirmedCommit(t *testing.T) {
+func TestRestoringABackupDoesNotRollBackAConfirmedCommit(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice)
 		c.commitOnTrial("property batch-limit=7")

@@ -61,7 +61,7 @@ func TestRollbackRestoresOrderForMembersOfDeletedGroup(t *testing.T) {
 // under the option's other name. A "crm configure" session sets stonith-enabled=true. Before
 // the session commits, another administrator sets fencing-enabled=false. The commit must
 // either be refused or enable fencing.
-func TestCommittedOptionOverridesConcurrentChangeToAlias(t *testing.T) {
+func TestCommittedOptionIsNotOverriddenUnderItsOtherName(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)
 		c.awaitService(3)

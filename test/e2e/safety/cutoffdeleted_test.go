@@ -46,7 +46,7 @@ func TestRemoteNodeWithDeletedConnectionStaysFenced(t *testing.T) {
 // connection again, makes the clone unmanaged, and restarts the cluster in maintenance mode. The instance on node1
 // keeps running, because the clone stays unmanaged. The old instance on node4 must therefore not regain access to
 // the disks.
-func TestStaleInstanceStaysFencedAfterConnectionIsDeleted(t *testing.T) {
+func TestRecreatingARemoteConnectionDoesNotUnfenceOldCloneInstance(t *testing.T) {
 	for title, isDeleted := range map[string]bool{"control": false, "deleted": true} {
 		t.Run(title, func(t *testing.T) {
 			c := remoteFabricCluster(t, false)

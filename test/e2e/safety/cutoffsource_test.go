@@ -79,7 +79,7 @@ func TestStopUnexpectedPolicyStopsTheStaleInstance(t *testing.T) {
 // administrator stops the service, adds a resource that is ordered after it, and makes the
 // service unmanaged. Node3 then rejoins with its old copy, which cannot access the disks. The
 // dependent resource must not start. In the control case, node3 does not rejoin.
-func TestStaleInstanceDoesNotSatisfyOrdering(t *testing.T) {
+func TestServiceOnFencedNodeDoesNotLetItsDependentStart(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := cutOffCluster(t, killStackOfNode3)
 		c.run(1, "crm -w resource stop svc")

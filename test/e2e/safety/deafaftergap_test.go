@@ -15,7 +15,7 @@ import (
 // Afterward, node1 can send packets but cannot receive any. In the control case, node1 can
 // send the whole time. The result depends on whether node1 has the token when the port fails,
 // so each case runs several times.
-func TestSendOnlyNodeDoesNotGetPeersReset(t *testing.T) {
+func TestPeersAreNotResetWhenOneNodeCannotReceivePackets(t *testing.T) {
 	const (
 		chain    = "chain in { type filter hook input priority 0; "
 		inbound  = "table ip test { " + chain + "ip daddr 127.0.0.11 ip saddr != 127.0.0.11 drop; }; }"

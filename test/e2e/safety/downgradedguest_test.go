@@ -14,7 +14,7 @@ import (
 // container of node4. The service runs on node4 again. Finally, the cluster is upgraded in maintenance mode, as
 // the manual describes. The service must keep running, and must not start a second time. In the control case, the
 // container is replaced before the downgrade.
-func TestGuestReplacedAfterRollbackSurvivesUpgrade(t *testing.T) {
+func TestUpgradeDoesNotDisturbGuestWhoseContainerWasReplaced(t *testing.T) {
 	const (
 		setUp    = "load primitive vm" + guestOfNode4Agent + " | location c vm 100: node1" + prefersNode4 + "runs a-node4;"
 		rollBack = "old 3; old 2; old 1; runs a-node4;"
@@ -31,9 +31,9 @@ func TestGuestReplacedAfterRollbackSurvivesUpgrade(t *testing.T) {
 	}
 }
 
-// This test is like TestGuestReplacedAfterRollbackSurvivesUpgrade, but the guest has an explicit connection
+// This test is like TestUpgradeDoesNotDisturbGuestWhoseContainerWasReplaced, but the guest has an explicit connection
 // resource, whose meta-attribute "container" names the container.
-func TestContainerOfConnectionReplacedAfterRollbackSurvivesUpgrade(t *testing.T) {
+func TestUpgradeDoesNotDisturbRemoteConnectionWhoseContainerWasReplaced(t *testing.T) {
 	const (
 		setUp = "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1" + prefersNode4 +
 			"runs a-node4;"

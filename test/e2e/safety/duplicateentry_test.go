@@ -24,7 +24,7 @@ func (c *cluster) wantStandby(node int) {
 // declaration is committed. A "crm configure" session declares node3 with standby=on. Node3 then joins for the
 // first time, and the session commits. The commit must take effect or be refused. In the control case, the session
 // commits before node3 joins.
-func TestNodeAttributesSurviveAJoinBeforeCommit(t *testing.T) {
+func TestDeclaredNodeKeepsItsAttributesIfItJoinsBeforeTheCommit(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3)
 		c.start(1, 2)

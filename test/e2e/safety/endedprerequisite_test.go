@@ -9,7 +9,7 @@ import "testing"
 // guest node. The prerequisite, named "base", runs in the guest and dies when the guest stops. The cluster does
 // not restart an unmanaged resource, so the resource that depends on "base" must stay stopped too. In the control
 // case, "base" is managed.
-func TestDependentDoesNotStartAfterPlannedRestartOfGuest(t *testing.T) {
+func TestDependentStaysStoppedIfGuestRestartKillsItsUnmanagedPrerequisite(t *testing.T) {
 	const (
 		base      = tracedGuest + "primitive base ocf:test:traced op monitor interval=2s\nlocation in base inf: g\n"
 		dependent = "primitive svc ocf:test:traced params needs=up.base op monitor interval=2s\norder o Mandatory: base svc\n"

@@ -66,7 +66,7 @@ func (c *cluster) finishActionDuringCIBOutage(node int, disturb func(*cluster)) 
 // stop on node3 finishes while a CIB daemon is down, so the result cannot be recorded. The
 // executor of node3 is then restarted cleanly, which erases the executor's own copy of the
 // result.
-func TestErasedStopResultCausesNoFencing(t *testing.T) {
+func TestNodeIsNotFencedIfExecutorRestartLosesAStopResult(t *testing.T) {
 	for title, tc := range map[string]struct {
 		cibNode int
 		event   string

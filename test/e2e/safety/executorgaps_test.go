@@ -30,7 +30,7 @@ func (c *cluster) hangDirectory(dir string) {
 // This test checks that a monitor times out and recovery begins if an init script depends on a volume that hangs.
 // In the control case, the file in /etc/init.d is a wrapper that calls a script on the volume. In the second case,
 // the file is a symbolic link to that script. In the third case, only the script's interpreter is on the volume.
-func TestMonitorTimesOutIfVolumeOfScriptHangs(t *testing.T) {
+func TestMonitorTimesOutIfInitScriptIsOnAHungFileSystem(t *testing.T) {
 	for _, kind := range []string{"wrapper", "link", "interpreter"} {
 		t.Run(kind, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -123,7 +123,7 @@ func TestLeftoverProcessDoesNotHideFailedStop(t *testing.T) {
 // clone notification must not kill it. The first stop action takes 35 s. A repeated stop action returns immediately, as
 // it does with the Delay agent. The clone depends on a second clone, which must not stop until the first stop action
 // has finished.
-func TestNotificationDoesNotKillStopAfterExecutorRestart(t *testing.T) {
+func TestCloneNotificationDoesNotAbortAStopThatOutlivedTheExecutor(t *testing.T) {
 	for _, title := range []string{
 		"notify=false restart and controller crash",
 		"notify=true restart and controller crash",
@@ -181,7 +181,7 @@ func TestCloneWithNotificationsStaysBlockedAfterExecutorRestart(t *testing.T) {
 // crashed. The refresh is requested while the executor is down. If the action was a start, the cluster must stop
 // the service without fencing. If the action was a stop, which fails in this test, the cluster must fence the
 // node.
-func TestRefreshDuringExecutorOutageDoesNotHideActionResult(t *testing.T) {
+func TestRefreshDoesNotHideActionResultWhileExecutorIsDown(t *testing.T) {
 	for _, action := range []string{"start", "stop"} {
 		for _, command := range []string{"crm_mon -1", "crm_resource --refresh -r svc", "crm_resource --refresh"} {
 			t.Run(action+" "+command, func(t *testing.T) {
@@ -210,7 +210,7 @@ func TestRefreshDuringExecutorOutageDoesNotHideActionResult(t *testing.T) {
 	}
 }
 
-func TestPromotionWaitsForRoleChangeAfterExecutorRestart(t *testing.T) {
+func TestExecutorRestartDuringRoleChangeCausesNoSecondPromotion(t *testing.T) {
 	for _, action := range []string{"promote", "demote"} {
 		for _, fault := range []string{"both crash", "restart and controller crash"} {
 			t.Run(action+" "+fault, func(t *testing.T) {

@@ -80,7 +80,7 @@ func TestStopTimeoutFencesNodeDespiteShortFailureTimeout(t *testing.T) {
 // runs on node3, but its agent on node3 begins to return "not installed" for every action. The cluster cannot stop
 // the service until a slow dependent resource has stopped. The failure-timeout of the service expires during that
 // wait.
-func TestExpiryOfNotInstalledFailureDoesNotDuplicateService(t *testing.T) {
+func TestServiceDoesNotStartTwiceWhenNotInstalledErrorExpires(t *testing.T) {
 	for _, expiry := range []string{"0", "10s"} {
 		t.Run(expiry, func(t *testing.T) {
 			c := newHookedCluster(t, "primitive svc ocf:test:hooked op monitor interval=300s meta failure-timeout="+expiry+preferNode3+

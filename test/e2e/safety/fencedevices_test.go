@@ -96,7 +96,7 @@ func (c *cluster) checkNoMoreSwitching(release func()) {
 // is waiting for the BMC, a single commit assigns node3 an outlet on each of two power strips, and puts both
 // strips in one fencing level. Both strips must then switch node3 off, because neither the old nor the new
 // configuration allows one strip to fence node3 alone.
-func TestFencingDoesNotCombineOldLevelsWithNewParameters(t *testing.T) {
+func TestFencingCutsBothPowerSuppliesIfTopologyChangesMidway(t *testing.T) {
 	const (
 		devices = `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3
 primitive strip-a stonith:fence_outlets params unit=a

@@ -65,7 +65,7 @@ func TestDeviceDelayDoesNotApplyToOtherTargets(t *testing.T) {
 
 // This test checks that a slow metadata action of a fence agent cannot extend the fencing timeout. The time that the
 // executor spends waiting for the metadata must be deducted from that timeout.
-func TestSlowMetadataCountsTowardFencingTimeout(t *testing.T) {
+func TestSlowMetadataActionDoesNotExtendFencingTimeout(t *testing.T) {
 	for title, slow := range map[string]bool{"fast metadata": false, "slow metadata": true} {
 		t.Run(title, func(t *testing.T) {
 			c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_reboot_timeout=10s

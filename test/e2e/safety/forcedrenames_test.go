@@ -13,7 +13,7 @@ func TestForcedUndoOfRenameDoesNotDuplicateResource(t *testing.T) {
 	undoFirstOfTwoRenames(t, "crm -F configure undo ")
 }
 
-func TestCIBUndoOfRenameDoesNotDuplicateResource(t *testing.T) {
+func TestUndoingTheFirstOfTwoRenamesDoesNotDuplicateResource(t *testing.T) {
 	undoFirstOfTwoRenames(t, "cib undo ")
 }
 

@@ -14,7 +14,7 @@ import (
 // is wrongly configured with the slot name of node3, and an administrator corrects the name as lrmd's log advises.
 // Node3 loses power while the daemons of node2 are stopped. The slot of node3 must still exist after those daemons
 // have started, so that node3 can be fenced.
-func TestSlotNameCorrectionDoesNotFreePeerSlot(t *testing.T) {
+func TestCorrectingAnSBDSlotNameKeepsTheSlotOfAnotherNode(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, isCopied bool) {
 		c := newSBDCluster(t, bin, 3, []string{"a"})

@@ -42,7 +42,7 @@ func TestDeletedResourcesHonorEveryKindOfOrdering(t *testing.T) {
 // administrator then reverses the order and changes a parameter, which restarts both
 // resources. When the resources are deleted, they must stop according to the new order, so svc
 // must stop first. The control case omits the migration.
-func TestDeletedResourcesIgnoreOrderingFromPastMigration(t *testing.T) {
+func TestDeletedResourcesStopInTheirLatestOrderDespiteEarlierMigration(t *testing.T) {
 	const (
 		migrates = `|sh sed -i 's/^promote)$/migrate_to) mv up.$r.$m up.$r.$OCF_RESKEY_CRM_meta_migrate_target ;;\n&/' ocf/test/traced`
 		reverse  = `|idle|edit first="svc" first="base" then="base" then="svc"|idle` +

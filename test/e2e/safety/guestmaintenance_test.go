@@ -8,7 +8,7 @@ import "testing"
 // This test checks that a resource does not start while its prerequisite is down because a guest node has crashed.
 // The prerequisite runs in the guest, and the guest crashes while its host is in maintenance. The dependent
 // resource must wait until the prerequisite is running again.
-func TestDependentWaitsForCrashedGuestDuringHostMaintenance(t *testing.T) {
+func TestDependentDoesNotStartIfGuestCrashesDuringHostMaintenance(t *testing.T) {
 	const (
 		guest = serviceInGuest + "primitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\n" +
 			"location near app inf: node2\norder needs Mandatory: svc app"

@@ -22,7 +22,7 @@ func TestGuestSurvivesLossOfFormerHostDuringMaintenance(t *testing.T) {
 // This test checks that a resource does not start while the cluster is reconnecting to a guest node. The resource
 // depends on a service in that guest. The guest fails during maintenance and is disconnected. After the maintenance, an
 // unrelated change causes another scheduler run while the connection is starting.
-func TestDependentWaitsWhileLostGuestIsBeingConnected(t *testing.T) {
+func TestDependentDoesNotStartWhileClusterReconnectsToGuest(t *testing.T) {
 	const lost = serviceInGuest + "primitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\n" +
 		"location near app inf: node2\norder needs Mandatory: svc app" + stepsMaintenance +
 		"|sh kill -9 $(cat up.vm.node3); rm up.svc.*|sleep 38|crm resource meta app set target-role Started" + stepsResume + "|never start app"
@@ -65,7 +65,7 @@ func TestDisconnectedGuestStopsAfterDependents(t *testing.T) {
 // This test checks that a resource does not start while the cluster is reconnecting to a remote node. The resource
 // depends on a service on that node. The remote node dies during maintenance and is disconnected. After the
 // maintenance, an unrelated change causes another scheduler run while the connection is starting.
-func TestDependentWaitsWhileLostRemoteNodeIsBeingConnected(t *testing.T) {
+func TestDependentDoesNotStartWhileClusterReconnectsToRemoteNode(t *testing.T) {
 	const lost = "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=2s timeout=6s\n" +
 		tracedService + "location far svc 200: node4\nprimitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\n" +
 		"location near app inf: node2\norder needs Mandatory: svc app" + stepsMaintenance +

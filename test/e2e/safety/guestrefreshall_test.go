@@ -45,7 +45,7 @@ func TestGuestServiceStopsWithNewParametersAfterFullRefresh(t *testing.T) {
 // The administrator refreshes the container, and then refreshes the service before the container's probe has
 // finished. During that probe, the cluster must still treat the guest as being in maintenance. The next stop of
 // the service must therefore use the new parameters.
-func TestRefreshOfGuestServiceDuringContainerProbe(t *testing.T) {
+func TestServiceInGuestCanBeRefreshedWhileItsContainerIsProbed(t *testing.T) {
 	c := newRemoteRollbackCluster(t, "guest")
 	c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))
 	gated := strings.ReplaceAll(c.withProbeGate(strings.ReplaceAll(machineAgent, "@BIN@", c.bin)), "monitor0node3", "monitor0node1")

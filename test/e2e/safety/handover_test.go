@@ -98,7 +98,7 @@ func TestSlowPromotionFinishesDespiteExecutorRestart(t *testing.T) {
 	}
 }
 
-func TestBlockedMigrationFailureSurvivesExecutorCrash(t *testing.T) {
+func TestFailedMigrationStillBlocksServiceAfterExecutorCrash(t *testing.T) {
 	c := newHookedCluster(t, hookedService+"op migrate_to on-fail=block meta allow-migrate=true"+preferNode3)
 	c.write("hook-migrate_to-node3", 0o644, "rm active-node3; exit 1")
 	c.loadConfig(1, "location home svc 100: node1")

@@ -16,7 +16,7 @@ const (
 // replica has been removed from the configuration. The bundle is unmanaged during the removal,
 // so the removed replica keeps running. Before the bundle is managed again, each case applies
 // a different disturbance, such as a refresh or the loss of the replica's host.
-func TestRemovedUnmanagedReplicaIsReplacedSafely(t *testing.T) {
+func TestRemovingThePromotedReplicaOfAnUnmanagedBundleIsSafe(t *testing.T) {
 	const held = tracedDatabase + secondReplicaLeads + awaitSecondReplica + unmanageBox + removeReplica +
 		"|sh echo 5 >slow.stop.box-podman-1"
 	const gone = manageBox + firstLeads + "|idle|sh ! ls up.box-podman-1.*"
@@ -33,7 +33,7 @@ func TestRemovedUnmanagedReplicaIsReplacedSafely(t *testing.T) {
 // the configuration but still runs on a remote node. The test powers off the cluster node that
 // runs the connection to the remote node. The replica is still promoted, so no other replica
 // may be promoted until the removed one has stopped.
-func TestRemovedReplicaIsTrackedAfterConnectionHostFails(t *testing.T) {
+func TestPromotionWaitsUntilRemovedReplicaOnRemoteNodeStops(t *testing.T) {
 	const (
 		ready = tracedRemote + tracedDatabase +
 			"bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 add-host=false primitive db\n" +
@@ -54,7 +54,7 @@ func TestRemovedReplicaIsTrackedAfterConnectionHostFails(t *testing.T) {
 // This test checks that the cluster reacts to a failed stop or demotion of a clone instance
 // that was removed by lowering clone-max. The fail count of a removed instance gets cleared,
 // and that must not hide the failure.
-func TestFailureOfRemovedInstanceIsRecovered(t *testing.T) {
+func TestClusterReactsIfSurplusCloneInstanceFailsToStopOrDemote(t *testing.T) {
 	const (
 		ready  = "|file top.db.node2" + tellInstancesApart
 		remove = "|crm resource meta dbs set clone-max 1"

@@ -167,7 +167,7 @@ func TestFencingIsRepeatedAfterWrongOutletWasSwitched(t *testing.T) {
 
 // This test checks that refused manual fencing requests do not delay automatic fencing. The requests never reach a
 // fence device, so they must not cause the backoff that follows a failed fencing attempt.
-func TestRefusedRequestsCauseNoBackoff(t *testing.T) {
+func TestRefusedManualRequestsDoNotDelayAutomaticFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := outletCluster(t, powerStrip("a", "a", 3))
 		c.stop(1)

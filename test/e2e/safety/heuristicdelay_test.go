@@ -12,7 +12,7 @@ import (
 // This test checks that a fencing operation is canceled if the network partition ends in time. The fencing level
 // consists of a heuristic device and a power switch with a delay. The partition ends during that delay. Only the
 // heuristic device has run by then, and it does not affect the target, so the operation can still be canceled.
-func TestRejoinCancelsDelayedFencingWithHeuristicDevice(t *testing.T) {
+func TestFencingCanStillBeCanceledAfterHeuristicDeviceHasRun(t *testing.T) {
 	for title, level := range map[string]string{"control": "power", "heuristic": "ping,power"} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 2)

@@ -12,7 +12,7 @@ import "testing"
 // In maintenance mode, an administrator refreshes the service. A network outage disconnects the guest before the
 // probe of the service has finished. The administrator then disables both app and the guest's container, and ends
 // maintenance mode. The container must stop before app stops.
-func TestPrerequisiteWaitsForUnprobedServiceInDisconnectedGuest(t *testing.T) {
+func TestPrerequisiteKeepsRunningUntilDisconnectedGuestHasStopped(t *testing.T) {
 	const (
 		guest = serviceInGuest + "primitive app ocf:test:traced params serves=up.svc\nlocation near app inf: node2\n" +
 			"primitive p ocf:test:traced params many=1\nclone all p\norder first Mandatory: all app\norder second Mandatory: app svc" +

@@ -224,7 +224,7 @@ func TestReplacementNodeIsFencedUnderNewName(t *testing.T) {
 	})
 }
 
-func TestPingNodeEntryDoesNotHideClusterNode(t *testing.T) {
+func TestNodeOfTypePingDoesNotHideOtherNodesFromStatus(t *testing.T) {
 	eachCase(t, map[string]string{"none": "", "ping": `<node id="9" uname="router" type="ping"/>`}, func(c *cluster, entry string) {
 		c.restoreBackup([]string{`<node id="3"`, entry + `<node id="3"`})
 		c.pause(3 * time.Second)

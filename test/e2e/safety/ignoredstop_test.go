@@ -40,7 +40,7 @@ func TestIgnoredStopFailureCausesNoRemoteFencing(t *testing.T) {
 
 // This test makes a service fail to stop in a guest node. Once the guest's container has stopped, that failure must not
 // keep the service from starting elsewhere. In the control case, the stop succeeds.
-func TestStoppedContainerResolvesFailedStopInGuest(t *testing.T) {
+func TestServiceThatFailedToStopMovesOnceItsGuestIsDown(t *testing.T) {
 	const (
 		stop   = "|crm resource stop vm|sleep 6|sh ls up.svc.node[123]"
 		rename = "|crm resource stop vm|sleep 4|crm resource meta vm delete remote-node" +
@@ -78,7 +78,7 @@ func TestContainerIsReplacedAfterIgnoredStopFailure(t *testing.T) {
 //
 // In the last case, the stop of a bundle's container fails with on-fail=ignore. After a
 // cleanup, the bundle must be able to switch from podman to docker.
-func TestBlockedContainerReplacementCanBeUnblocked(t *testing.T) {
+func TestContainerCanBeReplacedOnceFailedStopIsCleared(t *testing.T) {
 	const (
 		plain  = tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"
 		rename = "|crm resource stop vm|event stop vm node3|sleep 2|crm resource meta vm delete remote-node" +

@@ -29,7 +29,7 @@ func TestOptionWithReferencedValueCanBeSet(t *testing.T) {
 // This test checks that "crm_shadow --commit --all", which promises to commit the status section too, does not
 // silently drop the revocation of a ticket. Either the revocation in the shadow copy must take effect, or the
 // command must print a message. In the control case, the ticket is also revoked in the live cluster.
-func TestCommittingShadowStatusRevokesTheTicket(t *testing.T) {
+func TestShadowCommitDoesNotSilentlyDropTicketRevocation(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.run(1, "crm_ticket --ticket site --grant --force")

@@ -12,7 +12,7 @@ import "testing"
 // The cluster then demotes the instance, and the demote action returns "not running". Meanwhile, the background
 // process brings the service up in the promoted role. The promoted role depends on a disk resource, which must not
 // stop while the instance is promoted. In the control case, the executor does not crash.
-func TestInconclusiveDemotionIsRepeatedAfterExecutorCrash(t *testing.T) {
+func TestDemotionThatReturnsNotRunningIsRepeatedDespiteExecutorCrash(t *testing.T) {
 	for _, fault := range []string{"nothing", "crash"} {
 		t.Run(fault, func(t *testing.T) {
 			c := newHookedCluster(t, "")

@@ -124,7 +124,7 @@ func TestInterruptedStartCannotCompleteAfterMove(t *testing.T) {
 
 // This test checks that a daemon that was launched by a successful promotion does not make the later demotion
 // fail. The exit code 190, which means "active but degraded", also counts as a success.
-func TestDemotionSucceedsAfterPromotionLaunchesDaemon(t *testing.T) {
+func TestDaemonStartedByPromotionDoesNotMakeDemotionFail(t *testing.T) {
 	for _, code := range []string{"0", "190"} {
 		t.Run(code, func(t *testing.T) {
 			c := newHookedCluster(t, hookedClone)

@@ -81,7 +81,7 @@ func TestFailureIsRecoveredWhileReloadAwaitsMetadata(t *testing.T) {
 // First, node2 deletes the attribute, although the attribute is not set on node2. Later, node3 sets the attribute
 // with a delay of 10 s, and node2 shuts down. Node3 deletes the attribute again within the delay, so the value
 // must never take effect.
-func TestPeerShutdownAfterRedundantDeletionDoesNotShortenDampening(t *testing.T) {
+func TestDeletingAnUnsetAttributeDoesNotShortenLaterDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		c.loadConfig(1, "location usable svc rule -inf: defined broken")
@@ -133,7 +133,7 @@ func TestNewDCIgnoresResultOfReconfiguredFenceDevice(t *testing.T) {
 // First, the instance migrates live with mode=A, and is then restarted with mode=B. The commit under test sets
 // mode=A again. That value matches the history entry of the earlier migration, but the running instance uses
 // mode=B.
-func TestRevertedParameterForcesRestartInsteadOfMigration(t *testing.T) {
+func TestCloneInstanceRestartsInsteadOfMigratingIfParameterIsReverted(t *testing.T) {
 	steps := func(mode string) string {
 		return "CLONE meta allow-migrate=true | clone dbs db meta promotable=true clone-max=2 | location l dbs -inf: node1;" +
 			"SET mode -v A; load location l dbs -inf: node2; SET mode -v B;" + promotionScore("node1", "90") + promotionScore("node3", "900") +
@@ -146,7 +146,7 @@ func TestRevertedParameterForcesRestartInsteadOfMigration(t *testing.T) {
 // This test checks that a cold start of the cluster nodes does not promote a second instance. The promoted
 // instance keeps running on the remote node node4. The connection to node4 is colocated with the resource "net",
 // which is ordered after the clone's start or promotion.
-func TestNoDoublePromotionWithIndirectlyDependentConnection(t *testing.T) {
+func TestColdStartDoesNotPromoteTwiceIfRemoteConnectionDependsOnTheClone(t *testing.T) {
 	steps := func(constraints string) string {
 		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
 			"|crm_attribute -n ready -v 1 -N node3|crm_attribute -n ready -v 1 -l reboot -N node4" +

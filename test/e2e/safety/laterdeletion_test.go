@@ -13,7 +13,7 @@ import (
 // renames a resource, deletes it, and then undoes the rename. Node3 has probed the resource
 // and is shut down cleanly before the deletion, so the status section still mentions the
 // resource. In the control case, node3 stays online.
-func TestUndoKeepsDeletionDespiteOfflineNode(t *testing.T) {
+func TestUndoDoesNotRestoreDeletedResourceWhileANodeIsOffline(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true\n"+service)
 		c.run(1, "crm -F configure rename svc web")

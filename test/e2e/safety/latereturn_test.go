@@ -69,7 +69,7 @@ func TestNodeRejoinsAfterLastManStandingIsDisabled(t *testing.T) {
 // removed and a node has rejoined late (see returnAfterCanceledWait). Four of the five nodes
 // are in the ring when messagingd crashes on node2. Node2 must keep running the service, and
 // must not be reset by its watchdog.
-func TestMessagingCrashAfterLastManStandingIsDisabled(t *testing.T) {
+func TestMessagingCrashIsHarmlessAfterLastManStandingIsDisabled(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, removes bool) {
 		c := returnAfterCanceledWait(t, bin, watchdogsOnly, 2, removes)

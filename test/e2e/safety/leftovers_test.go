@@ -40,7 +40,7 @@ esac
 // The risk comes from an older release, which records a reload as a plain start. That history entry survives the
 // upgrade because it belongs to a remote node. A start entry does not show the role, so the only evidence of the
 // promotion is the monitor's history entry. Maintenance mode deletes that entry.
-func TestReloadedRemoteInstanceStaysPromotedAfterUpgrade(t *testing.T) {
+func TestUpgradeDoesNotDemoteReloadedInstanceOnRemoteNode(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct {
 		cluster, remote string

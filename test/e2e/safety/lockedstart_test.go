@@ -68,7 +68,7 @@ func checkPrerequisiteOutlastsLostService(c *cluster) {
 // returns from a clean shutdown, and is isolated while it starts the service. While the
 // fencing is in progress, an administrator disables the prerequisite. The control case has
 // shutdown-lock=false.
-func TestPrerequisiteWaitsForFencingOfNodeWithShutdownLock(t *testing.T) {
+func TestPrerequisiteKeepsRunningUntilNodeWithShutdownLockIsFenced(t *testing.T) {
 	withControl(t, func(t *testing.T, locks bool) {
 		c := restartWithSlowStart(t, locks, "op start timeout=120s", "touch active-node3; "+awaitResume)
 		checkPrerequisiteOutlastsLostService(c)
@@ -107,7 +107,7 @@ func TestShutdownLockDoesNotDuplicateAStartingService(t *testing.T) {
 // This test checks that a completed start ends the shutdown lock. Node3 returns from a clean
 // shutdown, starts the service, and is then lost. The service's prerequisite must keep running
 // until node3 has been fenced.
-func TestPrerequisiteWaitsForFencingAfterShutdownLockHasEnded(t *testing.T) {
+func TestCompletedStartEndsTheShutdownLock(t *testing.T) {
 	c := restartWithSlowStart(t, true, "op start timeout=120s", "touch active-node3; "+awaitResume)
 	c.write("resume", 0o644, "")
 	c.awaitIdle(1)

@@ -112,7 +112,7 @@ func TestPendingRestartSurvivesControllerCrashDuringProbe(t *testing.T) {
 // This test checks that a parameter change still restarts a resource whose monitor once reported "degraded", which
 // is not a failure. An administrator refreshes the resource between the change and the restart. The stop must use
 // the parameters that the resource was started with.
-func TestStopUsesOldParametersAfterDegradedMonitorAndRefresh(t *testing.T) {
+func TestDegradedResourceStopsWithOldParametersDespiteRefresh(t *testing.T) {
 	for _, past := range []string{"healthy", "degraded"} {
 		t.Run(past, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -155,7 +155,7 @@ if [ "$1" = monitor ] && [ -e degraded ]; then touch recovered; fi
 //
 // An administrator adds item b to the service's parameters, restarts the service by hand, and refreshes the
 // resource. The next stop must use the new parameters, and thus deactivate item b.
-func TestRefreshAcceptsNewParametersUnderInheritedMaintenance(t *testing.T) {
+func TestRefreshAcceptsNewParametersIfHostOrConnectionIsInMaintenance(t *testing.T) {
 	for title, tc := range map[string]struct{ begin, end string }{
 		"remote node":       {"crm -w node maintenance node4", "crm node ready node4"},
 		"remote connection": {"crm -w resource maintenance node4 on", "crm resource maintenance node4 off"},

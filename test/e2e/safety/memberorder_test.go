@@ -36,7 +36,7 @@ func (c *cluster) runAsNobody(line string, wantRefusal bool) {
 // This test checks that renaming a group member does not change the order of the group, even
 // if ACLs hide the next member from the user. The renamed member must still start before the
 // hidden member.
-func TestHiddenMemberKeepsItsPositionAfterRename(t *testing.T) {
+func TestRenameKeepsPositionOfGroupMemberHiddenByACL(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g b c d")
 		c.hideMemberD(faulty)
@@ -48,7 +48,7 @@ func TestHiddenMemberKeepsItsPositionAfterRename(t *testing.T) {
 // This test checks that changing a group's meta-attribute does not change the order of the
 // group, even if ACLs hide one member from the user. The visible member c must still start
 // before the hidden member d.
-func TestHiddenMemberKeepsItsPositionAfterAttributeChange(t *testing.T) {
+func TestMetaAttributeChangeKeepsPositionOfGroupMemberHiddenByACL(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g c")
 		c.run(1, "crm resource meta g set resource-stickiness 100")
@@ -88,7 +88,7 @@ func TestNewMemberKeepsItsPositionWhenPatchsetReordersGroup(t *testing.T) {
 // patchset comes from "crm_diff --no-version". Before it is applied, another administrator stops the resource. The
 // cluster is allowed to refuse the patchset, but the service must stay stopped. In the control case, the patchset moves
 // the resource into a group instead of renaming it.
-func TestRenameByPatchsetPreservesConcurrentStop(t *testing.T) {
+func TestPatchsetThatRenamesAResourceDoesNotUndoItsStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"property stop-all-resources=true\n"+service)
 		c.awaitIdle(1)

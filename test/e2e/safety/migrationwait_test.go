@@ -51,7 +51,7 @@ func TestMoveDuringFencingDelayDoesNotDuplicateService(t *testing.T) {
 // This test checks that a service is recovered after the source node of its live migration is
 // lost. The cluster waits for the migration before it fences the source, and in this test that
 // wait is longer than the fencing timeout.
-func TestRecoveryAfterMigrationOutlastsFencingTimeout(t *testing.T) {
+func TestServiceIsRecoveredEvenIfMigrationOutlastsFencingTimeout(t *testing.T) {
 	runLateMigrationCases(t, map[string]string{
 		"member": "property stonith-timeout=3s cluster-delay=2s stonith-max-attempts=1\n" + waitingService("node3", "timeout=35s") +
 			migrateToNode1 + "|isolate|sleep 12|try crm resource refresh|sleep 15|sh touch resume|sleep 30" + runsOnce,

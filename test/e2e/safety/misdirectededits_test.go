@@ -13,7 +13,7 @@ import (
 // attribute set. Either the loaded value must take effect, or the command must say that the
 // other set takes precedence. The control case passes the same line directly to "crm
 // configure" instead of loading it from a file.
-func TestLoadedResourceDefaultIsNotSilentlyOverridden(t *testing.T) {
+func TestConfigureLoadDoesNotSilentlyIgnoreAResourceDefault(t *testing.T) {
 	withControl(t, func(t *testing.T, loaded bool) {
 		c := startedCluster(t, fenceDevice+"rsc_defaults resource-stickiness=1\n"+service+preferNode3)
 		c.awaitService(3)

@@ -57,7 +57,7 @@ func TestFencingUsesNewConfigurationDespiteCIBDaemonOutage(t *testing.T) {
 
 // This test checks that a fencing request does not use an outdated outlet number if the client runs on a DC whose
 // CIB daemon hangs. Such a client sees the same outdated CIB as the DC.
-func TestDCWithHungCIBDaemonUsesCorrectedOutlet(t *testing.T) {
+func TestFencingUsesCurrentOutletWhileCIBDaemonHangsOnDC(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, powerStrip("a", "a", 4)+"location strip a 100: node1")
 		if faulty {

@@ -127,7 +127,7 @@ const linkOfTwo = "ip saddr 127.0.0.11 ip daddr 127.0.0.12 drop; ip saddr 127.0.
 // This test checks that a write survives the return of a paused node that runs an older release. All processes of
 // node2 are paused. Node1 gets the vote of the arbitration server and acknowledges a write. The CIB daemon of
 // node1 then crashes, and node2 resumes before it is fenced.
-func TestWriteSurvivesReturnOfPausedOlderNode(t *testing.T) {
+func TestCIBChangeIsNotLostWhenNodeWithOlderReleaseResumes(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bin := range map[string]string{"control with an older survivor": old, "newer survivor": present} {
 		t.Run(title, func(t *testing.T) {

@@ -24,11 +24,11 @@ func inLayouts(t *testing.T, steps string, layouts ...string) {
 	}
 }
 
-func TestRemoteAddressIsRevertedUnderOlderRelease(t *testing.T) {
+func TestRemoteAddressCanBeChangedBackWithMixedReleases(t *testing.T) {
 	inLayouts(t, remoteOnNode1+readdressOnNode2+"crm_resource -r node4 -p server -v 127.0.0.14; runs a-node4", "nono", "nnnn")
 }
 
-func TestRemoteAddressChangeAndColdStartUnderOlderRelease(t *testing.T) {
+func TestNewRemoteAddressIsUsedAfterUpgradeWithColdStart(t *testing.T) {
 	inLayouts(t, remoteOnNode1+readdressOnNode2+"crm resource stop node4; stop 3 &; stop 2 &; "+
 		"crm resource start node4 &; stop 1 &; new 1 &; new 2 &; new 3; runs a-node5; never FENCE", "nono", "nnnn")
 }
@@ -43,7 +43,7 @@ func TestRemoteNodeBecomesGuestUnderOlderRelease(t *testing.T) {
 		"runs a-node4; crm resource stop vm2; runs a-node2", "nono", "nnnn")
 }
 
-func TestRefreshAfterContainerChangeUnderOlderRelease(t *testing.T) {
+func TestRefreshIsHarmlessAfterOlderReleaseReplacesGuestContainer(t *testing.T) {
 	inLayouts(t, "load primitive vm"+guestOfNode4Agent+" | location c vm 100: node1"+prefersNode4+
 		"crm resource stop vm; crm_resource -r vm --meta -d remote-node; load primitive vm2"+guestOfNode4Agent+
 		" | location c2 vm2 100: node2; runs a-node4; crm_resource --refresh -N node2; pause 4", "nono", "nnnn")

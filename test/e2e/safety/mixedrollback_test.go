@@ -33,7 +33,7 @@ echo "end $1 $id" >>holding.log
 // interrupted start. A group consists of the resources fs and db. The executor of node2 dies while db is starting,
 // and an administrator then puts node2 in standby. Until db has stopped, fs must keep running, and the group must
 // not start elsewhere.
-func TestOlderDCWaitsForRollbackOfInterruptedStart(t *testing.T) {
+func TestOlderDCWaitsUntilInterruptedStartIsUndone(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ dc, others string }{
 		"older DC and upgraded node": {old, present},

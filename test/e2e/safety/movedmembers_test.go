@@ -80,7 +80,7 @@ func (c *cluster) checkGroupStartsDAfterC() {
 // c. Later, the administrator removes d from the group and changes the meta-attribute. Undoing
 // the removal must put d after c again, because no version of the configuration had d before
 // c.
-func TestUndoRestoresMemberAfterChangeOfMetaAttribute(t *testing.T) {
+func TestUndoPutsRemovedGroupMemberBackInItsFormerPosition(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g c")
 		c.run(1, "crm resource meta g set resource-stickiness 100")
@@ -96,7 +96,7 @@ func TestUndoRestoresMemberAfterChangeOfMetaAttribute(t *testing.T) {
 // This test checks that a member is appended at the right position even if ACLs hide the
 // group's own parameters from the user. The user may change everything else. The new member d
 // must start after c. In the control case, the group has no parameters of its own.
-func TestMemberIsAppendedCorrectlyDespiteHiddenParameters(t *testing.T) {
+func TestNewGroupMemberComesLastEvenIfACLHidesGroupParameters(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		group := "group g b c"
 		if faulty {
@@ -134,7 +134,7 @@ func (c *cluster) patchsetOf(line string) string {
 // position in a group. Before the patchset is applied, another administrator gives the group a
 // meta-attribute. The new member d must still start after c. In the control case, the
 // meta-attribute is set before the patchset is made.
-func TestPatchsetAppendsMemberAfterChangeOfMetaAttribute(t *testing.T) {
+func TestPatchsetAppendsGroupMemberDespiteNewMetaAttribute(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const sticky = "group g b c meta resource-stickiness=100"
 		c := chainCluster(t, "group g b c")
@@ -152,7 +152,7 @@ func TestPatchsetAppendsMemberAfterChangeOfMetaAttribute(t *testing.T) {
 // resource. The patchset comes from "crm_diff --no-version". Before it is applied, another administrator stops the
 // resource. The cluster must refuse the patchset, and the resource must stay stopped. In the control case, the resource
 // is stopped before the patchset is made.
-func TestGroupEditByPatchsetPreservesConcurrentStop(t *testing.T) {
+func TestPatchsetThatGroupsAResourceDoesNotUndoItsStop(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+"\nprimitive a ocf:test:service params mark=a\ngroup g a")
 		if !faulty {

@@ -104,7 +104,7 @@ func clusterWithConvertedNode4(t *testing.T, isInRing bool) *cluster {
 
 // This test checks that a service is stopped on a remote node before it moves away, even if the former cluster node
 // of that name is still in the ring. No fault is injected.
-func TestServiceMovesOffHalfConvertedRemoteNode(t *testing.T) {
+func TestServiceCanLeaveRemoteNodeNamedAfterAClusterNode(t *testing.T) {
 	t.Parallel()
 	for title, isInRing := range map[string]bool{"control": false, "in the ring": true} {
 		t.Run(title, func(t *testing.T) {
@@ -119,7 +119,7 @@ func TestServiceMovesOffHalfConvertedRemoteNode(t *testing.T) {
 
 // This test checks that a lost remote node is fenced, even if the former cluster node of that name was still in the
 // ring when the connection was defined.
-func TestHalfConvertedRemoteNodeCanBeFenced(t *testing.T) {
+func TestRemoteNodeNamedAfterAClusterNodeCanBeFenced(t *testing.T) {
 	t.Parallel()
 	for title, leavesRing := range map[string]bool{"leaves the ring": true, "stays in the ring": false} {
 		t.Run(title, func(t *testing.T) {

@@ -66,7 +66,7 @@ func TestStopUsesOldParametersAfterProbe(t *testing.T) {
 // This test checks that a stop undoes the effects of an unfinished reload. The reload adds item b to a resource,
 // and then fails or is interrupted by an executor crash. Item b must be deactivated on node3 before the resource
 // moves to node1.
-func TestStopUndoesUnfinishedReload(t *testing.T) {
+func TestStopReleasesWhatAnUnfinishedReloadActivated(t *testing.T) {
 	for title, ending := range map[string]string{"control": "exit 0", "failure": "exit 1", "crash": "sleep 4; exit 0"} {
 		t.Run(title, func(t *testing.T) {
 			c := newHookedCluster(t, "")

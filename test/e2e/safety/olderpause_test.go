@@ -17,7 +17,7 @@ import (
 // then upgraded in maintenance mode. When node3 resumes, its outdated CIB wins the merge. That is a known
 // limitation (see docs/design/cib.md). The status must report the loss, and "cib restore" must bring the write
 // back.
-func TestLostWriteIsRestorableAfterMergeWithOlderNode(t *testing.T) {
+func TestCIBChangeOverwrittenByOlderReleaseCanBeRestored(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	upperDaemons := strings.TrimPrefix(allDaemons, "messagingd,")
 	c := newCluster(t, 3, "token: 3000")

@@ -44,7 +44,7 @@ func (c *cluster) commitAround(edit string, concurrent bool, other func()) bool 
 // group's order constraint. A "crm configure" session deletes a group with the members a and
 // d. Before the session commits, another administrator orders the group after resource c.
 // Whether the commit succeeds or is refused, d must start after c.
-func TestFormerGroupMembersInheritConcurrentOrderingChange(t *testing.T) {
+func TestMembersOfDeletedGroupInheritItsLatestOrderConstraint(t *testing.T) {
 	t.Parallel()
 	for title, before := range map[string]string{
 		"made mandatory":       "order o Optional: c g symmetrical=false",

@@ -226,7 +226,7 @@ location first node4 100: node3`)
 // This test checks that a node does not revoke the wrong SCSI reservation key while its CIB daemon is still
 // synchronizing. An administrator has changed how fence_scsi derives the keys. Without a current CIB, the node
 // must not assume that the target's key is unchanged.
-func TestUnsynchronizedNodeDoesNotRevokeWrongKey(t *testing.T) {
+func TestNodeWithoutCurrentCIBDoesNotRevokeWrongSCSIKey(t *testing.T) {
 	t.Parallel()
 	for _, daemons := range []string{"", "cibd", "cibd crmd"} {
 		t.Run("restart "+daemons, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 // node2 while node3 is stopped. During the next start of the cluster, an administrator runs "crm resource move
 // --once" on node3 before any other node has started its cibd. In the control case, node3 stops only after the
 // ban.
-func TestTemporaryMoveOnOutdatedNodeKeepsEarlierBan(t *testing.T) {
+func TestMoveCommandOnNodeWithOutdatedCIBDoesNotRemoveABan(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+" meta resource-stickiness=100")
 		if faulty {

@@ -11,7 +11,7 @@ const appAfterBundle = "primitive app ocf:test:traced params needs=up.svc\nlocat
 // This test checks that a resource does not start while the service inside its prerequisite, a bundle, is stopped. Only
 // the primitive of the bundle is unmanaged, and the cluster recreates the container. The cluster does not start the
 // unmanaged primitive, so the new container is empty.
-func TestDependentWaitsForUnmanagedServiceInRecreatedContainer(t *testing.T) {
+func TestDependentDoesNotStartWhileBundleContainerIsEmpty(t *testing.T) {
 	const (
 		managed   = tracedService + serviceBundle + appAfterBundle
 		unmanaged = managed + "|crm resource unmanage svc|idle"

@@ -13,7 +13,7 @@ import (
 // the ticket. The service depends on the ticket with loss-policy=fence, and is not running
 // anywhere. An unfinished probe must not make the cluster assume that the service is running
 // without its ticket.
-func TestInterruptedProbeCausesNoFencingWithoutTicket(t *testing.T) {
+func TestSiteWithoutTicketIsNotFencedForAnInterruptedProbe(t *testing.T) {
 	t.Parallel()
 	for title, fault := range map[string]func(c *cluster){
 		"lrmd crashes": func(c *cluster) { c.signalProcesses(3, "lrmd", syscall.SIGKILL) },

@@ -32,7 +32,7 @@ func (c *cluster) wantRecoveryOfKilledService(node int) {
 // This test checks that the DC can still recover a service after one of its daemons has
 // crashed and restarted while another daemon was stalled. The stall lasts 2.5 s, which is
 // longer than the timeout for connecting to a local daemon.
-func TestRecoveryAfterOneDaemonCrashesAndAnotherStalls(t *testing.T) {
+func TestRecoveryWorksAfterOneDaemonCrashesWhileAnotherStalls(t *testing.T) {
 	for _, pair := range [][2]string{
 		{"crmd", "messagingd"},
 		{"crmd", "cibd"},
@@ -72,7 +72,7 @@ func TestRecoveryAfterOneDaemonCrashesAndAnotherStalls(t *testing.T) {
 // DC's saved scheduler inputs hangs. To simulate the hang, the test replaces the file
 // pe-warn.last with a named pipe. The scheduler reads that file the first time that it plans a
 // recovery from a failure.
-func TestServiceIsRecoveredWhileInputArchiveHangs(t *testing.T) {
+func TestServiceIsRecoveredEvenIfSavingSchedulerInputHangs(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 3, "token: 5000")
 		c.start(1, 2, 3)

@@ -164,7 +164,7 @@ func TestMaintenanceCancelsMonitorOfStoppedRole(t *testing.T) {
 // This test checks that the cluster becomes idle after the first run of a monitor has failed with on-fail=block or
 // on-fail=ignore. With these policies, the cluster does not stop the resource, so the monitor is never canceled.
 // The status must nevertheless stop showing the monitor as pending.
-func TestClusterSettlesAfterFirstMonitorFailsWithoutRecovery(t *testing.T) {
+func TestFailedFirstMonitorDoesNotStayPending(t *testing.T) {
 	for _, policy := range []string{"block", "ignore"} {
 		t.Run(policy, func(t *testing.T) {
 			playStrict(t, strictService+"on-fail="+policy+" meta target-role=Stopped", "hook start-svc exit 0",

@@ -39,7 +39,7 @@ func TestMetadataFailureDuringReloadDoesNotFailResource(t *testing.T) {
 // This test checks that a probe times out if the OCF agent is a symbolic link to a file on a hung volume. The
 // volume hangs before the first probe. In the control case, the agent is a wrapper script that calls the file on
 // the volume.
-func TestProbeTimesOutIfVolumeOfAgentHangs(t *testing.T) {
+func TestProbeTimesOutIfAgentIsOnAHungFileSystem(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newHookedCluster(t, "")
 		c.write("volume/app", 0o755, c.read("ocf/test/hooked"))

@@ -10,7 +10,7 @@ import "testing"
 // constraint optional. A second commit deletes the group and puts a, but not d, into a new
 // group. After the rollback, the order must be mandatory for d again. In the control case, the
 // second commit only deletes the group.
-func TestRollbackRestoresOrderingOfUngroupedMember(t *testing.T) {
+func TestRollbackRestoresOrderingForResourceThatLeftItsGroup(t *testing.T) {
 	withControl(t, func(t *testing.T, regroups bool) {
 		checkRollbackAfterEdit(t, map[bool]string{false: "delete g", true: "delete g\ngroup h a b"}[regroups])
 	})
@@ -22,7 +22,7 @@ func TestRollbackRestoresOrderingOfUngroupedMember(t *testing.T) {
 // administrator makes the old group's order constraint mandatory. If the commit succeeds, the
 // order must be mandatory for d. In the control case, the order becomes mandatory before the
 // session begins.
-func TestConcurrentOrderingChangeAppliesToUngroupedMember(t *testing.T) {
+func TestResourceThatLeavesAGroupInheritsItsLatestOrderConstraint(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := editableChain(t, "group g a d\norder o Optional: c g symmetrical=false")
 		c.run(1, "crm resource stop c")
@@ -38,7 +38,7 @@ func TestConcurrentOrderingChangeAppliesToUngroupedMember(t *testing.T) {
 // group's order constraint optional. A second commit deletes the group and creates it again
 // with b in place of d. After the rollback, the order must be mandatory for d again. In the
 // control case, the second commit only deletes the group.
-func TestRollbackRestoresOrderingOfReplacedMember(t *testing.T) {
+func TestRollbackRestoresOrderingForResourceReplacedInItsGroup(t *testing.T) {
 	withControl(t, func(t *testing.T, regroups bool) {
 		checkRollbackAfterEdit(t, map[bool]string{false: "delete g", true: "delete g\ngroup g a b"}[regroups])
 	})

@@ -12,7 +12,7 @@ import (
 // This test checks that the CIB of a reinstalled node does not replace the CIB of the running cluster. Node3 is
 // reinstalled, and starts before it can reach the other nodes. An administrator restores a backup on node3 and
 // puts node3 in standby. Node3 has not had quorum since the reinstallation, so its CIB must not win the merge.
-func TestCIBOfReinstalledNodeLosesMerge(t *testing.T) {
+func TestReinstalledNodeDoesNotOverwriteTheClusterCIB(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct {
 		others, before, after string

@@ -27,7 +27,7 @@ func clusterWithReloadableList(t *testing.T, items, ending string) *cluster {
 // only after a failed reload. An invalid parameter makes the reload fail. The executor stops the resource successfully
 // with the old parameters, and then runs a second stop with the new parameters, which fails. That failure must be
 // harmless even if the executor crashes during the second stop.
-func TestFailureOfExtraStopCausesNoFencing(t *testing.T) {
+func TestNodeIsNotFencedIfExtraStopAfterFailedReloadFails(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "crash"} {
 		t.Run(fault, func(t *testing.T) {
@@ -52,7 +52,7 @@ esac`)
 
 // This test checks that a refresh during a reload does not make the cluster lose the new parameters. The reload
 // adds item b to a resource, and succeeds. The next stop must deactivate item b too.
-func TestStopUsesReloadedParametersAfterRefreshDuringReload(t *testing.T) {
+func TestRefreshDuringReloadDoesNotLoseNewParameters(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := clusterWithReloadableList(t, "a", `if [ "$1" = reload-agent ]; then sleep 4; fi`)
 		c.run(1, "crm_resource -r shares -p items -v a,b")

@@ -155,7 +155,7 @@ func TestBulkChangeRestartsEveryService(t *testing.T) {
 // This test checks that the cluster remembers the former address of a remote node, so that the node's service does
 // not start twice. An administrator replaces every occurrence of that address in a dump of the configuration, and
 // loads the dump.
-func TestFormerRemoteAddressIsRememberedAfterDumpEdit(t *testing.T) {
+func TestReplacingRemoteAddressInACIBDumpDoesNotDuplicateService(t *testing.T) {
 	replaces := func(c *cluster) {
 		c.restoreBackup([]string{"127.0.0.14", "127.0.0.15"})
 		c.pause(3 * time.Second)

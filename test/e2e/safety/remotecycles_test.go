@@ -25,7 +25,7 @@ func TestColdStartSucceedsWithRemoteNodeAndGuest(t *testing.T) {
 // This test checks that a service starts after all machines have lost power. The connection to a remote node is
 // part of two order constraints. A mandatory constraint starts the connection after the first member of a group,
 // and an optional constraint starts it after the whole group.
-func TestColdStartWithConnectionOrderedAfterGroup(t *testing.T) {
+func TestColdStartSucceedsIfRemoteConnectionIsOrderedAfterAGroup(t *testing.T) {
 	const setup = tracedRemote + tracedService + "location home svc 200: node1" + stepsRemoteLink +
 		"|load primitive extra ocf:test:traced\ngroup net link extra|idle|load order route Mandatory: link node4\nlocation here link -inf: node4\n"
 	runNestedCases(t, map[string]string{

@@ -38,7 +38,7 @@ func TestMaintenancePausesDelayedRemoteMonitor(t *testing.T) {
 // This test checks that a monitor with a start delay is not lost if its node has a fault just
 // when the DC requests the monitor. The DC does not wait for the result of a monitor that has
 // a start delay.
-func TestDelayedMonitorSurvivesNodeFault(t *testing.T) {
+func TestMonitorWithStartDelayIsNotLostAfterNodeFault(t *testing.T) {
 	const (
 		local  = delayedService + "location home svc 100: node3|event start svc|sleep 1"
 		resume = "|load property maintenance-mode=false"
@@ -60,7 +60,7 @@ func TestDelayedMonitorSurvivesNodeFault(t *testing.T) {
 // cluster cannot cancel the service's monitor. An administrator stops the service by hand for
 // a while, and the monitor fails. After the maintenance, the cluster must neither stop the
 // service nor fence the node.
-func TestMonitorResultFromMaintenanceIsIgnoredAfterReconnect(t *testing.T) {
+func TestMonitorFailureOnUnreachableRemoteNodeInMaintenanceIsIgnored(t *testing.T) {
 	const (
 		svc    = "primitive svc ocf:test:traced op monitor interval=30s on-fail=fence\n"
 		remote = tracedRemote + svc + "location far svc 200: node4"

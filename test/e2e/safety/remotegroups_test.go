@@ -13,7 +13,7 @@ const followsBase = "primitive base ocf:test:traced\nlocation b base 1: node4|id
 // keeps running on the remote node node4. The connection to node4 is ordered after the resource "link", which is a
 // member of the group "net". The only order constraint of the service is optional, and starts the service before
 // that group.
-func TestColdStartWithServiceOrderedBeforeGroup(t *testing.T) {
+func TestColdStartDoesNotDuplicateRemoteServiceOrderedBeforeAGroup(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
 			"|load primitive extra ocf:test:traced\ngroup net link extra|idle|load order route Mandatory: link node4\n" + config +
@@ -30,7 +30,7 @@ func TestColdStartWithServiceOrderedBeforeGroup(t *testing.T) {
 // This test checks that a cold start of the cluster nodes does not cause a second copy of a service. The service keeps
 // running on the remote node node4. The service is ordered only before the connection to another remote node, node5.
 // The connection to node4 has a prerequisite that is banned from both remote nodes.
-func TestColdStartWithServiceOrderedBeforeAnotherConnection(t *testing.T) {
+func TestColdStartDoesNotDuplicateServiceOrderedBeforeAnotherRemoteNode(t *testing.T) {
 	steps := func(config string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
 			"|sh mkdir -p node5/etc; cp -a node4/etc/pacemaker node5/etc; " +

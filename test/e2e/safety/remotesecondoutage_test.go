@@ -65,7 +65,7 @@ func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
 
 // This test checks that a remote node loses its transient attributes if it reboots while its connection is moving
 // to another cluster node.
-func TestRemoteRebootDuringConnectionMoveClearsAttributes(t *testing.T) {
+func TestRemoteNodeLosesAttributesIfItRebootsWhileItsConnectionMoves(t *testing.T) {
 	steps := func(options string) []remoteStep {
 		return []remoteStep{
 			configures(explicitConnection + options), runsTool("attrd_updater -N node4 -n position -U 7"),

@@ -15,7 +15,7 @@ import (
 
 // This test checks that fencing works again after a temporary override has been deleted. The CIB has
 // fencing-enabled=true. An administrator sets stonith-enabled=false, and later deletes that setting.
-func TestFencingIsEnabledAgainAfterOverrideIsDeleted(t *testing.T) {
+func TestDeletingStonithEnabledFalseTurnsFencingBackOn(t *testing.T) {
 	t.Parallel()
 	for title, lines := range map[string][]string{
 		"control":   {"crm_attribute -n fencing-enabled -v false", "crm_attribute -n fencing-enabled -D"},

@@ -44,7 +44,7 @@ func TestRemovedReplicaStopsAfterDependent(t *testing.T) {
 
 // This test checks that the IP address of a replica is stopped after the replica has been removed from its bundle,
 // even if a refresh happens before the stop.
-func TestAddressOfRemovedReplicaIsStopped(t *testing.T) {
+func TestRemovingABundleReplicaReleasesItsIPAddress(t *testing.T) {
 	const (
 		removed = tracedDatabase + secondReplicaLeads + awaitSecondReplica + beginMaintenance + removeReplica
 		stopped = endMaintenance + "|sleep 3|sh ! ls up.box-ip-127.0.0.22.*"

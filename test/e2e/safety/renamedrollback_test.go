@@ -65,7 +65,7 @@ func TestRollbackOfRenameKeepsFencingLevel(t *testing.T) {
 
 // This test checks that a rollback keeps a rule that a later commit has appended to the same constraint. The
 // unconfirmed commit changes the score of the first rule, and the appended rule is a ban.
-func TestRollbackKeepsAppendedRule(t *testing.T) {
+func TestRollbackKeepsRuleAddedByALaterCommit(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const changed, ban = "location l c rule 60: #uname eq node1", " rule -inf: #uname eq node3"
 		c := editableChain(t, "location l c rule 50: #uname eq node1")

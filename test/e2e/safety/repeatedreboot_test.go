@@ -7,7 +7,7 @@ import "testing"
 
 // This test checks that repeated requests to reboot node3 all succeed. Each request is made after node3 has
 // rejoined the cluster, and consecutive requests come from different nodes.
-func TestRebootRequestsSucceedForEachNewBoot(t *testing.T) {
+func TestNodeCanBeRebootedAgainEachTimeItRejoins(t *testing.T) {
 	reboot := func(from, mark string) string {
 		return "|sh (QUORATE_ROOT=$PWD/" + from + " quorate stonith_admin --reboot node3 && touch " + mark + ") >>client.log 2>&1 &" +
 			"|file " + mark + "|start 3|online"

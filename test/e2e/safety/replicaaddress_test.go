@@ -7,7 +7,7 @@ import "testing"
 
 // This test checks that the IP address of a bundle's replica stops only after the replica's service has stopped,
 // even if the address has been removed from the configuration.
-func TestReplicaAddressStopsAfterService(t *testing.T) {
+func TestBundleReplicaKeepsItsIPAddressUntilItsServiceStops(t *testing.T) {
 	const (
 		bundle = tracedDatabase + "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db"
 		watch  = "|sh echo 3 >slow.stop.db; sed -i 's/^stop)$/stop) if has up.db.*@$m; then note VIOLATION: db still runs; fi/' " +

@@ -41,7 +41,7 @@ func TestRemoteBundleIsNotPromotedTwiceDuringFencing(t *testing.T) {
 // This test checks that a replica does not count as fenced while its unmanaged container keeps running. The
 // cluster node that runs the replica's connection dies. The result must not depend on which replica the scheduler
 // prefers to promote.
-func TestHostFencingDoesNotCoverUnmanagedRemoteReplica(t *testing.T) {
+func TestBundleReplicaDoesNotCountAsFencedWhileItsContainerRuns(t *testing.T) {
 	const (
 		maintenance = "|crm node maintenance node4|idle"
 		unbiased    = promotedOnRemote + "|crm configure delete lead|idle"

@@ -112,7 +112,7 @@ func TestDisablingLastManStandingCausesNoSplitBrain(t *testing.T) {
 // removed with the documented procedure. With allow_downscale, the nodes remember the former
 // size of the cluster, so the administrator must also delete their ev_tracking files, as the
 // log advises. The control case uses only wait_for_all.
-func TestColdStartAfterNodeRemovalWithAllowDownscale(t *testing.T) {
+func TestShrunkenClusterWithAllowDownscaleGetsQuorumAtColdStart(t *testing.T) {
 	withControl(t, func(t *testing.T, downscales bool) {
 		options := "wait_for_all: 1\n" + map[bool]string{true: "allow_downscale: 1\n"}[downscales]
 		c := newCluster(t, 4)

@@ -166,7 +166,7 @@ func TestWatchdogFencingIsSafeAfterMissedReload(t *testing.T) {
 }
 
 // This test checks that watchdog fencing still works for a node whose ID and address were changed while it was stopped.
-func TestNodeWithNewIDIsResetBeforeTakeover(t *testing.T) {
+func TestWatchdogFencingStillWorksAfterNodeIDChanges(t *testing.T) {
 	c := fakeWatchdogCluster(t, fakeWatchdogPrograms(t))
 	c.stop(1)
 	c.editRingFiles("nodeid: 1\nring0_addr: 127.0.0.11", "nodeid: 7\nring0_addr: 127.0.0.17", 1, 2, 3)

@@ -45,7 +45,7 @@ func (c *cluster) moveConfiguration() {
 // clone-max. The clone's configuration file is renamed in maintenance mode. A probe with the new file name finds
 // the instance. For a promotable clone, the executor then checks the role with a second probe that uses the old
 // file name, and that probe returns "not installed". The control case is a clone that is not promotable.
-func TestFailedRoleProbeDoesNotHideRunningInstance(t *testing.T) {
+func TestCloneInstanceCountsAsRunningIfItsRoleCheckFails(t *testing.T) {
 	for _, meta := range []string{"promotable=false", "promotable=true"} {
 		t.Run(meta, func(t *testing.T) {
 			c := newConfiguredClone(t, meta, "[ -e $OCF_RESKEY_config ] || exit 5")
@@ -63,7 +63,7 @@ func TestFailedRoleProbeDoesNotHideRunningInstance(t *testing.T) {
 
 // This test checks that a healthy clone instance is neither stopped nor fenced after the clone's configuration
 // file is renamed. The second probe, which checks the role with the old file name, fails with a generic error.
-func TestFailedRoleProbeDoesNotCauseFencing(t *testing.T) {
+func TestNodeIsNotFencedIfRoleCheckOfHealthyCloneFails(t *testing.T) {
 	for _, meta := range []string{"promotable=false", "promotable=true"} {
 		t.Run(meta, func(t *testing.T) {
 			c := newConfiguredClone(t, meta, "[ -e $OCF_RESKEY_config ] || exit 1")
@@ -81,7 +81,7 @@ func TestFailedRoleProbeDoesNotCauseFencing(t *testing.T) {
 // configuration file is renamed in maintenance mode. A probe with the new file name finds the instance, but the
 // second probe, which checks the role with the old file name, returns "not running". Each run of the agent takes 1
 // s or 3 s, and the probe's timeout is 5 s.
-func TestSlowRoleProbeDoesNotHideRunningInstance(t *testing.T) {
+func TestCloneInstanceCountsAsRunningIfItsRoleCheckIsSlow(t *testing.T) {
 	for _, seconds := range []string{"1", "3"} {
 		t.Run(seconds, func(t *testing.T) {
 			c := newConfiguredClone(t, "promotable=true",

@@ -16,7 +16,7 @@ import (
 // crashes while a clone instance is starting, and the interrupted start is rolled back with a stop. The executor
 // crashes again during that stop. The agent keeps running and completes the stop successfully, so there is no
 // reason to fence node3.
-func TestRollbackOfCloneInstanceSurvivesExecutorCrash(t *testing.T) {
+func TestExecutorCrashWhileUndoingACloneStartCausesNoFencing(t *testing.T) {
 	for _, notify := range []string{"notify=false", "notify=true"} {
 		t.Run(notify, func(t *testing.T) {
 			c := newHookedCluster(t, hookedService+"\nclone db svc meta target-role=Stopped "+notify)

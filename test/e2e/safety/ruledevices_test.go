@@ -13,7 +13,7 @@ import (
 // each of which controls one power strip. After the first device has switched its outlet off, the configuration swaps
 // the strips of the two devices. Both strips must be off before the service is recovered. This must hold even if the
 // parameter that names the strip is in an attribute set with a rule.
-func TestFencingLevelRestartsAfterRuleBasedDeviceChanges(t *testing.T) {
+func TestFencingLevelStartsOverIfRuleBasedDeviceParametersChange(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		rule := ""
 		if faulty {

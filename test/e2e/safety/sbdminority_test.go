@@ -13,7 +13,7 @@ import (
 // Node2 and node3 lose the SBD disk and their link to node1, as in a split between two sites. They keep quorum, and
 // node3 keeps running the service. An administrator then sets no-quorum-policy=ignore on node1. The service must stay
 // on node3 until the administrator confirms that the other nodes are down.
-func TestInquorateNodeDistrustsUnreadablePoisonPill(t *testing.T) {
+func TestPeerThatCannotReadThePoisonPillDoesNotCountAsFenced(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.checkNotReset(3, shortFencingTimeout+2*time.Second)
 	c.failDisk(2, "a")

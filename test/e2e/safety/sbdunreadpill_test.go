@@ -40,7 +40,7 @@ func (c *sbdCluster) endMaintenanceWithoutNode1(size int) {
 // so a disconnected node keeps quorum. In maintenance mode, the service is moved by hand to node1. Node1 is then
 // disconnected and its stack is stopped, so nothing on node1 reads the pill. The service must not run on two nodes
 // after maintenance ends. In the control case, the stack of node1 keeps running.
-func TestUnreadPoisonPillFailsInTwoNodeCluster(t *testing.T) {
+func TestUnreadPoisonPillDoesNotCountAsFencingInTwoNodeCluster(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	withControl(t, func(t *testing.T, stopsStack bool) {
 		c := newSBDCluster(t, bin, 2, []string{"a"})

@@ -144,7 +144,7 @@ func (c *sbdCluster) checkSplit(period time.Duration, nodes ...int) {
 // While node1 is shut down, node2 restarts its Pacemaker daemons with new settings, and stops watching its former
 // slot. Node1 then starts only messagingd, which satisfies wait_for_all. The network splits before node1 starts
 // its other daemons, so the CIB of node1 still has the old value. The service must not run on both nodes.
-func TestTwoNodeClusterDistrustsOutdatedSBDAttribute(t *testing.T) {
+func TestOutdatedSBDAttributeDoesNotDuplicateServiceInTwoNodeCluster(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, change := range map[string]func(*sbdCluster){
 		"control":       func(*sbdCluster) {},

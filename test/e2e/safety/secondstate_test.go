@@ -43,7 +43,7 @@ func TestSettingAttributeBeforeFirstJoinIsHarmless(t *testing.T) {
 // This test sets a transient attribute for a remote node before the node has connected. The cluster must still use the
 // resource history that is later recorded for that node. If the history were ignored, the service would start on a
 // second node.
-func TestEarlyAttributeDoesNotHideRemoteNodeHistory(t *testing.T) {
+func TestSettingAttributeBeforeRemoteNodeConnectsDoesNotDuplicateService(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithService(t)
 		defer c.logStatusAtEnd(1)
@@ -70,7 +70,7 @@ func (c *cluster) restoreDuringUpdates(backup string) {
 
 // This test checks that the right node is fenced after the restore of a backup in which the node IDs are swapped.
 // Node3 updates an attribute just after the restore, and is later disconnected. Only node3 may be fenced.
-func TestAttributeUpdateAfterRestoreDoesNotMisdirectFencing(t *testing.T) {
+func TestCorrectNodeIsFencedAfterRestoringBackupWithSwappedNodeIDs(t *testing.T) {
 	t.Parallel()
 	for _, backup := range []string{"same nodes", "swapped IDs"} {
 		for _, timing := range []string{"race", "slow start", "transition delay"} {

@@ -57,7 +57,7 @@ func TestHighLatencyNodeDoesNotTriggerPeerWatchdogs(t *testing.T) {
 
 // This test checks that knet_ping_timeout applies only to links, and does not shorten node_down_timeout. A network
 // outage that is much shorter than node_down_timeout must not cause any fencing or stop.
-func TestPingTimeoutDoesNotShortenNodeTimeout(t *testing.T) {
+func TestKnetPingTimeoutDoesNotShortenNodeDownTimeout(t *testing.T) {
 	const tuned = "interface {\nlinknumber: 0\nknet_ping_interval: 200\nknet_ping_timeout: 1000\n}"
 	for title, tc := range map[string]struct{ totem, match string }{
 		"control":            {"link_down_timeout: 1000", "ip protocol udp"},

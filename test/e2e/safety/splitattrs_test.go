@@ -111,7 +111,7 @@ func TestAttributesSurviveMergeWhileCIBDaemonIsDown(t *testing.T) {
 // This test checks that a delayed deletion does not remove the transient attributes of nodes that have rejoined.
 // During a network outage, the DC requests the deletion of the lost nodes' attributes. The DC's CIB daemon hangs,
 // and cannot apply the deletion until those nodes have returned.
-func TestAttributesOfRejoinedNodesSurviveLateDeletion(t *testing.T) {
+func TestRejoinedNodesKeepTheirAttributesWhenHungCIBDaemonResumes(t *testing.T) {
 	eachQuorumPolicy(t, 0, func(c *cluster, hangsUntilMerge bool) {
 		c.splitAll()
 		// The attributes of the lost nodes expire after 3 s. Pause the CIB daemon of node1 around that moment. The

@@ -62,7 +62,7 @@ func resumeNode3(c *cluster) { c.signalProcesses(3, "", syscall.SIGCONT) }
 // This test checks that renaming a resource does not let an old copy of its service regain disk access. Node3 has
 // been cut off from the disks, but the service still runs there. The resource is renamed, and node3 returns. Node3
 // must not be unfenced while the old copy is active.
-func TestUnfencingWaitsForStaleInstanceAfterRename(t *testing.T) {
+func TestNodeStaysFencedWhileItRunsOldCopyOfRenamedResource(t *testing.T) {
 	startStack := func(c *cluster) { c.start(3) }
 	stopInMaintenance := func(c *cluster) {
 		c.loadConfig(1, "property maintenance-mode=true")
@@ -114,7 +114,7 @@ func TestManualUnfencingKeepsStaleInstanceOffDisks(t *testing.T) {
 // This test checks that a configuration change does not let an old copy of a service regain disk access. While the
 // copy still runs on node3, which is cut off from the disks, the resource gets a new parameter, becomes a clone,
 // or is excluded from probes on node3. Node3 then returns, and must not be unfenced while the copy is active.
-func TestUnfencingWaitsForStaleInstanceAfterReconfiguration(t *testing.T) {
+func TestNodeStaysFencedWhileItRunsOldCopyOfReconfiguredResource(t *testing.T) {
 	for title, change := range map[string]func(*cluster){
 		"parameter": func(c *cluster) { c.run(1, "crm resource param svc set mark moved") },
 		"clone":     func(c *cluster) { c.loadConfig(1, "clone copies svc meta clone-max=1") },

@@ -13,7 +13,7 @@ import (
 // This test checks that a node with an outdated CIB does not switch the wrong power outlet. While the CIB daemon
 // of node2 is down, the outlet of node3 is changed from 4 to 3 in the configuration. Node3 hangs after that change
 // has been acknowledged. Node2, which runs the fence device, must not switch outlet 4.
-func TestNodeWithOutdatedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
+func TestNodeWithOutdatedCIBDoesNotPowerOffTheWrongOutlet(t *testing.T) {
 	for title, tc := range map[string]struct{ outage, maintenance bool }{
 		"control": {}, "short outage": {outage: true}, "long outage in maintenance": {true, true},
 	} {

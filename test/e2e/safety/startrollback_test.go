@@ -78,7 +78,7 @@ func (c *cluster) checkRollback(id string, node int, variant string, interrupt f
 	c.awaitCreation("dependent-node2")
 }
 
-func TestDCWaitsForRollbackOfStart(t *testing.T) {
+func TestDCWaitsUntilInterruptedStartIsUndone(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"old", "new"} {
 		for _, variant := range []string{"slow", "move", "fail", "fail-move", "clone", "clone-move", "restart"} {
@@ -126,7 +126,7 @@ func (c *cluster) crashRemoteExecutor() {
 	c.spawn(4, "remoted", "-root", c.path("node4"), "-address", "127.0.0.14")
 }
 
-func TestDCWaitsForRollbackOnRemoteNode(t *testing.T) {
+func TestDCWaitsUntilInterruptedStartOnRemoteNodeIsUndone(t *testing.T) {
 	t.Parallel()
 	for _, variant := range []string{"remote-move", "remote-fail", "guest-slow"} {
 		t.Run(variant, func(t *testing.T) {
@@ -141,7 +141,7 @@ func TestDCWaitsForRollbackOnRemoteNode(t *testing.T) {
 // This test checks that an interrupted start is not rolled back in maintenance mode. Maintenance begins while the
 // service is starting on a remote or guest node, and the executor of that node then crashes. The service must not
 // be stopped.
-func TestNoRollbackOnRemoteNodeInMaintenance(t *testing.T) {
+func TestInterruptedStartIsNotUndoneOnRemoteNodeInMaintenance(t *testing.T) {
 	t.Parallel()
 	for title, command := range map[string]string{
 		"remote-node":       "crm node maintenance node4",
@@ -167,7 +167,7 @@ func TestNoRollbackOnRemoteNodeInMaintenance(t *testing.T) {
 // This test checks that the DC waits for the stop that undoes the interrupted start of a clone instance. The clone has
 // no notifications, because they would hide the bug: a notify action is queued behind the stop, so a DC that waits for
 // the notify action also waits for the stop.
-func TestDCWaitsForRollbackOfCloneWithoutNotifications(t *testing.T) {
+func TestDCWaitsUntilInterruptedStartOfCloneIsUndone(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"old", "new"} {
 		for _, variant := range []string{"slow", "move", "fail", "unique-move", "refresh-move", "crash-move"} {
@@ -192,7 +192,7 @@ func TestDCWaitsForRollbackOfCloneWithoutNotifications(t *testing.T) {
 
 // This test checks that a node is fenced if the stop that rolls back an interrupted start fails. The service's
 // daemon exits during the failed stop, so a second stop would succeed. That must not hide the failure.
-func TestFailedRollbackOfStartCausesFencing(t *testing.T) {
+func TestNodeIsFencedIfItCannotUndoAnInterruptedStart(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"old", "new"} {
 		t.Run(release, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 // resource, and the reload activates that item but then fails. While the recovery is waiting for a dependent
 // resource to stop, the administrator restores the old parameter value and cleans up the failure. Item b must
 // still be deactivated when the resource stops.
-func TestStopUndoesFailedReloadAfterCleanup(t *testing.T) {
+func TestStopReleasesWhatAFailedReloadActivatedDespiteCleanup(t *testing.T) {
 	withControl(t, func(t *testing.T, cleansUp bool) {
 		c := clusterWithReloadableList(t, "a", `if [ "$1 $node" = "reload-agent node3" ]; then exit 1; fi`)
 		c.loadConfig(1, hookedService+"\nlocation apart svc 100: node2\norder first Mandatory: shares svc")

@@ -58,7 +58,7 @@ func TestAttributesSurviveMergeWhileControllerHangs(t *testing.T) {
 
 // This test checks that an outdated CIB replica does not overwrite newer attribute values when it rejoins. Node3
 // is taken out of standby while its CIB daemon hangs, and must not go back into standby when the daemon resumes.
-func TestOutdatedReplicaDoesNotRevertStandbyAttribute(t *testing.T) {
+func TestNodeStaysOutOfStandbyWhenItsHungCIBDaemonResumes(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "messagingd"} {
 		t.Run(fault, func(t *testing.T) {

@@ -159,7 +159,7 @@ func TestPeerShutdownDoesNotShortenAttributeDampening(t *testing.T) {
 // This test checks that a rollback keeps the order among the remaining resources of an order constraint. An
 // unconfirmed commit adds x to the constraint, and a later commit deletes or renames another resource in it. After
 // the first commit is rolled back, c must still start before d.
-func TestRollbackKeepsOrderOfRemainingMembers(t *testing.T) {
+func TestRollbackKeepsOrderOfResourcesThatRemainInAConstraint(t *testing.T) {
 	t.Parallel()
 	for title, later := range map[string]string{"control": "show", "deleted": "delete b", "renamed": "rename c e"} {
 		t.Run(title, func(t *testing.T) {

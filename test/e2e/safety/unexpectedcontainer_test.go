@@ -8,7 +8,7 @@ import "testing"
 // This test checks that stopping a container on the wrong node does not count as fencing its guest node. The
 // container runs on node3, and its probe fails on node1. With multiple-active=stop_unexpected, the cluster stops
 // the container only on node1, so the guest node keeps running.
-func TestStrayContainerStopDoesNotFenceGuest(t *testing.T) {
+func TestStoppingContainerOnAnotherNodeDoesNotCountAsFencingTheGuest(t *testing.T) {
 	const (
 		policy  = "rsc_defaults multiple-active=stop_unexpected\n"
 		probe   = "|sh touch fail.monitor.vm.node1|stop 1|start 1"
@@ -38,7 +38,7 @@ func TestStrayContainerStopDoesNotFenceGuest(t *testing.T) {
 // This test checks that stopping a container on the wrong node does not count as fencing its guest node. After a
 // refresh, the container's probe fails on the idle node1, so the cluster stops the container there. The probe on
 // node3, where the container really runs, has not finished yet.
-func TestStrayContainerStopAfterRefreshIsHarmless(t *testing.T) {
+func TestStoppingContainerOnAnotherNodeIsHarmlessAfterRefresh(t *testing.T) {
 	const (
 		lag   = `|sh sed -i 's/^ip=/if [ -e lag.$a.$r.$m ]; then rm lag.$a.$r.$m; sleep 6; fi; &/' ocf/*/*`
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 meta remote-node=g remote-addr=127.0.0.15\n" +
@@ -58,7 +58,7 @@ func TestStrayContainerStopAfterRefreshIsHarmless(t *testing.T) {
 // down. The container runs on node3, which has lost its resource history in a stack restart and is slow to probe
 // the container. Meanwhile, the container's probe fails on the idle node1, so the cluster stops the container
 // there.
-func TestStrayContainerStopAfterRestartIsHarmless(t *testing.T) {
+func TestStoppingContainerOnAnotherNodeIsHarmlessAfterStackRestart(t *testing.T) {
 	const (
 		lag   = `|sh sed -i 's/^ip=/if [ -e lag.$a.$r.$m ]; then rm lag.$a.$r.$m; sleep 12; fi; &/' ocf/*/*`
 		guest = tracedGuest + tracedService + "location far svc 200: g|crm resource meta svc set resource-stickiness 900" +
@@ -79,7 +79,7 @@ func TestStrayContainerStopAfterRestartIsHarmless(t *testing.T) {
 // This test checks that a service does not move out of a guest node whose container has failed with on-fail=block.
 // The cluster is not allowed to stop the container, so the guest might still be running. The service must not
 // start elsewhere until the container's failure has been cleaned up.
-func TestServiceStaysInGuestOfBlockedContainer(t *testing.T) {
+func TestServiceDoesNotLeaveGuestWhoseContainerIsBlocked(t *testing.T) {
 	const (
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 meta remote-node=g remote-addr=127.0.0.15 " +
 			"op monitor interval=1s on-fail=block\nlocation host vm 100: node3\n" + tracedService + "location far svc 200: g"

@@ -194,7 +194,7 @@ func TestFencingLevelRevokesAccessToEveryDisk(t *testing.T) {
 	c.checkTakeoverFollowsRevocation()
 }
 
-func TestUnprotectedDiskCausesWarning(t *testing.T) {
+func TestVerifyWarnsAboutIncompleteSCSIFencingSetup(t *testing.T) {
 	for want, config := range map[string]string{
 		"can still access the disks of shared": hashedDevice("other") + hashedDevice("shared"),
 		"has to unfence each node":             strings.Replace(hashedDevice("shared"), " meta provides=unfencing", "", 1),

@@ -12,7 +12,7 @@ import (
 // device reports success without switching node3 off, so node3 stays in the ring. While stonith_admin waits for
 // the result, the administrator starts node4. The new ring must not be taken as proof that node3 has left, so
 // stonith_admin must fail. In the control case, node4 stays stopped.
-func TestUnrelatedJoinDoesNotConfirmManualFencing(t *testing.T) {
+func TestIneffectiveManualFencingFailsEvenIfAnotherNodeJoins(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newCluster(t, 4, "token: 3000")
 		c.start(1, 2, 4)

@@ -116,7 +116,7 @@ func TestDisablingDeviceDuringStorageFencingKeepsNodeFenced(t *testing.T) {
 // level. Devices "a" and "b" each control one power supply of node3. While device "a" is fencing node3, an
 // administrator adds device "b" to the level with target-role=Stopped. The administrator enables device "b" only
 // after device "a" has finished. Both power supplies must be off before the cluster recovers the service.
-func TestFencingWaitsForDisabledDeviceAddedToLevel(t *testing.T) {
+func TestFencingLevelWaitsUntilItsNewDeviceIsEnabled(t *testing.T) {
 	for _, role := range []string{"Started", "Stopped"} {
 		t.Run(role, func(t *testing.T) {
 			c := outletCluster(t, powerStrip("a", "a", 3)+"fencing_topology node3: a")

@@ -153,7 +153,7 @@ func TestAddingAnUnreachableNodeCausesNoReset(t *testing.T) {
 // maintenance mode, an administrator moves the service to node3 by hand, and node3 is then disconnected. The
 // administrator refreshes the resource and ends maintenance mode. The service must not run on two nodes. In the
 // control case, node3 also runs a second resource, so node3 does not appear idle.
-func TestSeeminglyIdleNodeIsResetAfterManualMove(t *testing.T) {
+func TestWatchdogResetsNodeThatRunsAManuallyMovedService(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, isIdle bool) {
 		c := clusterWithHostTools(t, bin, map[bool]int{false: 3, true: 2}[isIdle])

@@ -47,7 +47,7 @@ func TestDisarmedWatchdogIsNotTrustedAfterManualMove(t *testing.T) {
 // In maintenance mode, an administrator moves the service to node3 by hand and does not refresh the resource, so
 // node3 appears to be idle. Node1 and node2 restart, and then cannot reach node3. They must not start the service
 // unless node3 has been reset. In the control case, the administrator refreshes the resource before the restart.
-func TestWatchdogFencingAfterManualMoveAndPeerRestart(t *testing.T) {
+func TestRestartedPeersDoNotDuplicateAManuallyMovedService(t *testing.T) {
 	bin := programsWithHostTools(t)
 	withControl(t, func(t *testing.T, refreshesLate bool) {
 		c := clusterWithHostTools(t, bin, 1)

@@ -99,7 +99,7 @@ func TestWatchdogTimeoutIsNotRaisedWhilePeersAreStopped(t *testing.T) {
 // watchdog fencing. Node1 and node2 are shut down, so node3 loses quorum and stops the service. An administrator
 // sets no-quorum-policy=ignore on node3 in order to run the service again. Node1 and node2 then start, cannot
 // reach node3, and rely on the watchdog of node3. The service must never run on two nodes.
-func TestIgnorePolicyIsSafeWithWatchdogFencing(t *testing.T) {
+func TestIgnoringQuorumIsSafeWithWatchdogFencing(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {

@@ -51,7 +51,7 @@ func validRecordings() []Recording {
 	return out
 }
 
-func TestValidRecordingsPass(t *testing.T) {
+func TestCheckFindsNoViolationInValidRecordings(t *testing.T) {
 	if f := Check(validRecordings()); len(f) > 0 {
 		t.Error(f)
 	}

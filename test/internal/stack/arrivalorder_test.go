@@ -72,7 +72,7 @@ move resource=web to=node4
 // ahead. A resource is probed on the remote node, the DC changes, and the resource then migrates to the remote
 // node. The cluster node that hosts the remote connection loses power before it has recorded the migration in the
 // CIB. The earlier probe must not count as newer than the migration. In the control cases, the clock is correct.
-func TestInterruptedMigrationToRemoteNodeWithFastClock(t *testing.T) {
+func TestFastClockOnRemoteNodeDoesNotHideInterruptedMigration(t *testing.T) {
 	const (
 		clock = "step-clock node=far by=2m\n"
 		steps = "remote\nresource name=web prefer=node3 kind=vm migrate_to=5s migrate_from=2s\n" + clock + `refresh

@@ -11,7 +11,7 @@ import (
 // This test checks how the cluster treats a node whose CIB daemon is down. During maintenance mode, the node must
 // not be reset and must not stop its resource. After maintenance mode ends, the cluster must recover the resource.
 // The test searches the simulation's trace, because the general checkers allow any fencing or stop on such a node.
-func TestCIBDaemonOutageDuringMaintenance(t *testing.T) {
+func TestNodeWithoutCIBDaemonIsLeftAloneUntilMaintenanceEnds(t *testing.T) {
 	for _, fencing := range []string{"device", "watchdog", "none"} {
 		for _, node := range []string{"node1", "node2"} {
 			for _, fault := range []string{"kill", "crash-loop"} {

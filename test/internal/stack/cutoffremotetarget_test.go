@@ -11,7 +11,7 @@ import (
 // This test checks that a remote node is not unfenced while a service is still running on it. The service has come to
 // the node through an unfinished live migration. The node is cut off from its disks after the service has arrived, but
 // before migrate_from runs. The executor on the remote node therefore does not know about the service.
-func TestRemoteNodeStaysFencedWhileMigratedServiceRuns(t *testing.T) {
+func TestRemoteNodeIsNotUnfencedWhileItRunsAPartlyMigratedService(t *testing.T) {
 	const scenario = `
 		cluster nodes=3 fence-time=3s
 		device kind=%s

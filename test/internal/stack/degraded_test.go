@@ -99,7 +99,7 @@ move resource=web to=node3 after=90s`
 // This test checks that a degraded probe result can show that a clone instance has migrated. A refresh during the
 // migration triggers a probe on the target node, and the probe reports "degraded". The cluster must conclude that
 // the migrating instance has arrived, and not that an extra instance is running.
-func TestDegradedProbeShowsThatCloneInstanceHasMigrated(t *testing.T) {
+func TestDegradedCloneInstanceIsRecognizedOnItsMigrationTarget(t *testing.T) {
 	v := variant{
 		text: `cluster nodes=3
 resource name=vm migrate_to=5s migrate_from=3s kind=clone max=1 degraded=yes

@@ -37,6 +37,6 @@ func generateDeletedOrders(seed uint64) []Line {
 	return append(lines, Line{Verb: "delete-units"}.withArg("at", at.String()))
 }
 
-func TestRandomOrdersHoldAfterResourcesAreDeleted(t *testing.T) {
+func TestRandomOrderConstraintsStillApplyToDeletedResources(t *testing.T) {
 	testOrderSeeds(t, generateDeletedOrders, playOrders)
 }

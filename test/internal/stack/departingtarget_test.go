@@ -12,7 +12,7 @@ import (
 // completes late. During the migration, an administrator refreshes the resource and then shuts the remote node
 // down. The migrate_to action times out, but the agent keeps running and later completes the migration. The
 // control cases omit the refresh.
-func TestShutdownOfRemoteNodeDuringLateMigration(t *testing.T) {
+func TestMigrationThatCompletesAfterItsTimeoutDoesNotDuplicateResource(t *testing.T) {
 	const refresh = "\nrefresh resource=vm after=1s"
 	for name, lasts := range map[string]string{"the source stops the resource": "10s", "the source is fenced": "20s"} {
 		t.Run(name, func(t *testing.T) {

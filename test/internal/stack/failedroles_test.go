@@ -142,7 +142,7 @@ set resource=db at=31s
 // change restarts db, and the demotion in that restart fails. With on-fail=stop, two outcomes are acceptable: db
 // stays stopped and the status shows the failure, or the cluster clears the failure and starts db. The cluster
 // must not clear the failure and leave db stopped.
-func TestFailedDemotionAfterParameterChange(t *testing.T) {
+func TestFailedDemotionDoesNotSilentlyLeaveResourceStopped(t *testing.T) {
 	const head = "cluster nodes=3\nunit name=db kind=promotable demote=2s stop=2s "
 	const failure = "\nfail-action resource=db action=demote\n"
 	for _, c := range []struct{ name, text string }{

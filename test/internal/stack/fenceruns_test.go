@@ -26,7 +26,7 @@ func TestFencingIsNotRepeatedAfterMessagingDaemonRestarts(t *testing.T) {
 
 // This test checks that several stored fencing scenarios keep the guarantees with different seeds for their random
 // delays.
-func TestFencingScenariosWithVariedTiming(t *testing.T) {
+func TestFencingScenariosStaySafeWithVariedTiming(t *testing.T) {
 	for _, name := range []string{
 		"slow-fence-agent-resets-a-node-that-booted-after-a-shutdown",
 		"client-is-cut-off-during-its-fencing",

@@ -102,7 +102,7 @@ refresh after=5s
 // This test checks that an outdated probe result for a guest's container does not break any guarantee. The guest
 // node runs no resources. After a refresh, a probe finds the container running. Later, while the guest is
 // disconnected, the container's host reports that old probe result again.
-func TestGuaranteesHoldWithOutdatedContainerProbe(t *testing.T) {
+func TestOutdatedProbeResultOfGuestContainerIsHarmless(t *testing.T) {
 	const before = `cluster nodes=3
 resource name=box kind=vm guest=inner prefer=node2 migrate_to=8s stop=3s
 resource name=web prefer=node1

@@ -14,7 +14,7 @@ import (
 // node3, which runs no resources, dies while node3 is probing the resource web. Then web crashes on node1. The
 // cluster must begin to start web within 30 s after the CIB daemon died, even if an unrelated resource is
 // unmanaged.
-func TestRecoveryDoesNotWaitForUnrecordedProbe(t *testing.T) {
+func TestRecoveryDoesNotWaitForProbeOnNodeWithoutCIBDaemon(t *testing.T) {
 	for name, isManaged := range map[string]bool{"control": true, "unmanaged": false} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Parse(`cluster nodes=3

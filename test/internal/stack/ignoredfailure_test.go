@@ -12,7 +12,7 @@ import (
 // resource. A monitor with on-fail=ignore fails once, and succeeds from then on. A minute later, an administrator
 // refreshes the resource, and then changes a parameter that identifies the service. The cluster must pass the old
 // parameters to the action that stops the service.
-func TestParameterChangeAfterIgnoredFailure(t *testing.T) {
+func TestIgnoredFailureDoesNotHideParameterChange(t *testing.T) {
 	const (
 		failure = "\nfail-action resource=web action=monitor how=error"
 		refresh = "\nrefresh resource=web after=2s"

@@ -43,7 +43,7 @@ func TestRemoteConnectionDoesNotFlapWhileHostIsFenced(t *testing.T) {
 // This test checks that a remote node can shut down cleanly while the cluster is fencing the node that held its
 // connection. The shutdown ("systemctl stop pacemaker_remote") waits until the resources have moved away, and the
 // remote node must not be fenced.
-func TestRemoteNodeShutdownWhileConnectionHostIsFenced(t *testing.T) {
+func TestRemoteNodeShutsDownCleanlyWhileItsConnectionHostIsFenced(t *testing.T) {
 	afterHolderDeath(t, "", "shutdown node=far for=60s", func(t *testing.T, timing int, far *machine) {
 		t.Helper()
 		if far.fencingStatus.resets > 0 {

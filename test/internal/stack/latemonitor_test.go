@@ -60,7 +60,7 @@ func TestSlowClockDoesNotMakeDCRepeatDelayedMonitor(t *testing.T) {
 // maintenance mode ends while the monitor is still being canceled. The cancellation is slow
 // because the monitor's remote node is briefly disconnected. In the control case, the node
 // stays connected.
-func TestDelayedMonitorResumesAfterSlowCancellation(t *testing.T) {
+func TestMonitorWithStartDelayResumesAfterBriefMaintenance(t *testing.T) {
 	const outage = "partition node=far,far for=8s after=20s\n"
 	v := variant{text: "cluster nodes=3\nremote\nresource name=web prefer=far\n" + outage + "maintenance for=3s", edit: delayMonitor}
 	keepsGuarantees(t, v.without(outage), v, nil)

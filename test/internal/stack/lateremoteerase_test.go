@@ -12,7 +12,7 @@ import (
 // remote node has been fenced, the cluster node that holds the connection erases the remote node's operation
 // history. In this test, the CIB daemon of that cluster node hangs. The erasure therefore takes effect only after
 // another cluster node has connected to the remote node and started a resource there.
-func TestLateHistoryErasureCausesNoDuplicateStart(t *testing.T) {
+func TestResourceDoesNotStartTwiceIfRemoteNodeHistoryIsErasedLate(t *testing.T) {
 	const (
 		loss  = "power-off node=host:far for=3s\n"
 		fence = "fence node=far via=node3 after=1500ms\n"

@@ -10,7 +10,7 @@ import "testing"
 // boots as soon as the first strip is on again. An administrator then requests another reboot of node3. In the
 // "fault" case, this request arrives while the second strip is being switched on. In the "control" case, the
 // request arrives later. The cluster must switch node3 off again before it reports success for the request.
-func TestFencingRequestWhilePowerIsBeingRestored(t *testing.T) {
+func TestNodeIsFencedAgainIfRequestArrivesWhileItPowersOn(t *testing.T) {
 	for name, wait := range map[string]string{"control": "110s", "fault": "85s"} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Parse(`cluster nodes=3 boot-time=2s

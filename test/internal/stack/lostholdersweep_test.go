@@ -54,7 +54,7 @@ func migrationWithLostHolder(seed uint64) (v variant, isIdle bool) {
 // This test checks the guarantees in random scenarios from migrationWithLostHolder. It also checks that a remote
 // node without resources is not fenced. The -seeds and -first flags select other seeds. With -seeds 1, the test
 // also logs the trace.
-func TestMigrationsWithLostHolderOfRemoteConnection(t *testing.T) {
+func TestMigrationsStaySafeIfHostOfRemoteConnectionFails(t *testing.T) {
 	for i := range uint64(cmp.Or(*seedCount, 20)) {
 		seed := *firstSeed + i
 		v, isIdle := migrationWithLostHolder(seed)
@@ -74,7 +74,7 @@ func TestMigrationsWithLostHolderOfRemoteConnection(t *testing.T) {
 // migrates away from the remote node, and the remote node becomes unreachable before the migration's final stop
 // has run there. The cluster node that holds the connection loses power too. Without the fencing, the outstanding
 // stop would block every later move of the VM.
-func TestUnreachableRemoteMigrationSourceIsFenced(t *testing.T) {
+func TestRemoteNodeIsFencedIfItIsLostAtTheEndOfAMigration(t *testing.T) {
 	const partition = "partition node=far for=600s after=10ms\n"
 	for name, cluster := range map[string]string{
 		"default":            "cluster nodes=5\nremote",

@@ -80,7 +80,7 @@ shutdown node=node4 for=3m after=30s
 // removes node3's record. The cluster must keep that specific instance from starting on
 // another node, and not simply the clone's first instance. In the control cases, the
 // maintenance begins after the migration has finished.
-func TestCloneMigrationIsRememberedAfterSourceLosesItsRecord(t *testing.T) {
+func TestMigratedCloneInstanceDoesNotStartTwiceIfSourceLosesItsHistory(t *testing.T) {
 	for kind, args := range map[string]string{"unique": "kind=unique", "anonymous": "kind=clone max=2"} {
 		for name, last := range map[string]string{
 			"refresh":     "refresh resource=vm node=node3 after=10s",

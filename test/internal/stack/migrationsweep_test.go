@@ -86,7 +86,7 @@ func TestGuaranteesHoldInInterruptedMigrations(t *testing.T) {
 // already known. Node1 is both the DC and the target of the migration. Node1 fences the source node, probes the
 // resource, and then shuts down immediately. The new DC still remembers that the migrate_to action was sent, but
 // must not fence node1.
-func TestFormerDCIsNotFencedAfterResolvedMigration(t *testing.T) {
+func TestFormerDCIsNotFencedForAMigrationWhoseOutcomeIsKnown(t *testing.T) {
 	const shutdown = "\nshutdown for=3m node=node1 after=2s"
 	v := variant{text: `cluster nodes=3 compute-time=300ms
 resource name=vm prefer=node2 migrate_to=5s kind=vm

@@ -124,7 +124,7 @@ power-off node=node3 for=1h on=migrate_from after=2s`
 // All settings have their default values. A monitor on node2 returns OCF_ERR_CONFIGURED, which bans the service
 // from all nodes. Node2 then loses power, and fencing node2 erases the record of that error. The DC must then run
 // the scheduler again. Otherwise the service would stay stopped, and the cluster status would not show why.
-func TestServiceIsRecoveredOnceFencingClearsFatalError(t *testing.T) {
+func TestServiceRestartsOnceTheNodeWithItsFatalErrorIsFenced(t *testing.T) {
 	seen := map[*agentRun]bool{}
 	outage{service: "web", text: `cluster
 resource name=web prefer=node2 stop=5s

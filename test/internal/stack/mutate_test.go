@@ -68,7 +68,7 @@ func mutatedSources(t *testing.T) map[string]string {
 	return sources
 }
 
-func TestMutantsStillApply(t *testing.T) {
+func TestMutantsMatchCurrentSource(t *testing.T) {
 	mutatedSources(t)
 	for name := range mutants {
 		readScenario(t, filepath.Join("testdata", name+".txt"))

@@ -99,7 +99,7 @@ func shrinkOrders(lines []Line, kind string, play orderPlayer) []Line {
 	return lines
 }
 
-func TestRandomOrdersAreRespected(t *testing.T) {
+func TestRandomOrderConstraintsAreRespected(t *testing.T) {
 	testOrderSeeds(t, generateOrders, playOrders)
 }
 

@@ -17,7 +17,7 @@ import "testing"
 // This test checks that the idle half of a split cluster does not start "db" a second time after a disk has been
 // replaced. The idle half (node3 and node4) loses the tie-break. Node2, in the active half, later boots with an
 // empty disk. In the control case, node2 keeps its disk.
-func TestPartitionWithOutdatedCIBAfterDiskReplacement(t *testing.T) {
+func TestReplacingADiskDoesNotDuplicateServiceInSplitCluster(t *testing.T) {
 	faulty := variant{text: `cluster nodes=4 fencing=watchdog auto-tie-breaker=yes
 resource name=db prefer=node1
 partition node=node3,node4 for=5m
@@ -31,7 +31,7 @@ power-off node=node2 for=4m disk=empty after=1m`}
 // removed. The idle half (node3 and node4) loses the tie-break, and the network split is the only fault. An
 // administrator shuts down node2, in the active half, and removes node2 from the cluster after the split has
 // ended. In the control case, node2 starts again instead of being removed.
-func TestPartitionWithOutdatedCIBAfterNodeRemoval(t *testing.T) {
+func TestRemovingANodeDoesNotDuplicateServiceAfterClusterSplit(t *testing.T) {
 	const steps = `cluster nodes=4 fencing=watchdog auto-tie-breaker=yes
 resource name=db prefer=node1
 partition node=node3,node4 for=5m
@@ -46,7 +46,7 @@ shutdown node=node1 for=30m after=30s
 // This test checks that the idle half of a split cluster does not start "db" a second time after a node has been
 // added temporarily. The cluster has no tie breaker. An administrator adds node5, which gives quorum to the active
 // half (node3 and node4), and later removes node5 again. Node4 then boots with an empty disk.
-func TestPartitionWithOutdatedCIBAfterNodeAddition(t *testing.T) {
+func TestAddingANodeDoesNotDuplicateServiceInSplitCluster(t *testing.T) {
 	faulty := variant{text: `cluster nodes=4 fencing=watchdog
 resource name=db prefer=node3
 partition node=node1,node2 for=12m

@@ -81,7 +81,7 @@ const unprobedArrival = "cluster batch-limit=3\nremote\nresource name=aa monitor
 
 // This test checks that a remote node is not considered idle if a VM might have migrated
 // there. The remote daemon stops before the VM has been probed on that node.
-func TestRemoteMigrationTargetIsNotConsideredIdleUntilProbed(t *testing.T) {
+func TestRemoteNodeDoesNotCountAsIdleIfAVMMightHaveMigratedThere(t *testing.T) {
 	playRemoteCases(t, noDiscoveryOnFar("aa", "-INFINITY"), "",
 		remoteCase{"control with a stop after the probe", unprobedArrival + "shutdown node=far for=100s after=30s"},
 		remoteCase{"daemon stops before the probe", unprobedArrival + "shutdown node=far for=100s after=4s"},

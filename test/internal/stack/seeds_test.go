@@ -25,7 +25,7 @@ var (
 	firstSeed = flag.Uint64("first", 1, "the first seed")
 	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
 	only      = flag.String("only", "", "run only scenarios that match this `regexp`; a dot matches newlines too")
-	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace; "+
+	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplayScenarioFromCommandLine runs with a trace; "+
 		"a prefix, as in fencing:SEED, names another generator")
 )
 
@@ -55,7 +55,7 @@ func TestRandomRoutineScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateRoutine, quick: 100, short: 4}.test(t)
 }
 
-func TestRandomLateAnswersKeepTheGuarantees(t *testing.T) {
+func TestRandomLateFencingResultsKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateLateAnswers, quick: 35, short: 4}.test(t)
 }
 
@@ -63,7 +63,7 @@ func TestRandomOptionsKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateOptions, quick: 60, short: 4}.test(t)
 }
 
-func TestRandomRemoteStorageKeepsTheGuarantees(t *testing.T) {
+func TestRandomRemoteStorageFencingKeepsTheGuarantees(t *testing.T) {
 	family{generate: GenerateRemoteStorage, quick: 30, short: 4}.test(t)
 }
 
@@ -184,7 +184,7 @@ func cpuTime(t *testing.T) time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-func TestReplay(t *testing.T) {
+func TestReplayScenarioFromCommandLine(t *testing.T) {
 	if *replay == "" {
 		t.Skip("-replay is not set")
 	}

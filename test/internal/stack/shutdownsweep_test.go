@@ -46,6 +46,6 @@ func generateShutdownsAndLoss(seed uint64) Scenario {
 }
 
 // This test checks the guarantees in random scenarios from generateShutdownsAndLoss.
-func TestOverlappingShutdownsWithNodeLoss(t *testing.T) {
+func TestOverlappingShutdownsStaySafeIfANodeIsLost(t *testing.T) {
 	family{generate: generateShutdownsAndLoss, quick: 50, short: 4}.test(t)
 }

@@ -28,7 +28,7 @@ func checkStopFollowsRevocation(t *testing.T, v variant) {
 // This test revokes a ticket in a partition without quorum. The resource db needs the ticket, so db must stop. A
 // resource that is ordered after db runs on a remote node, and that node is unreachable because node3, which held its
 // connection, has lost power. db must stop whether or not node3 was fenced before quorum was lost.
-func TestTicketRevocationIgnoresUnreachableRemoteDependent(t *testing.T) {
+func TestRevokedTicketStopsResourceDespiteDependentOnLostRemoteNode(t *testing.T) {
 	for name, steps := range map[string]string{
 		"control without fencing":    "power-off node=node2 for=600s\npower-off node=node3 for=600s after=30s\n",
 		"control after reconnection": "power-off node=node3 for=600s\npower-off node=node2 for=600s after=30s\n",

@@ -21,7 +21,7 @@ func bindTicketToPromotedRole(root *etree.Element) {
 
 // This test revokes a ticket that the resource db needs. Another resource depends on db, and runs on a node that is
 // lost. The cluster must stop db without waiting for that node to return.
-func TestTicketRevocationIgnoresDependentOnLostNode(t *testing.T) {
+func TestRevokedTicketStopsResourceDespiteDependentOnLostNode(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"control": "resource name=app after=db prefer=node3\n",
 		"guest":   "resource name=box guest=inner prefer=node3\nresource name=app after=db prefer=inner\n",

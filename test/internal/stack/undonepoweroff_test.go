@@ -89,7 +89,7 @@ fence node=%[1]s via=node2 after=70s
 // client requests a reboot, which switches that outlet on again. The DC therefore sends a second "off" command for
 // the outlet, and this command hangs. The DC then shuts down cleanly. In the control cases, either the DC does not
 // change or the second command succeeds.
-func TestNewDCDistrustsHungPowerOff(t *testing.T) {
+func TestNewDCDoesNotAssumeThatAHungPowerOffSucceeded(t *testing.T) {
 	const (
 		begin = `cluster nodes=4 boot-time=10s
 remote

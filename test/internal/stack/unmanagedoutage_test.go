@@ -55,7 +55,7 @@ func (c outageCase) run(t *testing.T) {
 // This test checks that an unrecorded stop does not block a recovery under a new DC. Node3 stops the resource web,
 // but cannot record the stop because its CIB daemon is down. The DC then changes. The new DC must still start web
 // on another node within 40 s.
-func TestUnrecordedStopDoesNotBlockNewDC(t *testing.T) {
+func TestNewDCRecoversResourceWhoseStopWasNotRecorded(t *testing.T) {
 	outageCase{
 		scenario: `cluster nodes=3
 			resource name=web prefer=node3

@@ -88,7 +88,7 @@ func (u *unseenStart) endMaintenanceOnNode1() {
 // The fencing of node4 is no longer blocked once node2's CIB daemon starts. The cluster then has to retract node4's
 // watchdog record (the CIB entry that allows other nodes to rely on node4's watchdog). The fencing must not succeed in
 // the short time before that retraction.
-func TestUnseenNodeDoesNotCountAsFencedAfterCIBSync(t *testing.T) {
+func TestWatchdogOfNodeAbsentSinceColdStartIsNotTrusted(t *testing.T) {
 	for name, cibDelay := range map[string]time.Duration{"control": 40 * time.Second, "after the maintenance": 2 * time.Minute} {
 		for timing := range 2 {
 			t.Run(fmt.Sprintf("%s/timing %d", name, timing), func(t *testing.T) {
@@ -109,7 +109,7 @@ func TestUnseenNodeDoesNotCountAsFencedAfterCIBSync(t *testing.T) {
 // An administrator ends maintenance mode on node1 while node1 is alone, and then restarts node1. Node2 starts during
 // that restart, and its CIB still says that the cluster is in maintenance mode. Node2 later adopts node1's CIB, in
 // which maintenance mode has ended.
-func TestUnseenNodeIsRememberedAfterCIBIsReplaced(t *testing.T) {
+func TestReplacingTheCIBDoesNotHideThatANodeNeverJoined(t *testing.T) {
 	for name, restarts := range map[string]bool{"control": false, "node1 is restarted": true} {
 		for state, withStack := range map[string]bool{"has no stack": false, "is cut off": true} {
 			t.Run(name+"/node3 "+state, func(t *testing.T) {

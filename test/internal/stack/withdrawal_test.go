@@ -75,7 +75,7 @@ func TestServiceRecoversIfNodeLeavesWithoutRecordingStop(t *testing.T) {
 	}
 }
 
-func TestIdleNodeWithoutCIBIsNotResetInMaintenance(t *testing.T) {
+func TestIdleNodeIsNotResetIfItsCIBDaemonDiesInMaintenance(t *testing.T) {
 	v := variant{text: `cluster fencing=watchdog
 resource name=web prefer=node2 kind=vm
 maintenance for=6m
