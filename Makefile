@@ -73,13 +73,13 @@ test:
 	$(GO_TEST) -count=1 -p 1 -timeout $(TEST_TIMEOUT) ./test/e2e/... ./test/faults
 
 # test-full runs the longer suites, or those that SUITE names. A failed suite does not
-# keep the others from running. All but simulation, fencing and mutants need root.
-SUITE ?= upgrade watchdog guests safety simulation fencing mutants soak
+# keep the others from running. All but simulation, fencing, mutants and corpora need root.
+SUITE ?= upgrade watchdog guests safety simulation fencing mutants corpora soak
 LONG_TEST = $(GO) test -vet=off -count=1 -timeout 4h
 test-full:
 	@$(MAKE) --no-print-directory -j1 -k $(addprefix suite-,$(SUITE))
 
-.PHONY: suite-upgrade suite-watchdog suite-guests suite-safety suite-simulation suite-fencing suite-mutants suite-soak
+.PHONY: suite-upgrade suite-watchdog suite-guests suite-safety suite-simulation suite-fencing suite-mutants suite-corpora suite-soak
 suite-upgrade:
 	QUORATE_UPGRADE_FROM=all $(LONG_TEST) -v ./test/e2e -run TestUpgrade
 suite-watchdog:
@@ -165,6 +165,8 @@ suite-fencing:
 	$(LONG_TEST) ./test/internal/stack -run RandomLate -seeds 2000
 suite-mutants:
 	QUORATE_SIM_MUTANTS=1 $(LONG_TEST) ./crmd/core ./test/sim ./test/internal/stack -run Mutants
+suite-corpora: build
+	QUORATE_JUDGED='$(CURDIR)/$(BIN)/quorate' $(LONG_TEST) -v ./test/conformance -run TheirCorpora
 suite-soak:
 	$(MAKE) --no-print-directory soak PROVE=1
 	$(MAKE) --no-print-directory soak MINUTES=5

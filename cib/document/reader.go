@@ -109,7 +109,7 @@ func (r *reader) document() (*etree.Element, error) {
 	}
 	switch {
 	case r.cur != nil:
-		return nil, r.fail(len(r.s), "unexpected end of input: element %s is not closed", r.cur.FullTag())
+		return nil, r.fail(len(r.s), "premature end of input: element %s is not closed", r.cur.FullTag())
 	case r.root == nil:
 		return nil, r.fail(len(r.s), "document is empty")
 	}

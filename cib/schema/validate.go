@@ -307,7 +307,7 @@ func (v *validator) pattern(e *etree.Element, rule attr, val string) {
 
 func (v *validator) id(e *etree.Element, id string) {
 	if !NCName(id) {
-		v.fault(e, fmt.Sprintf("id=%q is not a valid ID: expected a letter or _, then letters, digits, _ - .", id))
+		v.fault(e, fmt.Sprintf("id=%q is not a valid ID: use a letter or _, followed by letters, digits, _, - or .", id))
 		return
 	}
 	if first, dup := v.ids[id]; dup {

@@ -6,5 +6,6 @@
 // randomly modified states.
 //
 // The comparisons are skipped unless QUORATE_REAL_SIMULATE is the path of Pacemaker's crm_simulate.
-// No part of that program is included in this project.
+// One more test runs the optional corpora for the crm shell and the heartbeat converter.
+// No part of Pacemaker's program is included in this project.
 package conformance

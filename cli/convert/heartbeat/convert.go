@@ -70,7 +70,7 @@ func Convert(in Input) *plan.Plan {
 // keepCIB reuses the CIB of a heartbeat cluster that ran Pacemaker.
 func (c *converter) keepCIB(crm directive) {
 	if _, err := fs.Stat(c.in.Dir, resourcesFile); err == nil {
-		c.Warnf(plan.Place{File: resourcesFile}, "haresources is not used, because %s enables Pacemaker", crm.at)
+		c.Warnf(plan.Place{File: resourcesFile}, "haresources is not used, because %s enables Pacemaker (the crm directive)", crm.at)
 	}
 	for _, d := range c.config.all("stonith", "stonith_host", "ping", "ping6", "ping_group") {
 		c.Warnf(d.at, "%s has no effect when Pacemaker is enabled: configure it as a resource", d.name)

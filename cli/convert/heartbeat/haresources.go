@@ -27,7 +27,7 @@ func (c *converter) splitLogicalLines(text []string) [][]word {
 		line, _, _ = strings.Cut(line, "#")
 		body, continues := strings.CutSuffix(strings.TrimSpace(line), `\`)
 		if continues && !strings.HasSuffix(line, `\`) {
-			c.Errorf(at, `the backslash is followed by a space, so heartbeat treats it as a script name: `+
+			c.Errorf(at, `the backslash (\) is followed by a space, so heartbeat treats it as a script name: `+
 				`make the backslash the last character of the line`)
 		}
 		for text := range strings.FieldsSeq(body) {

@@ -163,11 +163,18 @@ func (c *Config) Objects() []grammar.Object {
 
 // Sort sorts objects for display, by kind and then by ID. Option sets of the same kind, such as two rsc_defaults sets,
 // are an exception and keep their relative order. The order of these sets determines their precedence. If Sort
-// reordered them, saving the displayed text and loading it again would change the precedence.
+// reordered them, saving the displayed text and loading it again would change the precedence. The set
+// cib-bootstrap-options takes precedence wherever it stands, so it comes first, as it usually does in crmsh.
 func Sort(list []grammar.Object) {
+	setRank := func(o grammar.Object) int {
+		if o.Element.Tag == "cluster_property_set" && o.ID == "cib-bootstrap-options" {
+			return 0
+		}
+		return 1
+	}
 	slices.SortStableFunc(list, func(a, b grammar.Object) int {
 		if a.Kind == b.Kind && isOptions(a) {
-			return 0
+			return cmp.Compare(setRank(a), setRank(b))
 		}
 		return cmp.Or(cmp.Compare(a.Kind.Rank, b.Kind.Rank), cmp.Compare(a.ID, b.ID))
 	})

@@ -112,7 +112,7 @@ func readTopology(r *reader) (*etree.Element, error) {
 		} else if a, ok := strings.CutPrefix(w, "attr:"); ok {
 			name, value, ok := strings.Cut(a, "=")
 			if !ok {
-				return nil, &ValueError{"the target " + w + " has no value; expected attr:NAME=VALUE"}
+				return nil, &ValueError{"the target " + w + " has no value; use the form attr:NAME=VALUE"}
 			}
 			at = []string{"target-attribute", name, "target-value", value}
 		} else {

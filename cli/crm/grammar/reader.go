@@ -172,7 +172,7 @@ func (r *reader) takeNumber(e *etree.Element) (bool, error) {
 		return false, nil
 	}
 	if attr := document.Get(e, "score-attribute"); attr != "" {
-		return false, &ValueError{attr + " is not a valid score; expected a number, inf or -inf\n" + words.Mark(r.all, r.at)}
+		return false, &ValueError{attr + " is not a valid score; use a number, inf or -inf\n" + words.Mark(r.all, r.at)}
 	}
 	return true, nil
 }

@@ -122,7 +122,7 @@ func (r *reader) parseAgent(e *etree.Element) error {
 	}
 	parts := strings.Split(spec, ":")
 	if len(parts) > 3 || slices.Contains(parts, "") || len(parts) == 3 && !strings.EqualFold(parts[0], "ocf") {
-		const expected = "; expected [CLASS:[PROVIDER:]]TYPE, such as ocf:heartbeat:IPaddr2\n"
+		const expected = "; use the form [CLASS:[PROVIDER:]]TYPE, such as ocf:heartbeat:IPaddr2\n"
 		return &ValueError{"bad resource type specification " + spec + expected + words.Mark(r.all, r.at)}
 	}
 	typ := parts[len(parts)-1]

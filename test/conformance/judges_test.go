@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package conformance
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"testing"
+)
+
+// programVariable is the environment variable that names the built program "quorate", and so enables the judges.
+const programVariable = "QUORATE_JUDGED"
+
+// This test runs the optional corpora of crmsh inputs and heartbeat files, and fails if fewer cases pass than before.
+// The judges also examine the wording of errors. The crmsh corpus needs Debian's resource-agents.
+func TestShellAndConverterPassTheirCorpora(t *testing.T) {
+	program := os.Getenv(programVariable)
+	if program == "" {
+		t.Skipf("%s is not set to the path of the program quorate", programVariable)
+	}
+	tools := t.TempDir()
+	for _, name := range []string{"crm", "cibadmin"} {
+		if err := os.Symlink(program, filepath.Join(tools, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	total := regexp.MustCompile(`(?m)^all:? +(\d+) of`)
+	for _, tc := range []struct {
+		corpus, subject string
+		want            int
+	}{
+		{"crmsh", tools, 957},
+		{"heartbeat", program + " convert", 105},
+	} {
+		t.Run(tc.corpus, func(t *testing.T) {
+			judge := filepath.Join("../../../shared/conformance", tc.corpus, "judge")
+			if _, err := os.Stat(judge); err != nil {
+				t.Skip(err)
+			}
+			out, err := exec.CommandContext(t.Context(), judge, tc.subject).CombinedOutput() // It fails if any case fails.
+			match := total.FindSubmatch(out)
+			if match == nil {
+				t.Fatalf("the judge printed no total: %v\n%s", err, out)
+			}
+			if got, _ := strconv.Atoi(string(match[1])); got < tc.want {
+				t.Errorf("%d cases pass, want at least %d:\n%s", got, tc.want, out)
+			}
+		})
+	}
+}
