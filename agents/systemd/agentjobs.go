@@ -31,7 +31,7 @@ func (c *Class) SuperviseAgent(ctx context.Context, req agents.Request) (end fun
 	ctx, cancel := context.WithCancel(c.withNeighbors(ctx, req))
 	go func() {
 		for c.pause(ctx, deadlockPoll) {
-			if errors.Is(c.resolveNestedStops(ctx, executorUnit, limit), errNoSystemd) {
+			if errors.Is(c.resolveNestedStops(ctx, []string{executorUnit}, limit), errNoSystemd) {
 				return
 			}
 		}
@@ -42,14 +42,19 @@ func (c *Class) SuperviseAgent(ctx context.Context, req agents.Request) (end fun
 // executorUnit stands for the executor's own unit, whose processes include the agents.
 const executorUnit = ""
 
-// resolveNestedStops resolves the deadlocks of every "systemctl stop" that is running in the named unit.
-func (c *Class) resolveNestedStops(ctx context.Context, caller string, limit time.Time) error {
-	pids, err := c.mgr.processesInShutdown(ctx, caller)
-	for _, pid := range pids {
-		for _, name := range unitsStoppedBy(systemctlArguments(pid)) {
-			_, _ = c.resolveDeadlocks(ctx, name, limit)
+// resolveNestedStops resolves the deadlocks of every "systemctl stop" that is running in one of the given units. The
+// stop command of a unit that is stopped in this way may call systemctl too, so the method follows such chains.
+func (c *Class) resolveNestedStops(ctx context.Context, callers []string, limit time.Time) error {
+	_, err := walk(callers, func(caller string) (next []string, err error) {
+		pids, err := c.mgr.processesInShutdown(ctx, caller)
+		for _, pid := range pids {
+			for _, name := range unitsStoppedBy(systemctlArguments(pid)) {
+				jobs, _ := c.resolveDeadlocks(ctx, name, limit) // After an error, the next poll tries again.
+				next = append(next, jobs.running()...)
+			}
 		}
-	}
+		return next, err
+	})
 	return err
 }
 

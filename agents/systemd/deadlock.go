@@ -95,6 +95,13 @@ func (g jobGraph) toExpedite(late bool) []string {
 	return names
 }
 
+// running returns the units of the resource whose stop jobs are running.
+func (g jobGraph) running() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(g)), func(name string) bool {
+		return !g[name].isOwn() || len(g[name].waitsFor) > 0
+	})
+}
+
 // unfinished returns the name of a unit that must still stop before the resource counts as stopped. It returns ""
 // if there is no such unit.
 func (g jobGraph) unfinished() string {
@@ -151,11 +158,7 @@ func (c *Class) awaitStopJobs(ctx context.Context, name string, limit time.Time)
 // of the resource's units run.
 func (c *Class) resolveOwnDeadlocks(ctx context.Context, name string, limit time.Time) (jobGraph, error) {
 	jobs, err := c.resolveDeadlocks(ctx, name, limit)
-	for unit, job := range jobs {
-		if job.isOwn() && len(job.waitsFor) == 0 {
-			_ = c.resolveNestedStops(ctx, unit, limit) // The next poll tries again.
-		}
-	}
+	_ = c.resolveNestedStops(ctx, jobs.running(), limit) // After an error, the next poll tries again.
 	return jobs, err
 }
 

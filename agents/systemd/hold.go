@@ -74,15 +74,22 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 // ensureHold calls the given function to create the hold unit of an active resource. A recurring monitor does that only
 // if the hold unit is missing, because its creation has failed or because someone has stopped it.
 func (c *Class) ensureHold(ctx context.Context, req agents.Request, name string, hold func(context.Context, string) error) {
-	ok := c.changeHold(ctx, name, func(ctx context.Context, name string) error {
-		if req.Interval > 0 && c.mgr.isHeld(ctx, name) {
-			return nil
-		}
-		return hold(ctx, name)
-	})
+	if req.Interval > 0 && !c.isHoldMissing(ctx, name) {
+		return
+	}
+	ok := c.changeHold(ctx, name, hold)
 	if !ok && req.Interval == 0 {
 		go c.holdLate(context.WithoutCancel(ctx), name, hold) // The resource might have no recurring monitor to retry.
 	}
+}
+
+// isHoldMissing reports whether systemd says that a hold unit is not active. It is false if systemd does not answer,
+// as during a slow daemon reload. The next monitor then checks again.
+func (c *Class) isHoldMissing(ctx context.Context, name string) bool {
+	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
+	defer cancel()
+	held, err := c.mgr.isHeld(ctx, name)
+	return err == nil && !held
 }
 
 // holdLate retries the creation of a hold unit with a long timeout. It runs in the background in order not to
@@ -141,7 +148,11 @@ func (c *connection) startHold(ctx context.Context, name string, units []string)
 	// Start the drain unit. The mode "fail" ensures that this request does not cancel a queued stop job of that unit.
 	// Ignore errors, because the hold unit is useful even without the drain unit.
 	_, _ = c.StartUnitContext(ctx, drainUnit, "fail", nil)
-	properties := []sd.Property{
+	stack := []string{"pacemaker.service", "corosync.service", "quorate.target"}
+	if self, _ := c.ownUnit(ctx); self == remoteUnit {
+		stack = []string{remoteUnit} // A stop of the other units leaves the resources of a remote node running.
+	}
+	_, err := c.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", []sd.Property{
 		sd.PropDescription("Shutdown order of the cluster resource " + name),
 		sd.PropType("oneshot"),
 		sd.PropRemainAfterExit(true),
@@ -150,13 +161,8 @@ func (c *connection) startHold(ctx context.Context, name string, units []string)
 		sd.PropBefore(append([]string{drainUnit}, controllerUnits...)...),
 		{Name: "IgnoreOnIsolate", Value: dbus.MakeVariant(true)},
 		{Name: "CollectMode", Value: dbus.MakeVariant("inactive-or-failed")}, // A failed unit would keep the name in use.
-	}
-	// On a remote node, a stop of the cluster's units leaves the resources running.
-	if self, _ := c.ownUnit(ctx); self != remoteUnit {
-		stack := []string{"pacemaker.service", "corosync.service", "quorate.target"}
-		properties = append(properties, sd.Property{Name: "PartOf", Value: dbus.MakeVariant(stack)})
-	}
-	_, err := c.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", properties, nil)
+		{Name: "PartOf", Value: dbus.MakeVariant(stack)},
+	}, nil)
 	if isSystemdError(err, "UnitExists") {
 		return nil
 	}
@@ -197,13 +203,13 @@ func (c *connection) before(ctx context.Context, name string) ([]string, error) 
 	return names, nil
 }
 
-func (b *bus) isHeld(ctx context.Context, name string) bool {
+func (b *bus) isHeld(ctx context.Context, name string) (bool, error) {
 	conn, err := b.get(ctx)
 	if err != nil {
-		return false
+		return false, err
 	}
 	p, err := conn.GetUnitPropertyContext(ctx, holdName(name), "ActiveState")
-	return err == nil && p.Value.Value() == "active"
+	return err == nil && p.Value.Value() == "active", err
 }
 
 func (b *bus) unhold(ctx context.Context, name string) error { return b.expedite(ctx, holdName(name)) }

@@ -90,7 +90,7 @@ type manager interface {
 	// holdMount is like hold, but for the mount of a Filesystem resource.
 	holdMount(ctx context.Context, name string) error
 	// isHeld reports whether the hold unit for the named unit is active.
-	isHeld(ctx context.Context, name string) bool
+	isHeld(ctx context.Context, name string) (bool, error)
 	// stopJobs returns the stop jobs of a unit and its dependents, together with every other job that they are
 	// waiting for. The result is empty unless the cluster is shutting down.
 	stopJobs(ctx context.Context, name string) (jobGraph, error)

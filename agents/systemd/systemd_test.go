@@ -54,7 +54,7 @@ func (f *fake) job(ctx context.Context, verb, name string) (string, error) {
 func (f *fake) busy(context.Context, string) (bool, error) { return f.leaving, nil }
 
 func (*fake) holdMount(context.Context, string) error                       { return nil }
-func (*fake) isHeld(context.Context, string) bool                           { return true }
+func (*fake) isHeld(context.Context, string) (bool, error)                  { return true, nil }
 func (*fake) processesInShutdown(context.Context, string) ([]uint32, error) { return nil, nil }
 func (*fake) hold(context.Context, string) error                            { return nil }
 func (*fake) unhold(context.Context, string) error                          { return nil }
