@@ -4,6 +4,7 @@
 package systemd
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"slices"
@@ -90,7 +91,7 @@ func (c *Class) undoStart(ctx context.Context, name, path string) agents.Result 
 func (c *Class) runDirectly(ctx context.Context, path, action string, timeout time.Duration, code func(int) agents.ExitCode) agents.Result {
 	o := exec.Runner{Clock: c.cfg.Clock}.Run(ctx, exec.Command{
 		Path: path, Args: []string{action}, Dir: "/", Timeout: timeout,
-		Env: append(slices.Clone(c.cfg.Env), "SYSTEMCTL_SKIP_REDIRECT=1"),
+		Env: append(slices.Clone(*cmp.Or(c.cfg.Env, new([]string))), "SYSTEMCTL_SKIP_REDIRECT=1"),
 	})
 	return o.Result("Init script", path, timeout, code)
 }

@@ -48,8 +48,8 @@ type Config struct {
 	// process. If StateDir is empty, the records are kept only in memory.
 	StateDir string
 	// Env is the environment for the init scripts that the Class runs directly, for example to check their status
-	// during a monitor action.
-	Env []string
+	// during a monitor action. It may be nil. The field is a pointer so that Config remains comparable.
+	Env *[]string
 }
 
 // A Class manages systemd units. It is safe for concurrent use.

@@ -36,7 +36,7 @@ func New(cfg Config) *Table {
 	paths, base, run := cfg.Paths, Env(cfg), exec.Runner{Clock: cfg.Clock}
 	var scripts service.Scripts = lsb.New(lsb.Config{Dir: paths.Abs("/etc/init.d"), Env: base, Exec: run})
 	units := systemd.New(systemd.Config{
-		Clock: cfg.Clock, Log: cfg.Log, StateDir: filepath.Join(paths.RunDir(), "lrmd", "systemd"), Env: base,
+		Clock: cfg.Clock, Log: cfg.Log, StateDir: filepath.Join(paths.RunDir(), "lrmd", "systemd"), Env: &base,
 	})
 	var machine *systemd.Class
 	if paths.Root == "" || paths.Root == "/" { // A node with its own root must not use the host's systemd units.

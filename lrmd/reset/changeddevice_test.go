@@ -20,12 +20,12 @@ func TestRestartedExecutorFeedsPreviouslyArmedWatchdog(t *testing.T) {
 	start := func(name string) *Watchdog {
 		w := &Watchdog{Device: filepath.Join(dir, name), Record: filepath.Join(dir, "record")}
 		m.must(os.WriteFile(w.Device, nil, 0o600))
-		w.fakeIoctl = func(f *os.File, request uint, _ int) (int, error) {
+		w.fakeIoctl = new(func(f *os.File, request uint, _ int) (int, error) {
 			if request == unix.WDIOC_KEEPALIVE {
 				fed = filepath.Base(f.Name())
 			}
 			return 1, nil
-		}
+		})
 		return w
 	}
 	wantFed := func(w *Watchdog, want string) {

@@ -79,7 +79,7 @@ func TestWatchdogDeviceStaysOpenAfterExecutorCrash(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m, stored, driver, path := machine{t: t}, fakeStore(t), &fakeDriver{}, filepath.Join(t.TempDir(), "device")
 			m.must(os.WriteFile(path, nil, 0o600))
-			first := &Watchdog{Device: path, fakeIoctl: driver.ioctl}
+			first := &Watchdog{Device: path, fakeIoctl: new(driver.ioctl)}
 			_, err := first.Feed(5 * time.Second)
 			// A real watchdog device cannot be opened a second time while it is open. The test simulates this by
 			// removing the file that stands in for the device.
@@ -89,7 +89,7 @@ func TestWatchdogDeviceStaysOpenAfterExecutorCrash(t *testing.T) {
 			}
 
 			driver.calls = nil
-			second := &Watchdog{Device: path, fakeIoctl: driver.ioctl}
+			second := &Watchdog{Device: path, fakeIoctl: new(driver.ioctl)}
 			second.adopt(stored())
 			_, err = second.Feed(4 * time.Second)
 			m.must(err, tc.end(second))

@@ -34,12 +34,12 @@ func TestUnreliableWatchdogDriverIsRefused(t *testing.T) {
 			w := &Watchdog{Device: filepath.Join(t.TempDir(), "device"), reliedOn: tc.reliedOn}
 			w.fakeInfo = &unix.WatchdogInfo{Options: tc.options}
 			copy(w.fakeInfo.Identity[:], tc.identity)
-			w.fakeIoctl = func(f *os.File, request uint, value int) (int, error) {
+			w.fakeIoctl = new(func(f *os.File, request uint, value int) (int, error) {
 				if tc.noWayOut && request == unix.WDIOC_SETOPTIONS && value == disableCard {
 					return 0, unix.EBUSY
 				}
 				return driver.ioctl(f, request, value)
-			}
+			})
 			m.must(os.WriteFile(w.Device, nil, 0o600))
 			for range 2 {
 				if _, err := w.Feed(5 * time.Second); !errors.Is(err, tc.want) {

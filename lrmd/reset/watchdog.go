@@ -61,8 +61,9 @@ type Watchdog struct {
 	// without any watchdog.
 	reliedOn bool
 
-	fakeIoctl func(f *os.File, request uint, value int) (int, error) // replaces the driver in tests
-	fakeInfo  *unix.WatchdogInfo                                     // describes the driver that fakeIoctl simulates
+	// fakeIoctl replaces the driver in tests. It is a pointer so that Watchdog remains comparable.
+	fakeIoctl *func(f *os.File, request uint, value int) (int, error)
+	fakeInfo  *unix.WatchdogInfo // describes the driver that fakeIoctl simulates
 }
 
 // Inherit takes over the watchdog device if systemd has kept the device open after an executor crashed. The
@@ -243,7 +244,7 @@ func (w *Watchdog) closeLocked() error {
 // 0 otherwise.
 func (w *Watchdog) ioctl(request uint, value int) (int, error) {
 	if w.fakeIoctl != nil {
-		return w.fakeIoctl(w.file, request, value)
+		return (*w.fakeIoctl)(w.file, request, value)
 	}
 	fd := int(w.file.Fd())
 	switch request {

@@ -31,7 +31,7 @@ func FakeFeed(root string) *Watchdog {
 		panic("the node is not relocated")
 	}
 	var timeout int
-	return &Watchdog{Device: root + "/fake-watchdog", fakeIoctl: func(_ *os.File, request uint, value int) (int, error) {
+	return &Watchdog{Device: root + "/fake-watchdog", fakeIoctl: new(func(_ *os.File, request uint, value int) (int, error) {
 		if _, err := os.Stat(root + "/watchdog-failed"); err == nil {
 			return 0, unix.EIO
 		}
@@ -39,7 +39,7 @@ func FakeFeed(root string) *Watchdog {
 			timeout = value
 		}
 		return timeout, nil
-	}}
+	})}
 }
 END
 sed 's/dog.Feed(timeout)/fake.Feed(timeout)/; s/dog.Inherit()/fake := reset.FakeFeed(env.Paths.Root)/' cmd/internal/lrmd/guard.go >$OUT/guard.go
