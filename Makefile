@@ -88,6 +88,9 @@ suite-guests: build
 	test/e2e/guest-packages.sh $(BIN)/guests
 	QUORATE_QEMU='$(CURDIR)/$(BIN)/guests' QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 2 ./lrmd/reset
 NODE_SAFETY_TESTS = \
+	TestIsolateOfRemoteNodeKeepsStopOrder TestIsolateOfClusterNodeKeepsStopOrder TestPoweroffLetsAgentStopServiceThatStopsHelper \
+	TestSlowDaemonReloadDoesNotDisturbMonitors TestFrequentMonitorsLeaveNoHoldUnitAfterStackStop \
+	TestStopOfRemoteExecutorKeepsOrderOfUnitsThatRequireIt \
 	TestMinorDisturbancesDoNotMoveService TestAllResourcesAreProbedAfterRestartInMaintenanceMode TestClusterRunsFromHeartbeatConfigFiles \
 	TestFencingWorksDuringUnfinishedUpgrade TestResourceMovesDespiteExecutorRestartsOnBothNodes \
 	TestStopOperationSurvivesExecutorRestartUnderSystemd TestMonitorsDoNotTimeOutUnderContention \

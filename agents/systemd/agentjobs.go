@@ -45,17 +45,19 @@ const executorUnit = ""
 // resolveNestedStops resolves the deadlocks of every "systemctl stop" that is running in one of the given units. The
 // stop command of a unit that is stopped in this way may call systemctl too, so the method follows such chains.
 func (c *Class) resolveNestedStops(ctx context.Context, callers []string, limit time.Time) error {
-	_, err := walk(callers, func(caller string) (next []string, err error) {
+	var errs []error
+	_, _ = walk(callers, func(caller string) (next []string, _ error) {
 		pids, err := c.mgr.processesInShutdown(ctx, caller)
+		errs = append(errs, err) // An error must not keep the other units from being examined.
 		for _, pid := range pids {
 			for _, name := range unitsStoppedBy(systemctlArguments(pid)) {
 				jobs, _ := c.resolveDeadlocks(ctx, name, limit) // After an error, the next poll tries again.
 				next = append(next, jobs.running()...)
 			}
 		}
-		return next, err
+		return next, nil
 	})
-	return err
+	return errors.Join(errs...)
 }
 
 // systemctlArguments returns the arguments of a systemctl process, without the name of the program. It returns nil for any
