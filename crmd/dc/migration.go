@@ -47,8 +47,8 @@ type migration struct {
 	target   string // node name
 	fenced   bool   // the source was fenced, needs no fencing (see isWrittenOff), or lost its migrate_to record
 	listed   bool   // the migration is listed in the source's unprobedAttr
-	// hasEarlyStop is set if the resource may have been stopped on the target while migrate_to was still running.
-	hasEarlyStop bool
+	// hasEarlyResult is set if a stop or probe may have run on the target while migrate_to was still running.
+	hasEarlyResult bool
 
 	request  string             // the ID of the unanswered message that tells the target to forget its history, or ""
 	askedOf  messaging.MemberID // the controller to which that message was sent
@@ -222,14 +222,18 @@ func (s *nodeStates) findErasedMigrations() {
 		// A joining node deletes its history before it writes it again.
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
 		record := migrateToRecord(records)
-		// A new DC cannot tell when the stop ran, so it assumes the worst.
+		// A new DC cannot tell when the operation ran, so it assumes the worst.
 		if (isFirstScan || history.IsPending(record)) && s.isOpenOnSource(records) && s.isStoppedOnTarget(m, record) {
-			m.hasEarlyStop = true
+			m.hasEarlyResult = true
 		}
 		switch {
-		case m.hasEarlyStop && !joining && document.Get(record, "rc-code") == "0":
-			// The source has returned and completed the migration, so the resource may have arrived after the stop.
-			m.fenced, m.hasEarlyStop = true, false
+		case m.hasEarlyResult && !joining && record != nil && !history.IsPending(record):
+			// migrate_to has ended, so the resource may have arrived after that result.
+			m.hasEarlyResult = false
+			if status.MayStillMigrate(records, record) {
+				unfinished = append(unfinished, m)
+			}
+			m.fenced = true
 			s.migrations = append(s.migrations, m)
 		case s.isOver(m, records) && (!joining || s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target))):
 			// The migration is over, so stop tracking it. If the source node is still joining, the next case normally
@@ -248,11 +252,14 @@ func (s *nodeStates) findErasedMigrations() {
 	s.unfinished = unfinished
 }
 
-// isStoppedOnTarget reports whether the last operation on a migration's target is a stop that may have been ordered
-// after the given migrate_to record. The scheduler orders such a stop as soon as the source is lost.
+// isStoppedOnTarget reports whether the last operation on a migration's target shows the resource as stopped, and may
+// have been ordered after the given migrate_to record. The operation can be a probe or a stop. Such a stop is ordered
+// if the source is lost and cannot be fenced.
 func (s *nodeStates) isStoppedOnTarget(m migration, record *etree.Element) bool {
 	last := history.Last(historyByName(s.Cluster, m.target, m.resource))
-	if document.Get(last, "operation") != "stop" || s.hasShutDown(attrs.NodeID(s.Root, m.target)) {
+	task := document.Get(last, "operation")
+	if task != "stop" && (task != "monitor" || history.Runs(last) && !history.IsPending(last)) ||
+		s.hasShutDown(attrs.NodeID(s.Root, m.target)) {
 		return false
 	}
 	if haveSameDC(last, record) {

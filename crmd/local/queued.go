@@ -16,6 +16,7 @@ import (
 // fencing is enabled, the DC never assumes that the resources of an absent node are stopped, so nothing is
 // canceled.
 func (l *Node) OnMemberJoined() {
+	l.compareRemotesSoon()
 	if l.Root == nil || l.Options.Bool("stonith-enabled") {
 		return
 	}

@@ -25,15 +25,24 @@ func (l *Node) compareRemotes() {
 		case l.wasFencedUnseen(r):
 			l.detachFenced(r)
 		case !r.live:
-		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
-			history.Same(document.Child(state, "lrm"), r.history.LRM()):
 		case len(r.held) == 0 && l.isContested(r):
 			// Check again later. After a network split, two cluster nodes can both claim the connection, until one
-			// of the two notices that it has lost its session with the remote node.
+			// of the two notices that it has lost its session with the remote node. Until then, the other node can
+			// still record operations that never run, so check again even if the CIB is correct now.
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
+		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
+			history.Same(document.Child(state, "lrm"), r.history.LRM()):
 		default:
 			l.writeRemoteState(r)
 		}
+	}
+}
+
+// compareRemotesSoon arranges a call of [Node.compareRemotes] after a member has joined. That member might still
+// believe that it holds one of this node's remote connections, and might overwrite the remote node's history.
+func (l *Node) compareRemotesSoon() {
+	if len(l.remotes) > 0 {
+		l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 	}
 }
 

@@ -459,7 +459,11 @@ func (s *scheduler) processIntent(i status.Intent, r *rsc) *action {
 	case status.IntentAction:
 		return s.opAction(r, graph.OpKey(r.ID, i.Task, i.IntervalMS), i.Task, i.Node, true)
 	case status.IntentStop:
-		return r.taskAction(taskStop, i.Node, false)
+		stop := r.taskAction(taskStop, i.Node, false)
+		if source := i.AfterFencingOf; source != nil && !source.IsGuest() && s.c.CanFence(source) {
+			order(s.fenceOp(source, "", true, "", false), stop, relOrdered)
+		}
+		return stop
 	case status.IntentDemote:
 		return r.taskAction(taskDemote, i.Node, false)
 	case status.IntentStopOptional:

@@ -43,9 +43,12 @@ func (h *entry) handlePendingMigrateTo() {
 		// and a stop would close that connection.
 	case h.n.Unclean && h.isUnreadRemote(target):
 		h.r.FailedSource, h.r.FailedTarget = h.n, target
-		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{resource: h.r, target: target})
+		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{resource: h.r, target: target, lostSource: h.n})
 	case h.n.Unclean:
 		h.c.requestStop(h.r, target)
+		if h.isRecordedByQuorate() {
+			h.c.delayStopOnTarget(h.r, h.n, target)
+		}
 		h.n.MigratingTo = append(h.n.MigratingTo, target)
 	case h.n.Online:
 		target.MigrationPending = true

@@ -103,6 +103,8 @@ type pendingMigration struct {
 	target   *Node
 	// If ifDeparting is true, the resource is stopped on the target node only when that node is shutting down.
 	ifDeparting bool
+	// lostSource is the source node if it was lost while migrate_to was running.
+	lostSource *Node
 }
 
 func (h *entry) isUnreadRemote(target *Node) bool {
@@ -118,8 +120,16 @@ func (c *Cluster) stopOnMigrationTargets() {
 		}
 		if a.target.Online || a.target.Unclean && !a.target.RemoteAbsent {
 			c.requestStop(a.resource, a.target)
+			if a.lostSource != nil {
+				c.delayStopOnTarget(a.resource, a.lostSource, a.target)
+			}
 		}
 	}
+}
+
+// delayStopOnTarget makes the stop of a migrating resource on its target wait until the lost source has been fenced.
+func (c *Cluster) delayStopOnTarget(r *Resource, source, target *Node) {
+	c.addIntent(Intent{Kind: IntentStop, Rsc: r, Node: target, AfterFencingOf: source})
 }
 
 // recoverFailedMigrations marks a resource as active and failed if a failed migrate_to might have left the
