@@ -319,8 +319,14 @@ func TestStonithResourceLifecycle(t *testing.T) {
 		interval time.Duration
 		want     agents.ExitCode
 	}{
-		{"monitor", 0, 7}, {"monitor", time.Second, 7}, {"start", 0, 0}, {"monitor", 0, 0},
-		{"monitor", time.Second, 0}, {"stop", 0, 0}, {"monitor", 0, 7}, {"promote", 0, 3},
+		{"monitor", 0, 7},
+		{"monitor", time.Second, 7},
+		{"start", 0, 0},
+		{"monitor", 0, 0},
+		{"monitor", time.Second, 0},
+		{"stop", 0, 0},
+		{"monitor", 0, 7},
+		{"promote", 0, 3},
 	} {
 		req.Action, req.Interval = s.action, s.interval
 		if r := good.Run(t.Context(), req); r.Exit != s.want {

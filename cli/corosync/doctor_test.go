@@ -30,12 +30,16 @@ func TestDoctorRecommendsTokenTimeout(t *testing.T) {
 		// To get a timeout of 2000 ms, the tool must recommend totem.token=1900, because the cluster's third node
 		// adds 100 ms to the configured value. In this test case, corosync.conf does not set totem.token.
 		{
-			"a late token", cmapKeys{"stats.token_gap.worst.delay": "1000.000000"},
-			[]string{"too short: at least 2000 ms", "Set totem.token to 1900 "}, "sufficient",
+			"a late token",
+			cmapKeys{"stats.token_gap.worst.delay": "1000.000000"},
+			[]string{"too short: at least 2000 ms", "Set totem.token to 1900 "},
+			"sufficient",
 		},
 		{
-			"a value in the file", cmapKeys{"stats.token_gap.worst.delay": "1000.000000", "totem.token": "700"},
-			[]string{"Set totem.token to 1800 "}, "sufficient",
+			"a value in the file",
+			cmapKeys{"stats.token_gap.worst.delay": "1000.000000", "totem.token": "700"},
+			[]string{"Set totem.token to 1800 "},
+			"sufficient",
 		},
 		{
 			"a pause of this node that its ring did not survive",

@@ -76,8 +76,13 @@ func TestLoginGivesAccessToAllowedDaemonSockets(t *testing.T) {
 func TestLoginHelperRequiresValidCredentials(t *testing.T) {
 	socket := startHelper(t)
 	for _, bad := range [][2]string{
-		{"anna", "wrong"}, {"anna", ""}, {"anna", "right\x00x"},
-		{"-anna", "right"}, {"an na", "right"}, {"0", "right"}, {"", "right"},
+		{"anna", "wrong"},
+		{"anna", ""},
+		{"anna", "right\x00x"},
+		{"-anna", "right"},
+		{"an na", "right"},
+		{"0", "right"},
+		{"", "right"},
 	} {
 		if _, err := Open(socket, bad[0], bad[1]); !errors.Is(err, ErrRefused) {
 			t.Errorf("%q: %v", bad, err)

@@ -35,14 +35,16 @@ func placeCases(web string) map[string]causeCase {
 			scenario{rsc: web, cons: likeNode1, running: "web@node1"},
 			expectation{
 				"web@node1", "location", "preferred by constraint like1",
-				explain.Edit{Kind: explain.Ban, Resource: "web", Node: "node1"}, explain.EffectLeaves,
+				explain.Edit{Kind: explain.Ban, Resource: "web", Node: "node1"},
+				explain.EffectLeaves,
 			},
 		},
 		"lower score": {
 			scenario{rsc: web, cons: likeNode1 + `<rsc_location id="like2" rsc="web" node="node2" score="50"/>`, running: "web@node1"},
 			expectation{
 				"web@node2", "score", "on node1 (100) than on node2 (50)",
-				explain.Edit{Kind: explain.RemoveConstraint, ID: "like1"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.RemoveConstraint, ID: "like1"},
+				explain.EffectRuns,
 			},
 		},
 		"rule": {
@@ -52,7 +54,8 @@ func placeCases(web string) map[string]causeCase {
 			},
 			expectation{
 				"web", "location", "a rule of constraint not-a",
-				explain.Edit{Kind: explain.SetNodeAttr, Node: "node1", Name: "site"}, explain.EffectUndisturbed,
+				explain.Edit{Kind: explain.SetNodeAttr, Node: "node1", Name: "site"},
+				explain.EffectUndisturbed,
 			},
 		},
 		"stickiness": {
@@ -75,7 +78,8 @@ func placeCases(web string) map[string]causeCase {
 			scenario{rsc: web, options: "symmetric-cluster=false", cons: likeNode1, running: "web@node1"},
 			expectation{
 				"web@node2", "opt-in", "no location constraint allows web",
-				explain.Edit{Kind: explain.Prefer, Resource: "web", Node: "node2"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.Prefer, Resource: "web", Node: "node2"},
+				explain.EffectRuns,
 			},
 		},
 		"discovery": {
@@ -127,7 +131,8 @@ func placeCases(web string) map[string]causeCase {
 			},
 			expectation{
 				"a@node1", "location", "b is banned by constraint ban-b",
-				explain.Edit{Kind: explain.RemoveConstraint, ID: "ban-b"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.RemoveConstraint, ID: "ban-b"},
+				explain.EffectRuns,
 			},
 		},
 		"capacity": {
@@ -137,7 +142,8 @@ func placeCases(web string) map[string]causeCase {
 			},
 			expectation{
 				"web@node2", "utilization", "not enough",
-				explain.Edit{Kind: explain.SetCapacity, Node: "node2", Name: "cpu", Value: "4"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.SetCapacity, Node: "node2", Name: "cpu", Value: "4"},
+				explain.EffectRuns,
 			},
 		},
 		"ticket": {
@@ -160,7 +166,8 @@ func placeCases(web string) map[string]causeCase {
 			scenario{rsc: web, options: "shutdown-lock=true", running: "web@node1", transient: map[string]string{"node1": "shutdown=1799999990"}},
 			expectation{
 				"web", "shutdown-lock", "locked to node1",
-				explain.Edit{Kind: explain.SetOption, Name: "shutdown-lock", Value: "false"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.SetOption, Name: "shutdown-lock", Value: "false"},
+				explain.EffectRuns,
 			},
 		},
 	}
@@ -197,14 +204,16 @@ func nodeCases(web string) map[string]causeCase {
 			scenario{rsc: web, nodeAttrs: map[string]string{"node1": "maintenance=true"}, cons: banNode1, running: "web@node1"},
 			expectation{
 				"web", "unmanaged", "node1 is in maintenance",
-				explain.Edit{Kind: explain.SetNodeAttr, Node: "node1", Name: "maintenance"}, explain.EffectLeaves,
+				explain.Edit{Kind: explain.SetNodeAttr, Node: "node1", Name: "maintenance"},
+				explain.EffectLeaves,
 			},
 		},
 		"maintenance of the cluster": {
 			scenario{rsc: web, options: "maintenance-mode=true"},
 			expectation{
 				"web", "unmanaged", "the cluster is in maintenance mode",
-				explain.Edit{Kind: explain.SetOption, Name: "maintenance-mode", Value: "false"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.SetOption, Name: "maintenance-mode", Value: "false"},
+				explain.EffectRuns,
 			},
 		},
 		"unmanaged": {
@@ -219,14 +228,16 @@ func nodeCases(web string) map[string]causeCase {
 			scenario{rsc: web, options: "stop-all-resources=true", running: "web@node1"},
 			expectation{
 				"web", "stop-all", "stop-all-resources",
-				explain.Edit{Kind: explain.SetOption, Name: "stop-all-resources", Value: "false"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.SetOption, Name: "stop-all-resources", Value: "false"},
+				explain.EffectRuns,
 			},
 		},
 		"no fence device": {
 			scenario{rsc: web, options: "fencing-enabled=true"},
 			expectation{
 				"web", "no-fencing", "no fence device",
-				explain.Edit{Kind: explain.SetOption, Name: "fencing-enabled", Value: "false"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.SetOption, Name: "fencing-enabled", Value: "false"},
+				explain.EffectRuns,
 			},
 		},
 		"quorum": {
@@ -258,14 +269,16 @@ func actionCases(web string) map[string]causeCase {
 			},
 			expectation{
 				"web@node1", "fail-count", "fail count 2 of web reached migration-threshold 2",
-				explain.Edit{Kind: explain.CleanUp, Resource: "web", Node: "node1"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.CleanUp, Resource: "web", Node: "node1"},
+				explain.EffectRuns,
 			},
 		},
 		"failed monitor": {
 			scenario{rsc: web, running: "web@node1", ops: map[string]string{"web@node1": historyEntryXML("web", "monitor", "10000", "node1", 4, 7, 0)}},
 			expectation{
 				"web", "failure", "monitor of web failed",
-				explain.Edit{Kind: explain.CleanUp, Resource: "web", Node: "node1"}, explain.EffectUndisturbed,
+				explain.Edit{Kind: explain.CleanUp, Resource: "web", Node: "node1"},
+				explain.EffectUndisturbed,
 			},
 		},
 		"failed start": {
@@ -290,7 +303,8 @@ func actionCases(web string) map[string]causeCase {
 			scenario{rsc: web + db, cons: order},
 			expectation{
 				"web", "action", "depends on the start of db, which cannot run",
-				explain.Edit{Kind: explain.RemoveConstraint, ID: "db-web"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.RemoveConstraint, ID: "db-web"},
+				explain.EffectRuns,
 			},
 		},
 		"root cause behind an ordering": {
@@ -305,7 +319,8 @@ func actionCases(web string) map[string]causeCase {
 			scenario{rsc: web + dummy("db", ""), cons: order, running: "web@node1"},
 			expectation{
 				"web", "action", "is required because of the start of db",
-				explain.Edit{Kind: explain.RemoveConstraint, ID: "db-web"}, explain.EffectUndisturbed,
+				explain.Edit{Kind: explain.RemoveConstraint, ID: "db-web"},
+				explain.EffectUndisturbed,
 			},
 		},
 		"changed definition": {
@@ -323,7 +338,8 @@ func actionCases(web string) map[string]causeCase {
 			scenario{rsc: web, running: "web@node1 web@node2"},
 			expectation{
 				"web", "multiple", "active on more than one node",
-				explain.Edit{Kind: explain.Forget, Resource: "web", Node: "node2"}, explain.EffectUndisturbed,
+				explain.Edit{Kind: explain.Forget, Resource: "web", Node: "node2"},
+				explain.EffectUndisturbed,
 			},
 		},
 	}
@@ -339,7 +355,8 @@ func cloneCases() map[string]causeCase {
 			scenario{rsc: clone("clone-max=2"), running: "web@node1 web@node2"},
 			expectation{
 				"web@node3", "instance-limit", "clone-max limits c to 2 instance",
-				explain.Edit{Kind: explain.SetMeta, Resource: "c", Name: "clone-max", Value: "3"}, explain.EffectRuns,
+				explain.Edit{Kind: explain.SetMeta, Resource: "c", Name: "clone-max", Value: "3"},
+				explain.EffectRuns,
 			},
 		},
 		"instances per node": {

@@ -74,8 +74,10 @@ func TestWebGroupIsReachableFromAllNodes(t *testing.T) {
 			t.Errorf("curl on %s got %q, want the page of %s", n.Name, out, active.Name)
 		}
 	}
-	for _, want := range []string{"Resource Group: web:", "webip\t(ocf:heartbeat:IPaddr2):\t Started " + active.Name,
-		"webserver\t(systemd:" + lab.WebUnit + "):\t Started " + active.Name} {
+	for _, want := range []string{
+		"Resource Group: web:", "webip\t(ocf:heartbeat:IPaddr2):\t Started " + active.Name,
+		"webserver\t(systemd:" + lab.WebUnit + "):\t Started " + active.Name,
+	} {
 		if out := c.run(active, "crm_mon", "-1"); !strings.Contains(out, want) {
 			t.Errorf("crm_mon -1 does not contain %q:\n%s", want, out)
 		}

@@ -95,8 +95,10 @@ location db-there dbs role=Promoted 1000: node3`)
 
 	c.run(first, "crm_attribute", "-n", "enable-acl", "-v", "true")
 	c.run(far, "crm_attribute", "-l", "reboot", "-n", "colour", "-v", "blue")
-	for _, line := range []string{"CIB_user=root crm_attribute -n enable-acl -v false",
-		"cibadmin -Q | grep fence-hosts", "stonith_admin --reboot " + first.Name} {
+	for _, line := range []string{
+		"CIB_user=root crm_attribute -n enable-acl -v false",
+		"cibadmin -Q | grep fence-hosts", "stonith_admin --reboot " + first.Name,
+	} {
 		if r := c.try(far, "sh", "-c", line); r.Code == 0 {
 			t.Errorf("a command on the remote node succeeded although ACLs are enabled: %v", r)
 		}

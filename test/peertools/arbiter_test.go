@@ -109,8 +109,10 @@ func (s *site) certify() {
 // quorum device settings in corosync.conf.
 func (s *site) start(device ...string) {
 	s.t.Helper()
-	lines := append([]string{"device {", "model: net", "votes: 1", "timeout: 3000", "sync_timeout: 6000",
-		"net {", "host: " + s.server.Address().String(), "tls: required"}, device...)
+	lines := append([]string{
+		"device {", "model: net", "votes: 1", "timeout: 3000", "sync_timeout: 6000",
+		"net {", "host: " + s.server.Address().String(), "tls: required",
+	}, device...)
 	conf := lab.CorosyncConf(2, append(lines, "}")...)
 	key := string(lab.NewKey())
 	for _, n := range []*lab.Node{s.first, s.second} {

@@ -60,8 +60,10 @@ func newLinks(n *node) *tape.Links {
 
 func newSealedWire(n *node, links *tape.Links) *sealedWire {
 	seed := n.c.w.Rand().Uint64()
-	guard, err := auth.NewGuard(auth.Config{Self: n.id, Key: simKey, Speaks: n.supportedVersions(),
-		Rand: seededReader{rand.New(rand.NewPCG(seed, uint64(n.id)))}})
+	guard, err := auth.NewGuard(auth.Config{
+		Self: n.id, Key: simKey, Speaks: n.supportedVersions(),
+		Rand: seededReader{rand.New(rand.NewPCG(seed, uint64(n.id)))},
+	})
 	if err != nil {
 		panic(err)
 	}

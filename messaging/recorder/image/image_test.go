@@ -61,7 +61,12 @@ func TestSerializedValuesCanBeLoadedAgain(t *testing.T) {
 func TestSerializationIncludesInterfaceContents(t *testing.T) {
 	images := map[string]any{}
 	for _, v := range []any{
-		nil, error(nil), []any{nil}, []any{&inner{}}, []any{inner{}}, []any{&inner{name: "x"}}, []any{errors.New("x")},
+		nil, error(nil),
+		[]any{nil},
+		[]any{&inner{}},
+		[]any{inner{}},
+		[]any{&inner{name: "x"}},
+		[]any{errors.New("x")},
 		[]any{errors.New("y")},
 	} {
 		if v == nil {

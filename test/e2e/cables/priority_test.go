@@ -70,8 +70,11 @@ func TestThreadsHaveConfiguredPriority(t *testing.T) {
 	}{
 		{"\tpriority: 7\n", nil, "policy 2 priority 7 nice 0", true, "threads have real-time priority"},
 		{"\tsched_rr: no\n\tpriority: -3\n", nil, "policy 0 priority 0 nice -3", true, ""},
-		{"", []string{"setpriv", "--bounding-set=-sys_nice,-ipc_lock,-sys_resource", "--inh-caps=-all", "--"},
-			ordinary, false, "cannot enable real-time scheduling"},
+		{
+			"",
+			[]string{"setpriv", "--bounding-set=-sys_nice,-ipc_lock,-sys_resource", "--inh-caps=-all", "--"},
+			ordinary, false, "cannot enable real-time scheduling",
+		},
 	} {
 		if len(tc.limit) > 0 {
 			if _, err := exec.LookPath(tc.limit[0]); err != nil {

@@ -51,8 +51,10 @@ func TestSettingNewlyDeclaredParameterCausesRestart(t *testing.T) {
 		},
 		"wrapper":         {wraps, upgradesAgent, setsPort, waitsSeconds(3)},
 		"wrapper control": {upgradesAgent, wraps, setsPort, waitsSeconds(3)},
-		"wrapper and restart": {wraps, runsTool("crm resource stop svc"), upgradesAgent,
-			runsTool("crm resource start svc"), setsPort, runsTool("crm_standby -N node3 -v on")},
+		"wrapper and restart": {
+			wraps, runsTool("crm resource stop svc"), upgradesAgent,
+			runsTool("crm resource start svc"), setsPort, runsTool("crm_standby -N node3 -v on"),
+		},
 		"fast metadata": {
 			remote, upgradesAgent,
 			configures("location holder node4 100: node1\nprimitive svc ocf:test:db params port=8080 op monitor interval=2s"), waitsSeconds(4),
@@ -138,8 +140,10 @@ func TestColdStartDoesNotDuplicateUnprobedRemoteService(t *testing.T) {
 		"slow prerequisite":           {never, prerequisite("sleep 3"), cyclesPower, waitsSeconds(4)},
 		"failed prerequisite":         {never, prerequisite("exit 1"), cyclesPower, waitsSeconds(4)},
 		"failed prerequisite control": {always, prerequisite("exit 1"), cyclesPower, waitsSeconds(4)},
-		"failed prerequisite without probes": {always, configures("property enable-startup-probes=false"),
-			prerequisite("exit 1"), cyclesPower, waitsSeconds(4)},
+		"failed prerequisite without probes": {
+			always, configures("property enable-startup-probes=false"),
+			prerequisite("exit 1"), cyclesPower, waitsSeconds(4),
+		},
 		"failed prerequisite with attribute": {
 			always, runsTool("crm_attribute -N node4 -n resource-discovery-enabled -v false"), prerequisite("exit 1"), cyclesPower, waitsSeconds(4),
 		},

@@ -44,21 +44,31 @@ func TestOverlappingFaultsDoNotDuplicateRemoteService(t *testing.T) {
 		}, remoteIsSpared, serviceReaches(1, 2, 3, 4)},
 		"delete and refresh":  {slowsAction("stop", "8"), runsTool("crm -F configure delete node4"), refreshesAll, remoteIsSpared, elsewhere},
 		"disable and refresh": {slowsAction("stop", "8"), runsTool("crm resource stop node4"), refreshesAll, remoteIsSpared, elsewhere},
-		"address reverted": {monitored, beginsMaintenance, readdresses, refreshesAll,
-			configures(explicitConnection), endsMaintenance, recoversFromCrash, remoteIsSpared},
+		"address reverted": {
+			monitored, beginsMaintenance, readdresses, refreshesAll,
+			configures(explicitConnection), endsMaintenance, recoversFromCrash, remoteIsSpared,
+		},
 		"kept orphan":       {configures("property stop-orphan-resources=false"), runsTool("crm -F configure delete node4"), refreshesAll, killsRemote},
 		"cloned connection": {configures("clone copies node4"), refreshesAll},
-		"lock": {configures("property shutdown-lock=true"), stopsRemote,
-			startsRemote, runsTool("crm resource cleanup node4"), serviceReaches(4), dies, elsewhere},
-		"restart during start": {runsTool("crm resource stop svc"), configures(explicitConnection + "meta allow-migrate=false"),
+		"lock": {
+			configures("property shutdown-lock=true"), stopsRemote,
+			startsRemote, runsTool("crm resource cleanup node4"), serviceReaches(4), dies, elsewhere,
+		},
+		"restart during start": {
+			runsTool("crm resource stop svc"), configures(explicitConnection + "meta allow-migrate=false"),
 			slowsAction("start", "9"), runsTool("crm resource start svc"), killsController,
-			runsTool("crm node standby node2"), serviceReaches(4), remoteIsSpared},
+			runsTool("crm node standby node2"), serviceReaches(4), remoteIsSpared,
+		},
 		"stray and cold start": {beginsMaintenance, stopsRemote, startsRemote, configures(service + "2"), cyclesPower, endsMaintenance},
-		"renamed while away": {beginsMaintenance, stopsRemote,
-			func(c *cluster) { c.restoreBackup([]string{`"svc"`, `"web"`, `score="200"`, `score="1"`}) }, startsRemote, endsMaintenance},
+		"renamed while away": {
+			beginsMaintenance, stopsRemote,
+			func(c *cluster) { c.restoreBackup([]string{`"svc"`, `"web"`, `score="200"`, `score="1"`}) }, startsRemote, endsMaintenance,
+		},
 		"discovery and cold start": {beginsMaintenance, configures("location far svc resource-discovery=never 1: node4"), cyclesPower, endsMaintenance},
-		"failure reported": {configures(explicitConnection + "reconnect_interval=3s"),
-			dies, elsewhere, startsRemote, serviceReaches(4), dies, elsewhere},
+		"failure reported": {
+			configures(explicitConnection + "reconnect_interval=3s"),
+			dies, elsewhere, startsRemote, serviceReaches(4), dies, elsewhere,
+		},
 	})
 }
 
