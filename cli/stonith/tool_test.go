@@ -126,7 +126,7 @@ func TestStonithAdminPrintsTheExpectedOutput(t *testing.T) {
 		{"--validate --agent fence_ups --option ip", exit.Usage, "stonith_admin: --option ip: expected name=value"},
 		{"--validate --agent fence_ups --output-as=xml", exit.Error, `<output source="stderr">2026`},
 		{"--metadata --agent fence_ups --output-as=xml", exit.OK, `<![CDATA[<resource-agent`},
-		{"--readiness --output-as=xml", exit.Error, `<node name="node1" state="impossible" reason="no other online node`},
+		{"--readiness --output-as=xml", exit.Error, `<node name="node1" state="impossible" reason="no other node`},
 		{"-Q good", exit.OK, ""},
 		{"-Q ups", exit.Error, "device ups: monitor: no address"},
 		{"-Q pdu", exit.NoSuch, ""},
