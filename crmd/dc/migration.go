@@ -47,8 +47,9 @@ type migration struct {
 	target   string // node name
 	fenced   bool   // the source was fenced, needs no fencing (see isWrittenOff), or lost its migrate_to record
 	listed   bool   // the migration is listed in the source's unprobedAttr
-	// hasEarlyResult is set if a stop or probe may have run on the target while migrate_to was still running.
-	hasEarlyResult bool
+	// needsProbe is set if the target must be probed when migrate_to has ended. That is the case if the source was lost,
+	// or if a stop or probe may have run on the target, while migrate_to was running.
+	needsProbe bool
 
 	request  string             // the ID of the unanswered message that tells the target to forget its history, or ""
 	askedOf  messaging.MemberID // the controller to which that message was sent
@@ -222,14 +223,15 @@ func (s *nodeStates) findErasedMigrations() {
 		// A joining node deletes its history before it writes it again.
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
 		record := migrateToRecord(records)
-		// A new DC cannot tell when the operation ran, so it assumes the worst.
-		if (isFirstScan || history.IsPending(record)) && s.isOpenOnSource(records) && s.isStoppedOnTarget(m, record) {
-			m.hasEarlyResult = true
+		isRunning := s.isOpenOnSource(records) && (history.IsPending(record) || wasDisconnected(record))
+		// A new DC cannot tell when an operation on the target ran, so it assumes the worst.
+		if isRunning && s.isAbsent(m.source) || (isRunning || isFirstScan && s.isOpenOnSource(records)) && s.isStoppedOnTarget(m, record) {
+			m.needsProbe = true
 		}
 		switch {
-		case m.hasEarlyResult && !joining && record != nil && !history.IsPending(record):
-			// migrate_to has ended, so the resource may have arrived after that result.
-			m.hasEarlyResult = false
+		case m.needsProbe && !joining && record != nil && !isRunning:
+			// migrate_to has ended, so a probe on the target is conclusive now.
+			m.needsProbe = false
 			if status.MayStillMigrate(records, record) {
 				unfinished = append(unfinished, m)
 			}
@@ -250,6 +252,12 @@ func (s *nodeStates) findErasedMigrations() {
 		}
 	}
 	s.unfinished = unfinished
+}
+
+// wasDisconnected reports whether an operation was recorded as failed because the connection to its remote node was lost.
+// The agent may still be running.
+func wasDisconnected(record *etree.Element) bool {
+	return document.Get(record, "op-status") == strconv.Itoa(int(status.ExecNotConnected))
 }
 
 // isStoppedOnTarget reports whether the last operation on a migration's target shows the resource as stopped, and may

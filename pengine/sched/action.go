@@ -460,8 +460,8 @@ func (s *scheduler) processIntent(i status.Intent, r *rsc) *action {
 		return s.opAction(r, graph.OpKey(r.ID, i.Task, i.IntervalMS), i.Task, i.Node, true)
 	case status.IntentStop:
 		stop := r.taskAction(taskStop, i.Node, false)
-		if source := i.AfterFencingOf; source != nil && !source.IsGuest() && s.c.CanFence(source) {
-			order(s.fenceOp(source, "", true, "", false), stop, relOrdered)
+		if i.AfterFencingOf != nil {
+			s.targetStops = append(s.targetStops, targetStop{stop: stop, source: i.AfterFencingOf})
 		}
 		return stop
 	case status.IntentDemote:

@@ -206,6 +206,7 @@ func (s *scheduler) fenceAndShutDown() {
 		s.unfenceAfterDeviceChange()
 	}
 	s.holdMigrationTargets(managed)
+	s.delayTargetStops()
 	for _, n := range s.nodes {
 		if n.IsGuest() {
 			if n.RemoteReset && managed && s.c.CanFence(n) {
@@ -266,6 +267,23 @@ func (s *scheduler) holdMigrationTargets(managed bool) {
 			if leaving && managed && n.Unclean && !n.IsGuest() && s.c.CanFence(n) && s.c.IsRunByQuorate() {
 				target.MigrationPending = true
 			}
+		}
+	}
+}
+
+// A targetStop is the stop of a resource on the target of a migration whose source is lost.
+type targetStop struct {
+	stop   *action
+	source *node
+}
+
+// delayTargetStops orders the stop on a migration's target after the fencing of the lost source. Until then, the
+// resource can still arrive, so the stop would prove nothing. The stop is not delayed if the resource must not run at
+// all, as after the loss of a ticket, or if its recovery does not wait for fencing.
+func (s *scheduler) delayTargetStops() {
+	for _, t := range s.targetStops {
+		if r := t.stop.rsc; r.assigned != nil && r.Is(status.NeedsFencing) && !t.source.IsGuest() && s.c.CanFence(t.source) {
+			order(s.fenceOp(t.source, "", true, "", false), t.stop, relOrdered)
 		}
 	}
 }

@@ -57,6 +57,8 @@ type scheduler struct {
 	walk         int                       // number of the current graph traversal
 	losses       map[*action][]clearedFlag // recorded only if Input.Trace is set
 	unplaced     map[*rsc]Cause            // recorded only if Input.Trace is set
+
+	targetStops []targetStop // see [scheduler.delayTargetStops]
 }
 
 // schedFlags is a set of resource properties that are used only during scheduling.
