@@ -118,7 +118,7 @@ var mutants = []mutant{
 		"the aru reported is the highest held", "commit.go", "e.OldRing, e.Aru, e.High = c.oldRing, c.cur.aru, c.cur.high",
 		"e.OldRing, e.Aru, e.High = c.oldRing, c.cur.high, c.cur.high", "virtual synchrony", "",
 	},
-	{"old messages wait for the transitional", "recovery.go", "c.deliverContiguous() // still", "// still", "", ""},
+	{"old messages wait for the transitional", "recovery.go", "RingID{}\n\tc.deliverContiguous()", "RingID{}", "", ""},
 	{"recovery does not wait for senders", "recovery.go", "if t.Retransmit {\n\t\tc.flagCount = 0", "if false {\n\t\tc.flagCount = 0", "", ""},
 	{"copies from other rings are stored", "recovery.go", "if m.Ring != c.cur.ring {", "if false {", "", ""},
 	{
