@@ -43,7 +43,7 @@ func processDies(b *tab) {
 	b.visit(2, "/")
 	b.sh(1, "kill -9 $(cat /run/report.pid)")
 	b.t.Log("shown after", b.awaitText("#failures", "monitor of report on node1", "queue main has died"), "with a monitor each second")
-	b.awaitText("#failures", "failed 1 of 3")
+	b.awaitText("#failures", "fail count 1 .migration-threshold is 3.")
 	b.press("#failures", "report")
 	b.awaitText("main", "report is up", "report starts after import", "Placement since", "!looking for")
 	b.auditPage("service")
