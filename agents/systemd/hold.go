@@ -25,7 +25,7 @@ import (
 //
 // The same protection is needed when only the cluster is stopped, because systemd then stops any unit that has
 // Requires=corosync.service. The hold unit therefore has PartOf= dependencies on the cluster's units, so that it
-// gets a stop job in that case too.
+// gets a stop job in that case too. On a remote node, it is a part of pacemaker_remote.service instead.
 //
 // Two other orderings would not work. If the resource's units were ordered directly before the controller, a
 // restart of the controller would wait for the jobs of those units. If the hold unit were ordered before

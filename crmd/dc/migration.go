@@ -261,8 +261,8 @@ func wasDisconnected(record *etree.Element) bool {
 }
 
 // isStoppedOnTarget reports whether the last operation on a migration's target shows the resource as stopped, and may
-// have been ordered after the given migrate_to record. The operation can be a probe or a stop. Such a stop is ordered
-// if the source is lost and cannot be fenced.
+// have been ordered after the given migrate_to record. The operation can be a probe or a stop. The scheduler does not
+// always delay such a stop: the lost source might be impossible to fence, or the resource might have lost its ticket.
 func (s *nodeStates) isStoppedOnTarget(m migration, record *etree.Element) bool {
 	last := history.Last(historyByName(s.Cluster, m.target, m.resource))
 	task := document.Get(last, "operation")

@@ -14,7 +14,7 @@ import (
 // starts, promotions and migrations that are still queued in an executor, and the DC plans those actions again.
 // The actions are canceled because the new member might be running resources that the DC assumed to be stopped. If
 // fencing is enabled, the DC never assumes that the resources of an absent node are stopped, so nothing is
-// canceled.
+// canceled. In either case, it arranges a check of the remote nodes' histories.
 func (l *Node) OnMemberJoined() {
 	l.compareRemotesSoon()
 	if l.Root == nil || l.Options.Bool("stonith-enabled") {

@@ -117,8 +117,8 @@ type Intent struct {
 	// action is then unrunnable, even if unpacking later finds that the node is an online remote
 	// node.
 	Offline bool
-	// AfterFencingOf is the lost source of a migration, or nil. An IntentStop on the migration's target waits until
-	// that source has been fenced. An earlier stop would prove nothing, because the resource could still arrive.
+	// AfterFencingOf is the lost source of a migration, or nil. An IntentStop on the migration's target normally
+	// waits until that source has been fenced. An earlier stop proves nothing, because the resource can still arrive.
 	AfterFencingOf *Node
 }
 
