@@ -61,14 +61,11 @@ func (l *machine) rollBackStart(res lrmd.Result) bool {
 // the start, but uses the settings that are configured for the stop operation, such as the timeout. The second
 // result is true only if the resource is configured and is managed on this machine.
 func (l *machine) stopFor(start lrmd.Op) (stop lrmd.Op, allowed bool) {
-	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
-	if err != nil {
+	c, r := l.findManaged(start.Resource)
+	if r == nil {
 		return lrmd.Op{}, false
 	}
-	r, node := findConfigured(c, start.Resource), c.FindNode(l.name)
-	if r == nil || !r.Is(status.Managed) || l.isInMaintenance(c, l.uuid, l.name) || l.inheritsMaintenance() {
-		return lrmd.Op{}, false
-	}
+	node := c.FindNode(l.name)
 	params := map[string]string{}
 	maps.Copy(params, start.Params)
 	for name := range c.OpMeta(r, node, "start", 0, r.Operation("start", 0, true)) {
@@ -81,6 +78,20 @@ func (l *machine) stopFor(start lrmd.Op) (stop lrmd.Op, allowed bool) {
 	delete(params, certificate.RivalsParam)
 	timeout := history.Millis(params["CRM_meta_timeout"])
 	return lrmd.Op{Resource: start.Resource, Agent: start.Agent, Action: "stop", Timeout: timeout, Params: params}, true
+}
+
+// findManaged returns the configuration of the cluster and of a resource. Both are nil unless the resource is
+// configured and is managed on this machine.
+func (l *machine) findManaged(id string) (*status.Cluster, *status.Resource) {
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	if err != nil {
+		return nil, nil
+	}
+	r := findConfigured(c, id)
+	if r == nil || !r.Is(status.Managed) || l.isInMaintenance(c, l.uuid, l.name) || l.inheritsMaintenance() {
+		return nil, nil
+	}
+	return c, r
 }
 
 // metaParam returns the name of the parameter that passes a meta-attribute to an agent.

@@ -20,6 +20,11 @@ func (l *Node) OnMemberJoined() {
 	if l.Root == nil || l.Options.Bool("stonith-enabled") {
 		return
 	}
+	l.cancelAllQueuedActivations()
+}
+
+// cancelAllQueuedActivations calls [machine.cancelQueuedActivations] for this node and for its remote nodes.
+func (l *Node) cancelAllQueuedActivations() {
 	l.cancelQueuedActivations()
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
 		if r := l.remotes[name]; !r.leaving {

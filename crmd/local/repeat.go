@@ -87,16 +87,21 @@ func (l *machine) isCoveredByLaterStop(op lrmd.Op) bool {
 //     requested, or which resources other nodes have started since.
 //   - A start or promotion is repeated only if this node still has quorum and access to its disks. Otherwise another
 //     node might have taken over the resource.
+//   - A promotion is repeated only if the resource is still managed. Otherwise an administrator might have promoted
+//     another instance by hand.
 func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.lastRequested[op.Resource]; {
 	case last == "":
 		return op.Action == "stop" || op.Action == "monitor"
 	case last != key, isActivating(op.Action) && (l.lacksQuorum() || l.mayLackDisks(op.Resource)):
 		return false
+	case op.Action == "promote":
+		_, r := l.findManaged(op.Resource)
+		return r != nil
 	case op.Agent.IsConnection() && op.Action == "reload-agent":
 		return true // It changes nothing, and a failure would get the remote node fenced.
 	}
-	return slices.Contains([]string{"start", "stop", "monitor", "promote", "demote"}, op.Action)
+	return slices.Contains([]string{"start", "stop", "monitor", "demote"}, op.Action)
 }
 
 // withOriginalKey restores the original transition key in the result of a repeated

@@ -4,7 +4,6 @@
 package local
 
 import (
-	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -13,7 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/transition/graph"
@@ -38,6 +37,9 @@ type selfStop struct {
 	// even if their resources need no quorum.
 	prerequisites map[string]bool
 	covered       map[duty]bool // the stops and demotions that were already known when a graph was computed
+	// ignoresUnmanaged is set once only unmanaged resources block the remaining stops, and those stops must happen
+	// anyway. From then on, the graphs are computed as if the unmanaged resources were stopped.
+	ignoresUnmanaged bool
 }
 
 // A duty is a stop or demotion that one of this node's resources needs.
@@ -51,15 +53,13 @@ type runningStep struct {
 	machine  *machine
 	resource string
 	action   string
-	until    time.Duration // the deadline of the first attempt
+	deadline time.Duration // the deadline of the first attempt
 }
 
-// deadline returns the time at which the operation counts as failed. If the operation is repeated because the
-// executor lost it, its timeout starts again.
-func (r runningStep) deadline() time.Duration { return max(r.until, r.machine.repeatsEndBy) }
-
-// stopAll begins to stop this node's resources.
+// stopAll begins to stop this node's resources. It first cancels the starts, promotions and migrations that have not
+// begun, because another node may take over their resources.
 func (l *Node) stopAll() {
+	l.cancelAllQueuedActivations()
 	l.dropUntracked()
 	l.findExemptions()
 	s := &l.selfStop
@@ -68,7 +68,7 @@ func (l *Node) stopAll() {
 		s.running = map[string]runningStep{}
 		s.failed, s.failedGuests, s.held = map[string]bool{}, map[string]bool{}, map[string]bool{}
 		s.notDemoted = map[placedResource]bool{}
-		s.waiting, s.outdated = nil, false
+		s.waiting, s.outdated, s.ignoresUnmanaged = nil, false, false
 	}
 	l.stopNext()
 }
@@ -129,20 +129,20 @@ func (l *Node) duties() []duty {
 // lost contact with the other nodes, it waits until it can reach them again.
 func (l *Node) stopNext() {
 	s := &l.selfStop
-	for _, key := range slices.Sorted(maps.Keys(s.running)) {
-		if r := s.running[key]; l.Now.Mono >= r.deadline() {
-			l.Log(step.Error, "timed out waiting for the result of an action", "resource", r.resource, "key", key)
-			l.endStep(key, false)
-		}
-	}
+	l.failOverdueSteps()
+	l.dropResolvedFailures()
 	if slices.ContainsFunc(l.duties(), func(d duty) bool { return !s.covered[d] }) {
 		l.replanStops()
 	}
 	for l.fireReady() {
 	}
 	if len(s.running) == 0 && s.outdated {
-		l.replanStops()
-		for l.fireReady() {
+		l.replanAndFire()
+	}
+	if len(s.running) == 0 && !s.ignoresUnmanaged && l.isRecoveredWithoutFencing() {
+		s.ignoresUnmanaged = true
+		if next, _ := l.nextUnplanned(); next != nil {
+			l.replanAndFire()
 		}
 	}
 	failed := false
@@ -162,6 +162,24 @@ func (l *Node) stopNext() {
 		l.abandonShutdown("a resource cannot be stopped")
 	default:
 		l.leave("this node has stopped all its resources without a DC")
+	}
+}
+
+func (l *Node) replanAndFire() {
+	l.replanStops()
+	for l.fireReady() {
+	}
+}
+
+// dropResolvedFailures forgets the failed stops of resources that have stopped after all, for example because a result
+// arrived after its deadline. The stops that such a failure has blocked are then planned again.
+func (l *Node) dropResolvedFailures() {
+	s := &l.selfStop
+	for id := range s.failed { // any order: the resources are independent
+		if !slices.ContainsFunc(l.HeldResources(), func(r wire.HeldResource) bool { return r.ID == id }) {
+			delete(s.failed, id)
+			s.outdated = true
+		}
 	}
 }
 
@@ -234,13 +252,12 @@ func (l *Node) machineFor(a *graph.Action) *machine {
 	return m
 }
 
-// stopRemaining stops the most recently started resource among those that the graph did not stop. It returns true if
-// some active resource cannot be stopped.
-func (l *Node) stopRemaining() (failed bool) {
+// nextUnplanned returns the most recently started resource among those that must stop and that no graph has stopped or
+// blocked, or nil. The second result is true if some active resource cannot be stopped.
+func (l *Node) nextUnplanned() (last *history.Resource, failed bool) {
 	l.findExemptions() // The configuration may have changed since the stops began.
 
-	failed = slices.ContainsFunc(l.unprobedResources(), l.mustStop) // this method cannot stop an unprobed resource
-	var last *history.Resource
+	failed = slices.ContainsFunc(l.unprobedResources(), l.mustStop) // only a graph can stop an unprobed resource
 	newest := -1
 	for _, r := range l.possiblyActive() {
 		call, _ := strconv.Atoi(document.Get(r.Last(), "call-id"))
@@ -255,6 +272,13 @@ func (l *Node) stopRemaining() (failed bool) {
 			newest, last = call, r
 		}
 	}
+	return last, failed
+}
+
+// stopRemaining stops the next resource that no graph has stopped. It returns true if some active resource cannot be
+// stopped.
+func (l *Node) stopRemaining() (failed bool) {
+	last, failed := l.nextUnplanned()
 	if last == nil {
 		return failed
 	}
@@ -282,36 +306,9 @@ func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 		}
 	}
 	op.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
-	s.running[op.UserData] = runningStep{id: id, machine: m, resource: op.Resource, action: op.Action, until: m.resultDeadline(op)}
+	s.running[op.UserData] = runningStep{id: id, machine: m, resource: op.Resource, action: op.Action}
+	l.extendDeadlines(m, op)
 	m.invokeOp(op)
-}
-
-// resultDeadline returns the time by which an operation must have a result, assuming that the operation is
-// submitted now. The deadline allows for the worst case, in which the executor runs all its other operations
-// first.
-func (l *machine) resultDeadline(op lrmd.Op) time.Duration {
-	wait := op.LongestRun() + time.Second
-	for _, other := range l.unfinishedOps {
-		wait += other.LongestRun()
-	}
-	for _, other := range l.accepted {
-		// Add notifications separately, because they are not tracked as unfinished operations.
-		if other.Action == "notify" {
-			wait += other.StartDelay + other.Timeout
-		}
-	}
-	return l.Now.Mono + wait
-}
-
-// setStopTimer sets the timer for the earliest deadline of the running operations. It does
-// nothing if the node has a DC, because the DC then watches the timeouts.
-func (l *Node) setStopTimer() {
-	if l.alone {
-		first := slices.MinFunc(slices.Collect(maps.Values(l.selfStop.running)), func(a, b runningStep) int {
-			return cmp.Compare(a.deadline(), b.deadline())
-		})
-		l.Emit(step.SetTimer{Name: timerAlone, At: first.deadline()})
-	}
 }
 
 // stopTimeout returns the timeout of a stop that the scheduler did not plan.
@@ -354,7 +351,7 @@ func (l *Node) continueSelfStop(res lrmd.Result) {
 // a DC.
 func (l *Node) conflictsWithSelfStop(a *graph.Action) bool {
 	for _, r := range l.selfStop.running {
-		if a.OfConnection() && r.machine.name == a.Primitive.ID && l.Now.Mono < r.deadline() {
+		if a.OfConnection() && r.machine.name == a.Primitive.ID && l.Now.Mono < r.dueBy() {
 			return true // ending the connection would fail the operation inside the guest
 		}
 	}

@@ -22,6 +22,9 @@ func (l *Node) planStops() {
 	s.waiting, s.open, s.outdated = nil, map[int]bool{}, false
 	host := l.describeForStop(l.machine)
 	host.Active = append(host.Active, l.describeUnprobed()...)
+	if s.ignoresUnmanaged {
+		host.Active = slices.DeleteFunc(host.Active, func(r selfstop.Resource) bool { return l.exemptions[r.ID] == exemptUnmanaged })
+	}
 	if l.Root == nil || len(host.Active) == 0 {
 		return
 	}
@@ -49,12 +52,17 @@ func (l *Node) planStops() {
 	l.holdUnplanned(host.Active)
 }
 
+// isRecoveredWithoutFencing reports whether other nodes may start this node's resources without fencing it first. That
+// is the case if fencing is disabled, or if this node has already been fenced.
+func (l *Node) isRecoveredWithoutFencing() bool {
+	return l.fenced || !l.Options.Bool("stonith-enabled")
+}
+
 // holdUnplanned keeps a configured resource running if the scheduler has planned no stop for it, for example
 // because a blocked resource depends on it. Leaving a resource running is safe only if the other nodes have to
-// fence this node before they start the resource elsewhere. The method therefore does nothing if fencing is
-// disabled or if this node has already been fenced.
+// fence this node before they start the resource elsewhere.
 func (l *Node) holdUnplanned(active []selfstop.Resource) {
-	if l.fenced || !l.Options.Bool("stonith-enabled") {
+	if l.isRecoveredWithoutFencing() {
 		return
 	}
 	planned := map[string]bool{}
