@@ -86,10 +86,15 @@ func (i Instance) Known() bool { return i.Agent != Agent{} }
 // needed if the service might be using parameters that differ from those of op. If no second run is needed,
 // OtherParams returns nil.
 //
-// The candidates are the Reloaded field and the Probed field. If both fields differ from the parameters of op,
-// OtherParams returns the Reloaded field, because an operation is repeated only once.
+// The candidates are the Reloaded field, the Probed field and, for a stop, the Params field. A controller normally
+// orders a stop with the Params field, but one of an older release forgets those values in a refresh. OtherParams
+// returns the first candidate that differs from the parameters of op, because an operation is repeated only once.
 func (i Instance) OtherParams(op Op) map[string]string {
-	for _, params := range []map[string]string{i.Reloaded, i.Probed} {
+	candidates := []map[string]string{i.Reloaded, i.Probed}
+	if op.Action == "stop" && !i.Disowned && !i.Failed {
+		candidates = append(candidates, i.Params)
+	}
+	for _, params := range candidates {
 		if params != nil && !maps.Equal(params, InstanceParams(op.Params)) {
 			return params
 		}

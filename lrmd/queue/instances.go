@@ -194,7 +194,7 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	stop.Ended, stop.Ran = res.Ended, stop.Ran+res.Ran
 	if !succeeded(res) {
 		stop.ExitReason = "the resource has stopped, but the stop was repeated with the parameters of the last " +
-			"reload or probe, and that second stop failed: " +
+			"start, reload or probe, and that second stop failed: " +
 			cmp.Or(res.ExitReason, res.ExitCode.Word())
 	}
 	return stop

@@ -244,3 +244,21 @@ func TestStopIsRepeatedWithParametersOfLastReload(t *testing.T) {
 		}
 	}
 }
+
+// A controller of an older release orders a stop with the configured parameters if a refresh has erased the start.
+func TestStopIsRepeatedWithParametersOfStart(t *testing.T) {
+	for device, want := range map[string]string{"old": "old", "new": "new old"} {
+		c := New(DefaultConfig(1))
+		runToEnd(t, c, operation("start", "old"), 0)
+		var devices []string
+		for _, out, _ := c.Submit(0, operation("stop", device)); len(out) > 0; out = out[1:] {
+			if o, ok := out[0].(Start); ok {
+				devices = append(devices, o.Op.Params["device"])
+				out = append(out, c.Finished(0, o.Run, lrmd.Result{})...)
+			}
+		}
+		if got := strings.Join(devices, " "); got != want {
+			t.Errorf("a stop that was ordered with %q ran with %q, want %q", device, got, want)
+		}
+	}
+}
