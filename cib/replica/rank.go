@@ -102,7 +102,8 @@ func (s *statement) yieldsTo(other statement) bool {
 	protected := other.Record.inherited(other.Version)
 	// Erasing a document increments its admin_epoch. A schema upgrade does so too, and is treated in the same way.
 	wasErased := s.Version.AdminEpoch > s.Record.inherited(s.Version).AdminEpoch
-	if other.Record.lastWriteTerm() != (term{}) || wasErased && protected != (cib.Version{}) {
+	wasWritten := other.Record.lastWriteTerm() != (term{}) || other.Record.Written != (stamp{})
+	if wasWritten || wasErased && protected != (cib.Version{}) {
 		protected = other.Version
 	}
 	otherIsInUse := other.Configured && protected != (cib.Version{}) && (other.Record.Term != (term{}) || !s.Record.precedesTerms())
