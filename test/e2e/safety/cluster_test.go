@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/quorate/quorate/test/e2e/bare"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
@@ -193,12 +195,26 @@ func (c *cluster) stop(nodes ...int) {
 // powerOff simulates a simultaneous power loss on the nodes: it kills their processes and removes their volatile
 // state.
 func (c *cluster) powerOff(nodes ...int) {
+	var exits []int
 	for _, sig := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} {
 		for _, n := range nodes {
 			for _, pid := range bare.Processes(c.path(name(n)), "") {
+				if fd, err := unix.PidfdOpen(pid, 0); err == nil {
+					exits = append(exits, fd)
+				}
 				_ = syscall.Kill(pid, sig) // The process may have exited already.
 			}
 		}
+	}
+	// A killed process keeps its ports until it has exited, which would keep a restarted daemon from listening.
+	for _, fd := range exits {
+		exit := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}} //nolint:gosec // a file descriptor fits
+		for {
+			if _, err := unix.Poll(exit, int(limit.Milliseconds())); !errors.Is(err, unix.EINTR) {
+				break
+			}
+		}
+		_ = unix.Close(fd)
 	}
 	for _, n := range nodes {
 		c.check(errors.Join(os.RemoveAll(c.path(name(n), "run")), os.RemoveAll(c.path("active-"+name(n)))))
