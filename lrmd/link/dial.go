@@ -45,6 +45,8 @@ type Target struct {
 	Hold
 	Address string   // host and port
 	Pins    []string // accepted key fingerprints; empty to use the shared key
+	// Standalone is set for a remote node that is not a guest, so that no resource of the cluster starts or stops it.
+	Standalone bool
 }
 
 // TargetOf builds a Target from the parameters of a connection resource.
@@ -54,7 +56,10 @@ func TargetOf(h Hold, params map[string]string) (Target, error) {
 		return Target{}, fmt.Errorf("port %q is not a number from 1 to 65535", port)
 	}
 	host := strings.Trim(cmp.Or(params["addr"], params["server"], h.Node), "[] ")
-	return Target{Hold: h, Address: net.JoinHostPort(host, port), Pins: strings.Fields(params["fingerprint"])}, nil
+	return Target{
+		Hold: h, Address: net.JoinHostPort(host, port), Pins: strings.Fields(params["fingerprint"]),
+		Standalone: params["CRM_meta_container"] == "",
+	}, nil
 }
 
 // A Dialer connects to remote nodes.
@@ -152,7 +157,7 @@ func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, 
 	conn := tls.Client(raw, cfg)
 	var a answer
 	if err = conn.Handshake(); err == nil { // Complete the handshake first, so that Age includes its duration.
-		err = send(conn, request{Verb: v, Hold: t.Hold, Age: time.Since(began)})
+		err = send(conn, request{Verb: v, Hold: t.Hold, Age: time.Since(began), Standalone: t.Standalone})
 	}
 	if err == nil {
 		err = receive(conn, &a)

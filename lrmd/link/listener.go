@@ -63,6 +63,7 @@ type Door struct {
 	accepted        uint64     // how many connections have been accepted; guarded by mu
 	session         *Session   // guarded by mu
 	closing         bool       // guarded by mu
+	standalone      bool       // the Standalone field of the last release; guarded by mu
 	unauthenticated []net.Conn // guarded by mu; oldest first
 }
 
@@ -108,6 +109,14 @@ func WriteHold(file string, h Hold) error {
 func (d *Door) State() (Hold, *Session, <-chan struct{}) {
 	s := d.published.Load()
 	return s.hold, s.session, s.changed
+}
+
+// ExpectsClaim reports whether the last release might be part of a move of the connection to another cluster node. It
+// is false for a guest node, because the cluster releases a failed guest just before it stops the guest's container.
+func (d *Door) ExpectsClaim() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.standalone
 }
 
 // Closing records that the daemon is shutting down. Once the cluster has
@@ -235,6 +244,7 @@ func (d *Door) answerLocked(conn net.Conn, number uint64, req request) (*Session
 	case !d.hold.is(req.Hold), req.Verb == Check:
 	case req.Verb == Release:
 		if err = d.setHoldLocked(Hold{}); err == nil {
+			d.standalone = req.Standalone
 			d.cfg.Released()
 		}
 	case req.Verb == attach:

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -100,6 +101,9 @@ func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
 	env.Log.Info("waiting for the cluster", "address", lis.Addr().String())
 	env.Ready()
 	<-ctx.Done()
+	if m.door.ExpectsClaim() && m.mayRunResources(life) {
+		m.awaitClaim()
+	}
 	m.drain()
 	end()
 	wg.Wait()
@@ -175,6 +179,40 @@ func (m *machine) waitForSession(ctx context.Context) (*link.Session, error) {
 		}
 	}
 	return nil, ctx.Err()
+}
+
+// mayRunResources reports whether any resource may be active on this node.
+func (m *machine) mayRunResources(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, closeGrace)
+	defer cancel()
+	w, err := m.executor.Watch(ctx)
+	if err != nil {
+		return true
+	}
+	defer w.Close()
+	return slices.ContainsFunc(w.Snapshot().Instances, func(i lrmd.Instance) bool { return !i.Disowned })
+}
+
+// awaitClaim waits until a cluster node holds the connection, but no longer than detachedTimeout. A connection that
+// cannot migrate is stopped while it moves, and the resources keep running meanwhile. If the daemon exited during such
+// a move, the cluster would have to fence this node.
+func (m *machine) awaitClaim() {
+	timeout := m.env.Clock.NewTimer(detachedTimeout)
+	defer timeout.Stop()
+	for {
+		hold, _, changed := m.door.State()
+		if hold != (link.Hold{}) {
+			return
+		}
+		m.env.Stopping("stopping: waiting for a cluster node to connect and move the resources away")
+		select {
+		case <-changed:
+		case <-timeout.C():
+			m.env.Log.Warn("shutting down with resources that may still be running because no cluster node has connected",
+				"waited", detachedTimeout)
+			return
+		}
+	}
 }
 
 // drain asks the cluster to move all resources away and waits until the cluster releases

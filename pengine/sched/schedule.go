@@ -134,7 +134,7 @@ func runStages(
 		s.stopDependentsOfLostPrerequisites,
 		s.keepRemovedNodesKnown,
 		s.keepRemovedAddressesForContainers,
-		s.probeBeforeStartupFencing,
+		s.probeConnectionsBeforeFencing,
 		s.postponeStartupFencing,
 		s.replanPostponedChanges,
 		s.monitorKeptRoles,

@@ -9,19 +9,23 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// probeBeforeStartupFencing handles a remote node that is to be fenced because its history was
-// lost. It delays the fencing until the node's connection resource has been probed. The
-// connection might still be active, because a connection in maintenance survives a restart of
-// the cluster software. If a probe finds the connection active, the transition is aborted, and
-// the remote node is probed instead of fenced.
-func (s *scheduler) probeBeforeStartupFencing() {
+// probeConnectionsBeforeFencing delays the fencing of a remote node until its connection has been probed, if that
+// connection might still be active. If a probe finds the connection active, the transition is aborted, and the remote
+// node is probed instead of fenced. There are two such cases:
+//
+//   - The remote node's history was lost. A connection in maintenance survives a restart of the cluster software.
+//   - The connection was active on a cluster node when an executor restart erased its history there.
+func (s *scheduler) probeConnectionsBeforeFencing() {
 	for _, n := range s.nodes {
 		f := s.fencingOf(n)
-		if f == nil || n.Connection == nil || !n.HistoryLost(s.c) {
+		if f == nil || n.Connection == nil {
 			continue
 		}
 		for _, a := range s.of[n.Connection].actions {
-			if a.isProbe() && a.belongsInGraph() {
+			if !a.isProbe() || !a.belongsInGraph() {
+				continue
+			}
+			if n.HistoryLost(s.c) || !n.Seen && slices.Contains(a.node.Unprobed, n.Connection.ID) {
 				s.holdUntil(a, []*action{f})
 			}
 		}

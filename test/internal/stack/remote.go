@@ -16,7 +16,8 @@ import (
 // These constants define the timing of the simulated link to a remote node.
 const (
 	linkPoll    = 500 * time.Millisecond
-	linkSilence = 5 * time.Second // a session ends after this long without an answer
+	linkSilence = 5 * time.Second  // a session ends after this long without an answer
+	claimWait   = 30 * time.Second // how long a remote node with resources waits for a holder before it shuts down
 )
 
 // A remoteSide is the state of a remote or guest node, apart from its executor.
@@ -53,12 +54,20 @@ func (r *remoteSide) wentDown() {
 }
 
 // shutDown shuts the remote machine down. The method first asks the cluster node that holds the connection to stop
-// the machine's resources. If no node holds the connection, or if the remote daemon is dead, the machine's daemons
-// stop immediately.
+// the machine's resources. If no node holds the connection, a remote node with resources waits a while for one
+// to connect. If the remote daemon is dead, the machine's daemons stop immediately.
 func (r *remoteSide) shutDown() {
-	r.m.stopping = true
-	if r.holder == nil || !r.m.procs[executorDaemon].alive() {
-		r.m.stopDaemons()
+	m := r.m
+	m.stopping = true
+	switch daemon := m.executor; {
+	case !m.procs[executorDaemon].alive(), r.holder == nil && (r.container != "" || len(daemon.core.Snapshot().Strays) == 0):
+		m.stopDaemons()
+	case r.holder == nil:
+		m.w.after(claimWait, m.untilPowerLoss(func() {
+			if m.enabled && m.stopping && r.holder == nil {
+				m.stopDaemons()
+			}
+		}))
 	}
 }
 
