@@ -264,7 +264,9 @@ func (q *quorumtool) printStatus(ctx context.Context, v messaging.QuorumView) {
 	p("Quorum:           %d %s\n", v.Quorum, blocked)
 	p("Flags:            ")
 	for _, f := range v.Flags {
-		p("%s ", f)
+		if f != "NoProvider" { // corosync has no such flag
+			p("%s ", f)
+		}
 	}
 	p("\n")
 	if who := votes["waiting_for"]; who != "" && !v.Quorate {

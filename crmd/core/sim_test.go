@@ -134,39 +134,40 @@ func (q *eventQueue) Pop() any {
 }
 
 type simNode struct {
-	c          *cluster
-	i          int
-	id         messaging.NodeID
-	name       string
-	up         bool          // the machine runs
-	crm        bool          // the node's controller is running
-	gen        int           // counts the machine's boots
-	crmGen     int           // counts the controller's restarts
-	bootAge    time.Duration // the machine's uptime as passed to a starting controller, or 0
-	core       *Core
-	member     messaging.MemberID
-	knows      []messaging.MemberID // the group members that the controller has been told of
-	inGroup    bool
-	noBus      bool     // the node's messaging daemon is down
-	held       []func() // writes that wait for the messaging daemon
-	root       *etree.Element
-	table      attrs.Table
-	lrm        *simLRM
-	m          *machine.Machine
-	mGen       int
-	timers     map[string]int
-	last       map[string]time.Duration
-	ids        int
-	exited     error
-	waits      string // what the node's shutdown last reported waiting for
-	replies    map[step.Token]error
-	far        *remoteState // set for a remote node
-	lease      step.Lease   // the watchdog lease, saved for the node's next controller
-	leaseGen   int          // the boot during which the lease was saved
-	feeds      int          // counts the feeds of the watchdog
-	noWatchdog bool
-	sbd        simMailbox
-	sessions   map[step.Machine]*session
+	c            *cluster
+	i            int
+	id           messaging.NodeID
+	name         string
+	up           bool          // the machine runs
+	crm          bool          // the node's controller is running
+	gen          int           // counts the machine's boots
+	crmGen       int           // counts the controller's restarts
+	bootAge      time.Duration // the machine's uptime as passed to a starting controller, or 0
+	core         *Core
+	member       messaging.MemberID
+	knows        []messaging.MemberID // the group members that the controller has been told of
+	inGroup      bool
+	noBus        bool     // the node's messaging daemon is down
+	held         []func() // writes that wait for the messaging daemon
+	root         *etree.Element
+	table        attrs.Table
+	lrm          *simLRM
+	m            *machine.Machine
+	mGen         int
+	timers       map[string]int
+	last         map[string]time.Duration
+	ids          int
+	exited       error
+	waits        string // what the node's shutdown last reported waiting for
+	replies      map[step.Token]error
+	far          *remoteState // set for a remote node
+	lease        step.Lease   // the watchdog lease, saved for the node's next controller
+	leaseGen     int          // the boot during which the lease was saved
+	feeds        int          // counts the feeds of the watchdog
+	noWatchdog   bool
+	slowWatchdog bool // feeds work, but are not answered in time
+	sbd          simMailbox
+	sessions     map[step.Machine]*session
 }
 
 var epoch = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)

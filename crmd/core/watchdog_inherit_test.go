@@ -36,3 +36,18 @@ func TestRestartedControllerDisarmsUnneededWatchdog(t *testing.T) {
 		})
 	}
 }
+
+// This test checks that a node disarms a watchdog that it has armed without knowing. Each feed reaches the device, but
+// its answer comes too late.
+func TestWatchdogIsDisarmedAfterUnansweredFeeds(t *testing.T) {
+	c := armedCluster(t, watchdogConfig())
+	c.dc().changeOption("stonith-watchdog-timeout", "0")
+	c.runFor(30 * time.Second)
+	c.nodes[2].slowWatchdog = true
+	for _, timeout := range []string{"10s", "0"} {
+		c.dc().changeOption("stonith-watchdog-timeout", timeout)
+		if c.runFor(30 * time.Second); c.resets > 0 {
+			c.fatalf("a node was reset with stonith-watchdog-timeout=%s", timeout)
+		}
+	}
+}

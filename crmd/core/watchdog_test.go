@@ -26,7 +26,11 @@ func (n *simNode) feed(e step.Feed) {
 	n.feeds++
 	n.lease, n.leaseGen = e.Lease, n.gen
 	gen, feeds := n.gen, n.feeds
-	n.deliverLater("feed", 0, step.Fed{Timeout: e.Timeout, Name: "/dev/watchdog"})
+	answer := step.Fed{Timeout: e.Timeout, Name: "/dev/watchdog"}
+	if n.slowWatchdog && e.Timeout > 0 {
+		answer = step.Fed{Timeout: e.Timeout, Err: errors.New("timed out"), Unanswered: true}
+	}
+	n.deliverLater("feed", 0, answer)
 	n.c.after(e.Timeout, func() {
 		if e.Timeout > 0 && n.gen == gen && n.feeds == feeds {
 			n.c.resets++

@@ -5,10 +5,12 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -44,10 +46,15 @@ func (e *Engine) feed(x step.Feed) {
 		}
 	}
 	name, err := e.cfg.Feed(ctx, x.Timeout)
-	e.post(step.Fed{Timeout: x.Timeout, Name: name, Err: err})
+	e.post(step.Fed{Timeout: x.Timeout, Name: name, Err: err, Unanswered: isUnanswered(ctx, err)})
 	if err == nil { // Save the lease only if the watchdog was really fed.
 		e.keepLease(x.Lease)
 	}
+}
+
+// isUnanswered reports whether a call to the executor has failed in a way that leaves its effect unknown.
+func isUnanswered(ctx context.Context, err error) bool {
+	return err != nil && (ctx.Err() != nil || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ipc.ErrUnavailable))
 }
 
 func (e *Engine) keepLease(l step.Lease) {
@@ -69,7 +76,7 @@ func (e *Engine) disarm() {
 
 type vouching struct {
 	sync.Mutex      // held during a call
-	watched    bool // guarded by the mutex; set once the executor has reported a watcher
+	watched    bool // guarded by the mutex; set once a watcher may have accepted a health report
 }
 
 func (e *Engine) vouch(x step.Vouch) {
@@ -93,7 +100,7 @@ func (e *Engine) vouch(x step.Vouch) {
 		x.Sound = err == nil && st.View.Quorate && st.State == "operational"
 	}
 	watcher, err := e.cfg.Vouch(ctx, lrmd.Standing{Sound: x.Sound, Slot: x.Slot})
-	v.watched = v.watched || watcher != ""
+	v.watched = v.watched || watcher != "" || isUnanswered(ctx, err)
 	e.post(step.Vouched{Watcher: watcher, Err: err})
 }
 

@@ -54,6 +54,8 @@ type watchdog struct {
 	// failedArmed is set if the watchdog device failed while it was armed. A timer in the executor then takes over
 	// the job of the device.
 	failedArmed bool
+	// inDoubt is set if the executor has not answered a request, which may have left the watchdog armed.
+	inDoubt bool
 	// resourcesMigrate is set once this controller knows that live migrations are possible.
 	resourcesMigrate bool
 	// The field "orders" lists the DC's commands to fence this node by its watchdog. A command is removed when the
@@ -110,6 +112,8 @@ func (l *Node) whyWatchdogUnsafe() string {
 	switch {
 	case slices.Contains(l.Quorum.Flags, "2Node"):
 		return "a watchdog cannot fence with two_node, because both nodes keep quorum after a network split: use a quorum device"
+	case slices.Contains(l.Quorum.Flags, "NoProvider"):
+		return "a watchdog cannot fence if every partition has quorum: set quorum.provider in corosync.conf"
 	case l.Options.Text("no-quorum-policy") == "ignore":
 		return "a watchdog cannot fence with no-quorum-policy=ignore"
 	}
@@ -182,13 +186,13 @@ func (l *Node) watchdogTick() {
 	l.dropUnneededOrders()
 	if w.failedArmed && !l.isReliedOn(byWatchdog) {
 		l.feedWatchdog(0) // The record is retracted, so stop the executor's timer.
-	} else if timeout > 0 || w.countsDown() {
+	} else if timeout > 0 || w.countsDown() || w.inDoubt {
 		l.feedWatchdog(timeout)
 	}
 	l.warnOfUnguardedResources()
 	shown := l.publishWatchdog()
 	l.AwaitWatchdogs()
-	w.timerSet = timeout > 0 || w.countsDown() || w.promised > 0 || w.note != "" || len(w.waits) > 0 || !shown
+	w.timerSet = timeout > 0 || w.countsDown() || w.inDoubt || w.promised > 0 || w.note != "" || len(w.waits) > 0 || !shown
 	if w.timerSet {
 		l.Emit(step.SetTimer{Name: timerWatchdog, At: l.Now.Mono + feedInterval})
 	}
@@ -289,6 +293,7 @@ func (l *Node) Fed(ev step.Fed) {
 		}
 		w.armed, w.note = 0, ev.Err.Error() // Keep w.promised until the other nodes know of the failure.
 	}
+	w.inDoubt = ev.Unanswered || w.inDoubt && ev.Timeout > 0 && ev.Err != nil
 	w.failedArmed = ev.Timeout > 0 && w.armed == 0 && (wasArmed > 0 || w.failedArmed)
 	if w.armed != wasArmed && !l.leaving {
 		l.publishWatchdog() // Until the CIB shows an armed watchdog, the other nodes cannot fence this node.

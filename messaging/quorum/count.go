@@ -173,6 +173,7 @@ func (c *Core) Result() Result {
 		{c.cfg.AutoTieBreaker, "AutoTieBreaker"},
 		{c.cfg.AllowDownscale, "AllowDownscale"},
 		{registered, "Qdevice"},
+		{c.cfg.Off, "NoProvider"},
 	} {
 		if f.on {
 			r.Flags = append(r.Flags, f.name)

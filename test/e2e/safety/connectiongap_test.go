@@ -7,7 +7,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // slowAddressAgent simulates an address whose start takes five seconds. The start first creates the file "address-starts".
@@ -48,9 +47,8 @@ func TestRemoteDaemonStopsWhileItsConnectionRestarts(t *testing.T) {
 			c.awaitIdle(2)
 		}
 		c.signalProcesses(4, "remoted", syscall.SIGTERM)
-		for i := 0; i < 80 && c.fencings() == 0 && (during || i < 10); i++ {
-			c.pause(time.Second)
-		}
+		c.awaitService(1, 2, 3)
+		c.awaitIdle(2)
 		if c.fencings() > 0 || c.runsOn(1, 2, 3)() != nil {
 			t.Errorf("fenced: %q; the service runs on %v; actions: %q", c.read("fencing.log"), c.activeNodes(), c.read("actions.log"))
 		}
