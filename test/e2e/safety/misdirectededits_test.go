@@ -43,7 +43,7 @@ func TestGroupTargetRoleIsNotSilentlyMisapplied(t *testing.T) {
 		c.awaitService(1, 2, 3)
 		out := c.run(1, "crm configure set g.target-role Stopped")
 		c.awaitIdle(1)
-		if nodes := c.activeNodes(); len(nodes) > 0 && !strings.Contains(out, "only for second") {
+		if nodes := c.activeNodes(); len(nodes) > 0 && !strings.Contains(out, "only for its member second") {
 			t.Errorf("the first member still runs on %v, and the command printed %q", nodes, out)
 		}
 	})
