@@ -180,7 +180,7 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 // If the first run of a stop succeeds and the second run fails, the stop is reported as successful. Only the exit
 // reason mentions the failure. The failure is tolerated because the second run often uses the parameters of a failed
 // reload. Those parameters are usually wrong, so the stop fails with them too. A mistake in a parameter must not cause
-// the node to be fenced.
+// the node to be fenced. The failure does count if the second run used the parameters of the resource's start.
 func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
 	case e.firstRun == nil:
@@ -192,9 +192,11 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	}
 	stop := *e.firstRun
 	stop.Ended, stop.Ran = res.Ended, stop.Ran+res.Ran
-	if !succeeded(res) {
+	if i := c.instances[e.op.Resource]; !succeeded(res) && i.Reloaded == nil && i.Probed == nil {
+		stop.ExitCode, stop.Status, stop.ExitReason = res.ExitCode, res.Status, res.ExitReason
+	} else if !succeeded(res) {
 		stop.ExitReason = "the resource has stopped, but the stop was repeated with the parameters of the last " +
-			"start, reload or probe, and that second stop failed: " +
+			"reload or probe, and that second stop failed: " +
 			cmp.Or(res.ExitReason, res.ExitCode.Word())
 	}
 	return stop
