@@ -39,13 +39,8 @@ func (l *Node) findExemptions() {
 	}
 	held := l.HeldResources()
 	unmanaged := l.findUnmanaged(c, l.uuid, l.name, held)
-	if m := l.management; m != nil {
-		for _, id := range m.Managed {
-			unmanaged[id] = false
-		}
-		for _, id := range m.Unmanaged {
-			unmanaged[id] = true
-		}
+	for id, managed := range l.reportedManagement() { // any order: each ID occurs once
+		unmanaged[id] = !managed
 	}
 	for _, r := range held {
 		switch conf := findConfigured(c, r.ID); {

@@ -57,18 +57,43 @@ func withShownResources(held []wire.HeldResource, state *etree.Element) []wire.H
 	return held
 }
 
-// OnManagement stores a report in which the DC lists this node's managed and unmanaged resources. The method
-// ignores the report if the node has already begun to stop its resources. By then the node is about to leave, and
-// the other nodes are going to start those resources.
+// OnManagement stores a report in which the DC lists this node's managed and unmanaged resources.
+//
+// If the node has already begun to stop its resources, the report can only add resources to be stopped. By then the
+// node is about to leave, and the other nodes are going to start every resource that has been managed since.
 func (l *Node) OnManagement(from messaging.MemberID, m *wire.Management) {
-	if from == l.DC && m.To == l.Member && !l.withdrawing {
+	switch {
+	case from != l.DC || m.To != l.Member:
+	case !l.withdrawing:
 		l.management = m
 		l.unmanaged.recent = l.unmanaged.recent || m.AnyUnmanaged
+	default:
+		merged := *l.withdrawalSettings()
+		isManaged := func(id string) bool { return slices.Contains(m.Managed, id) }
+		merged.Managed = slices.Concat(slices.DeleteFunc(slices.Clone(merged.Managed), isManaged), m.Managed)
+		merged.Unmanaged = slices.DeleteFunc(slices.Clone(merged.Unmanaged), isManaged)
+		l.management = &merged
+		l.findExemptions()
 	}
 }
 
 // ForgetManagement discards the DC's report. Call it when this node can read the CIB again.
 func (l *Node) ForgetManagement() { l.management = nil }
+
+// reportedManagement maps each resource in the DC's report to whether it is managed. The map is empty if there is no
+// report.
+func (l *Node) reportedManagement() map[string]bool {
+	managed := map[string]bool{}
+	if m := l.management; m != nil {
+		for _, id := range m.Managed {
+			managed[id] = true
+		}
+		for _, id := range m.Unmanaged {
+			managed[id] = false
+		}
+	}
+	return managed
+}
 
 // withdrawalSettings returns the settings that decide how this node withdraws. The DC's report takes precedence over this
 // node's copy of the CIB.

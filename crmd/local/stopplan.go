@@ -22,6 +22,7 @@ func (l *Node) planStops() {
 	s.waiting, s.open, s.outdated = nil, map[int]bool{}, false
 	host := l.describeForStop(l.machine)
 	host.Active = append(host.Active, l.describeUnprobed()...)
+	host.Managed = l.reportedManagement()
 	if s.ignoresUnmanaged {
 		host.Active = slices.DeleteFunc(host.Active, func(r selfstop.Resource) bool { return l.exemptions[r.ID] == exemptUnmanaged })
 	}

@@ -37,6 +37,8 @@ type Resource struct {
 type Node struct {
 	UUID, Name string
 	Active     []Resource
+	// Managed says which resources are managed, if the CIB may be outdated in that respect. It may be nil.
+	Managed map[string]bool
 }
 
 // The optionOverrides variable lists the cluster options that make the scheduler stop everything
@@ -48,9 +50,32 @@ var optionOverrides = [][2]string{
 	{"shutdown-lock", "false"},
 }
 
-// Plan returns the transition that stops the resources on a node and in its guests. The CIB is not changed.
+// Plan returns the transition that stops the resources on a node and in its guests. It contains only the actions that can
+// run. The CIB is not changed.
 func Plan(cib *etree.Element, host Node, guests []Node, now time.Time) (*graph.Graph, error) {
-	return schedule(buildStopInput(cib, host, guests), host, now)
+	g, err := schedule(buildStopInput(cib, host, guests), host, now)
+	if err != nil {
+		return nil, err
+	}
+	for dropBlocked(g) {
+	}
+	return g, nil
+}
+
+// dropBlocked removes the synapses that wait for an action that is not in the graph, which is how the scheduler
+// expresses that they must not run. It reports whether it removed any.
+func dropBlocked(g *graph.Graph) bool {
+	planned := map[int]bool{}
+	for _, s := range g.Synapses {
+		for _, a := range s.Actions {
+			planned[a.ID] = true
+		}
+	}
+	before := len(g.Synapses)
+	g.Synapses = slices.DeleteFunc(g.Synapses, func(s *graph.Synapse) bool {
+		return slices.ContainsFunc(s.Inputs, func(in graph.Input) bool { return !planned[in.ActionID] })
+	})
+	return len(g.Synapses) < before
 }
 
 func schedule(input *etree.Element, host Node, now time.Time) (g *graph.Graph, err error) {
@@ -99,6 +124,7 @@ func buildInput(cib *etree.Element, host Node, guests []Node) *etree.Element {
 		status.RemoveChild(old)
 	}
 	overrideOption(child(state, "transient_attributes"), "instance_attributes", "standby", "on")
+	overrideManagement(conf, node, child(state, "transient_attributes"), host.Managed)
 	state.AddChild(host.buildHistory())
 	status.AddChild(state)
 	for _, guest := range guests {
