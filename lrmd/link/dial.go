@@ -45,8 +45,8 @@ type Target struct {
 	Hold
 	Address string   // host and port
 	Pins    []string // accepted key fingerprints; empty to use the shared key
-	// Standalone is set for a remote node that is not a guest, so that no resource of the cluster starts or stops it.
-	Standalone bool
+	// Reconnects is set in a [Release] if the cluster is about to start the connection again.
+	Reconnects bool
 }
 
 // TargetOf builds a Target from the parameters of a connection resource.
@@ -58,7 +58,7 @@ func TargetOf(h Hold, params map[string]string) (Target, error) {
 	host := strings.Trim(cmp.Or(params["addr"], params["server"], h.Node), "[] ")
 	return Target{
 		Hold: h, Address: net.JoinHostPort(host, port), Pins: strings.Fields(params["fingerprint"]),
-		Standalone: params["CRM_meta_container"] == "",
+		Reconnects: params["CRM_meta_reconnects"] == "true",
 	}, nil
 }
 
@@ -157,7 +157,7 @@ func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, 
 	conn := tls.Client(raw, cfg)
 	var a answer
 	if err = conn.Handshake(); err == nil { // Complete the handshake first, so that Age includes its duration.
-		err = send(conn, request{Verb: v, Hold: t.Hold, Age: time.Since(began), Standalone: t.Standalone})
+		err = send(conn, request{Verb: v, Hold: t.Hold, Age: time.Since(began), Reconnects: t.Reconnects})
 	}
 	if err == nil {
 		err = receive(conn, &a)

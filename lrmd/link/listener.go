@@ -43,7 +43,9 @@ type DoorConfig struct {
 	// The Released function is called when a cluster node sends a [Release] request to give up control of this
 	// remote node. It is called just before the reply to that request is sent.
 	Released func()
-	Log      *slog.Logger
+	// The Busy function reports whether any resource may be active. It may be nil.
+	Busy func() bool
+	Log  *slog.Logger
 }
 
 // A Door is the server on a remote node that accepts connections from cluster nodes. It
@@ -63,7 +65,7 @@ type Door struct {
 	accepted        uint64     // how many connections have been accepted; guarded by mu
 	session         *Session   // guarded by mu
 	closing         bool       // guarded by mu
-	standalone      bool       // the Standalone field of the last release; guarded by mu
+	expectsClaim    bool       // see [Door.ExpectsClaim]; guarded by mu
 	unauthenticated []net.Conn // guarded by mu; oldest first
 }
 
@@ -111,17 +113,17 @@ func (d *Door) State() (Hold, *Session, <-chan struct{}) {
 	return s.hold, s.session, s.changed
 }
 
-// ExpectsClaim reports whether the last release might be part of a move of the connection to another cluster node. It
-// is false for a guest node, because the cluster releases a failed guest just before it stops the guest's container.
+// ExpectsClaim reports whether the last release was part of a restart or move of the connection, and has left
+// resources running. The daemon should then wait for the next [Claim] before it exits.
 func (d *Door) ExpectsClaim() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.standalone
+	return d.expectsClaim
 }
 
 // Closing records that the daemon is shutting down. Once the cluster has
 // released this remote node, the server refuses all further [Claim] requests and the
-// daemon exits.
+// daemon exits, unless [Door.ExpectsClaim] is true.
 func (d *Door) Closing() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -230,7 +232,7 @@ func (d *Door) answerLocked(conn net.Conn, number uint64, req request) (*Session
 		// not end a new session. Close the connection without a reply. If the sender is still
 		// waiting, it will retry.
 		return nil, nil
-	case req.Verb == Claim && d.closing && d.hold == Hold{}:
+	case req.Verb == Claim && d.closing && d.hold == Hold{} && !d.expectsClaim:
 		return nil, nil // behave as if the daemon had already exited
 	case req.Verb == Claim && d.hold != Hold{} && !began.IsZero() && began.Before(d.claimedAt):
 		// Refuse this claim, because it is older than the claim of the cluster node that now
@@ -244,7 +246,7 @@ func (d *Door) answerLocked(conn net.Conn, number uint64, req request) (*Session
 	case !d.hold.is(req.Hold), req.Verb == Check:
 	case req.Verb == Release:
 		if err = d.setHoldLocked(Hold{}); err == nil {
-			d.standalone = req.Standalone
+			d.expectsClaim = req.Reconnects && d.cfg.Busy != nil && d.cfg.Busy()
 			d.cfg.Released()
 		}
 	case req.Verb == attach:

@@ -41,8 +41,8 @@ type request struct {
 	Hold Hold
 	// Age is how long the sender has been trying to deliver the request. Older releases do not send it.
 	Age time.Duration `json:",omitempty"`
-	// Standalone is a copy of [Target.Standalone]. Older releases do not send it.
-	Standalone bool `json:",omitempty"`
+	// Reconnects is a copy of [Target.Reconnects]. Older releases do not send it.
+	Reconnects bool `json:",omitempty"`
 }
 
 // The began method returns the time at which the sender first tried to deliver the request, or the zero time if

@@ -78,6 +78,7 @@ func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
 		HoldFile: env.Paths.RemoteHold(),
 		Take:     m.onStream,
 		Released: func() { m.clearHistory(life) },
+		Busy:     func() bool { return m.mayRunResources(life) },
 		Log:      env.Log,
 	})
 	programs := classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}
@@ -101,9 +102,6 @@ func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
 	env.Log.Info("waiting for the cluster", "address", lis.Addr().String())
 	env.Ready()
 	<-ctx.Done()
-	if m.door.ExpectsClaim() && m.mayRunResources(life) {
-		m.awaitClaim()
-	}
 	m.drain()
 	end()
 	wg.Wait()
@@ -193,30 +191,10 @@ func (m *machine) mayRunResources(ctx context.Context) bool {
 	return slices.ContainsFunc(w.Snapshot().Instances, func(i lrmd.Instance) bool { return !i.Disowned })
 }
 
-// awaitClaim waits until a cluster node holds the connection, but no longer than detachedTimeout. A connection that
-// cannot migrate is stopped while it moves, and the resources keep running meanwhile. If the daemon exited during such
-// a move, the cluster would have to fence this node.
-func (m *machine) awaitClaim() {
-	timeout := m.env.Clock.NewTimer(detachedTimeout)
-	defer timeout.Stop()
-	for {
-		hold, _, changed := m.door.State()
-		if hold != (link.Hold{}) {
-			return
-		}
-		m.env.Stopping("stopping: waiting for a cluster node to connect and move the resources away")
-		select {
-		case <-changed:
-		case <-timeout.C():
-			m.env.Log.Warn("shutting down with resources that may still be running because no cluster node has connected",
-				"waited", detachedTimeout)
-			return
-		}
-	}
-}
-
-// drain asks the cluster to move all resources away and waits until the cluster releases
-// this node.
+// drain asks the cluster to move all resources away and waits until the cluster releases this node.
+//
+// A connection that cannot migrate is stopped while it moves, and the resources keep running meanwhile. Such a release
+// does not end the wait. If the daemon exited then, the cluster would have to fence this node.
 func (m *machine) drain() {
 	m.door.Closing()
 	began := m.env.Clock.Now()
@@ -224,7 +202,7 @@ func (m *machine) drain() {
 		hold, s, changed := m.door.State()
 		now := m.env.Clock.Now()
 		switch {
-		case hold == link.Hold{}:
+		case hold == link.Hold{} && !m.door.ExpectsClaim():
 			return
 		case now-lastAttached > detachedTimeout || now-began > drainTimeout:
 			m.env.Log.Error("shutting down with resources still running because the cluster did not move them away in time",
@@ -236,7 +214,7 @@ func (m *machine) drain() {
 				stream.Close()
 			}
 		}
-		m.env.Stopping("stopping: waiting for " + hold.Host + " to move the resources away")
+		m.env.Stopping("stopping: waiting for " + cmp.Or(hold.Host, "the next holder of the connection") + " to move the resources away")
 		again := m.env.Clock.NewTimer(time.Second)
 		select {
 		case <-changed:

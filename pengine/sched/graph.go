@@ -352,6 +352,9 @@ func (s *scheduler) addGraphAttributes(a *action, g *graph.Action) {
 		if list := s.prerequisitesParam(a.rsc); list != "" {
 			attrs.add(status.PrerequisitesParam, list)
 		}
+		if a.task == taskStop && a.rsc.reconnects() {
+			attrs.add("CRM_meta_reconnects", "true")
+		}
 	}
 	g.Attributes = make([]graph.Attr, 0, len(attrs.list))
 	for _, at := range attrs.list {

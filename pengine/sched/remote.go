@@ -45,6 +45,12 @@ func (s *scheduler) remoteState(n *node) remoteState {
 	return remoteAlive
 }
 
+// reconnects reports whether r is the healthy connection of a remote node, and will be started again if it is stopped.
+// The remote node's resources keep running in between, so its daemon must not exit then.
+func (r *rsc) reconnects() bool {
+	return r.Is(status.IsConnection) && r.launcher == nil && !r.Is(status.Failed) && r.assigned != nil && r.NextRole != status.RoleStopped
+}
+
 func (s *scheduler) failedRemote(n *node) bool {
 	return n.IsRemote() && n.Connection != nil && s.remoteState(n) == remoteFailed
 }

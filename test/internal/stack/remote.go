@@ -28,7 +28,9 @@ type remoteSide struct {
 	holder    *machine      // the cluster node that holds the connection to the machine
 	claimedAt time.Duration // when the holder began to connect
 	session   *session
-	cut       int // the number of faults that keep the machine off the network
+	// expectsClaim is set if the last release was part of a move of the connection, and has left resources running.
+	expectsClaim bool
+	cut          int // the number of faults that keep the machine off the network
 }
 
 // A session is a controller's connection to the executor of a remote node.
@@ -50,25 +52,34 @@ func (r *remoteSide) wentDown() {
 			r.m.w.crashService(s)
 		}
 	}
-	r.host, r.holder, r.session = nil, nil, nil
+	r.host, r.holder, r.session, r.expectsClaim = nil, nil, nil, false
 }
 
 // shutDown shuts the remote machine down. The method first asks the cluster node that holds the connection to stop
-// the machine's resources. If no node holds the connection, a remote node with resources waits a while for one
-// to connect. If the remote daemon is dead, the machine's daemons stop immediately.
+// the machine's resources. If the remote daemon is dead, the machine's daemons stop immediately.
 func (r *remoteSide) shutDown() {
-	m := r.m
-	m.stopping = true
-	switch daemon := m.executor; {
-	case !m.procs[executorDaemon].alive(), r.holder == nil && (r.container != "" || len(daemon.core.Snapshot().Strays) == 0):
-		m.stopDaemons()
+	r.m.stopping = true
+	switch {
+	case !r.m.procs[executorDaemon].alive():
+		r.m.stopDaemons()
 	case r.holder == nil:
-		m.w.after(claimWait, m.untilPowerLoss(func() {
-			if m.enabled && m.stopping && r.holder == nil {
-				m.stopDaemons()
-			}
-		}))
+		r.stopUnlessClaimed()
 	}
+}
+
+// stopUnlessClaimed stops the daemons of a machine that has no holder. If the connection is moving, it first gives
+// the next holder time to connect.
+func (r *remoteSide) stopUnlessClaimed() {
+	m := r.m
+	if !r.expectsClaim {
+		m.stopDaemons()
+		return
+	}
+	m.w.after(claimWait, m.untilPowerLoss(func() {
+		if m.enabled && m.stopping && r.holder == nil {
+			m.stopDaemons()
+		}
+	}))
 }
 
 // managingNode returns the cluster node whose controller manages the machine, or nil.
@@ -143,7 +154,7 @@ func (r *agentRun) askRemote() (code lrmd.ExitCode, answered bool) {
 	case "stop":
 		delete(r.m.holds, far.name)
 		if holds {
-			side.release()
+			side.release(r.op.Params["CRM_meta_reconnects"] == "true")
 		}
 	case "probe":
 		if !r.m.holds[far.name] || !holds {
@@ -162,13 +173,16 @@ func (r *agentRun) askRemote() (code lrmd.ExitCode, answered bool) {
 	return outcome.OK, true
 }
 
-func (r *remoteSide) release() {
+func (r *remoteSide) release(reconnects bool) {
 	holder := r.holder
 	r.holder, r.session = nil, nil
 	r.m.executor.forget("")
+	r.expectsClaim = reconnects && len(r.m.executor.core.Snapshot().Strays) > 0
 	if r.m.stopping {
-		r.m.w.onRemoteCleanLeave(r.m, holder)
-		r.m.stopDaemons()
+		if !r.expectsClaim {
+			r.m.w.onRemoteCleanLeave(r.m, holder)
+		}
+		r.stopUnlessClaimed()
 	}
 }
 
