@@ -111,12 +111,20 @@ func (s *nodeStates) isOpenOnSource(records *etree.Element) bool {
 // hasShutDown reports whether a cluster node is down and needs no fencing.
 func (s *nodeStates) hasShutDown(uuid string) bool {
 	n := s.Peers.ByUUID(uuid)
-	return n != nil && s.Record(n).ExpectedDown()
+	return n != nil && s.Record(n).ExpectedDown() || s.hasStoppedCleanly(uuid)
 }
 
-// hasStoppedCleanly reports whether a cluster node has stopped its resources and shut down.
+// hasStoppedCleanly reports whether a cluster node has stopped its resources and shut down. If this controller was cut
+// off at the time, it knows the node only as lost, and the shutdown appears only in the CIB.
 func (s *nodeStates) hasStoppedCleanly(uuid string) bool {
-	return s.hasShutDown(uuid) && s.Record(s.Peers.ByUUID(uuid)).Is(nodes.Stopped)
+	n := s.Peers.ByUUID(uuid)
+	if n == nil {
+		return false
+	}
+	if r := s.Record(n); !r.Is(nodes.Lost) {
+		return r.ExpectedDown() && r.Is(nodes.Stopped)
+	}
+	return document.Get(s.NodeState(uuid), "expected") == "down" && s.HasHistory(uuid) && !s.Runs(uuid)
 }
 
 // takeMigrationOrders stops tracking the migrate_to actions that were sent to lost nodes. The
@@ -132,7 +140,8 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 			// The resource has arrived on the target, so the migration was not interrupted. If
 			// the migrate_to record is missing, the reason is that a former DC has fenced the
 			// source and erased its history.
-		case s.isWrittenOff(o.Source) && !s.HasHistory(o.Source) && s.hasStoppedCleanly(attrs.NodeID(s.Root, o.Target)):
+		case (s.isWrittenOff(o.Source) || s.hasShutDown(o.Source)) && !s.HasHistory(o.Source) &&
+			s.hasStoppedCleanly(attrs.NodeID(s.Root, o.Target)):
 			// A former DC has fenced the source of the migration, so nothing is left to do. If the target still needs a
 			// probe, that DC has listed the migration in [unprobedAttr].
 		case document.Get(migrateToRecord(s.HistoryOf(o.Source, o.Resource)), "transition-key") != o.Key:
@@ -199,6 +208,10 @@ func (s *nodeStates) findErasedMigrations() {
 	isFirstScan := !s.scanned
 	if isFirstScan {
 		s.scanned = true
+		// Another DC may have handled a migration in this DC's absence. If that DC has let the target shut down, any work
+		// that remains is listed in the CIB, so forget what this DC remembers.
+		isHandled := func(m migration) bool { return s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target)) }
+		s.migrations, s.unfinished = slices.DeleteFunc(s.migrations, isHandled), slices.DeleteFunc(s.unfinished, isHandled)
 		for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
 			s.readUnprobed(state)
 			for rsc := range document.All(state, "lrm_resource") {

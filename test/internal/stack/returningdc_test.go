@@ -1,0 +1,22 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import "testing"
+
+// This test checks that a DC that returns from a short outage does not fence a node over a migration that another DC
+// has handled meanwhile. The DC is neither the source nor the target. While it is away, the migration ends, and the
+// target stops the resource, is probed, and shuts down cleanly.
+func TestReturningDCDoesNotFenceMigrationTargetThatHasShutDown(t *testing.T) {
+	for _, device := range []string{"time=10s", "delay=15s"} {
+		for _, fault := range []string{"partition", "freeze"} {
+			outage := "\n" + fault + " for=8s node=dc after=300ms"
+			v := variant{text: "cluster\ndevice " + device + `
+resource name=vm kind=vm migrate_to=3s
+ban resource=vm node=node2
+shutdown node=peer on=migrate_to` + outage}
+			t.Run(device+", "+fault, func(t *testing.T) { keepsGuarantees(t, v.without(outage), v, nil) })
+		}
+	}
+}
