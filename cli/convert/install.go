@@ -146,8 +146,8 @@ func (c *conversion) setVersion(root *etree.Element) {
 	admin, _, _ := document.Versions(old)
 	if !c.isConverted() {
 		admin++
-		c.io.Errorf("warning: when this node starts, its new CIB replaces the CIB of the other nodes, " +
-			"and any changes made there in the meantime are lost; to avoid that, run this command on the other nodes too\n")
+		c.io.Errorf("warning: when this node starts, its new CIB will replace the CIB of the other nodes, " +
+			"discarding any changes made on them before then. To avoid that, run this command on the other nodes too\n")
 	}
 	_, epoch, _ := document.Versions(root)
 	document.SetVersions(root, admin, epoch, 0)

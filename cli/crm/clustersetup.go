@@ -91,8 +91,8 @@ func (e *hostCommand) initCluster(ctx context.Context, args []string) error {
 		}
 	case stage == "admin" && admin != "", stage == "qdevice" && arbiter.Host != "", stage == "sbd" && fencing.enable:
 	default:
-		return fmt.Errorf("cluster.init: the stage must be omitted or be admin (with -A), "+
-			"sbd (with -s or -S) or qdevice (with --qnetd-hostname), not %s", stage)
+		return fmt.Errorf("cluster.init: the optional stage must be admin (requires -A), "+
+			"sbd (requires -s or -S) or qdevice (requires --qnetd-hostname); got %s", stage)
 	}
 	if arbiter.Host != "" {
 		plan, err := e.SetArbiter(ctx, *arbiter)

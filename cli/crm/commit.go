@@ -29,7 +29,7 @@ const commitTries = 20
 
 var (
 	errNotCommitted     = errors.New("nothing was committed")
-	errConcurrentChange = errors.New("the configuration keeps changing concurrently; nothing was committed, try again")
+	errConcurrentChange = errors.New("other clients keep changing the configuration, so nothing was committed; try again")
 )
 
 // A commitMode holds the options of a commit.
@@ -187,7 +187,7 @@ func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode comm
 	if len(conflicts) > 0 {
 		if ids := conf.RenamedTwice(now); len(ids) > 0 {
 			return nil, fmt.Errorf("%s was renamed or replaced in the meantime, "+
-				"so this change could make the resource run twice; nothing was changed: "+
+				"and your change could make the resource run twice, so nothing was changed; "+
 				"edit the current configuration instead", ids[0])
 		}
 	}
@@ -210,7 +210,7 @@ func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode comm
 	if mode.undoes {
 		return nil, joinAsError(append(lines, "nothing was undone; use 'crm -F' to override the later change"))
 	}
-	return nil, joinAsError(append(lines, "nothing was committed; use 'commit force' to override their changes, or "+
+	return nil, joinAsError(append(lines, "nothing was committed; use 'commit force' to override the other user's changes, or "+
 		"'refresh' to drop yours"))
 }
 

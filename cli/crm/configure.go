@@ -431,7 +431,7 @@ func modgroup(_ context.Context, sh *shell, args []string) error {
 	side, near := "", ""
 	if len(args) > 3 {
 		if args[1] != "add" {
-			return fmt.Errorf("configure.modgroup: expected add (found %s)", args[1])
+			return fmt.Errorf("configure.modgroup: expected add (found %s), because only add takes a position", args[1])
 		}
 		side, near = args[3], args[4]
 	}

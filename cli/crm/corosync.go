@@ -148,7 +148,8 @@ func (e *hostCommand) saveCorosyncConf(ctx context.Context, before, after string
 	if err := e.WriteConf(ctx, e.Fleet.Self, after); err != nil {
 		return err
 	}
-	e.sh.info("changed on this node only; to apply the change, run 'crm corosync push' and then 'crm corosync reload'")
+	e.sh.info("corosync.conf was changed on this node only; to apply the change, " +
+		"run 'crm corosync push' and then 'crm corosync reload'")
 	return nil
 }
 
@@ -178,7 +179,7 @@ func (e *hostCommand) editRing(ctx context.Context, _ []string) error {
 			return nil
 		}
 		e.sh.printError(err)
-		if e.sh.force || e.askConfirmation("Edit again (no discards the changes)", false) != nil {
+		if e.sh.force || e.askConfirmation("Edit again (answering no discards the changes)", false) != nil {
 			return nil
 		}
 	}

@@ -72,7 +72,7 @@ func (x *historyState) level() *level {
 		{name: "info", short: "summarize the contents of the source", run: x.withTimeline(historyView.info)},
 		{
 			name:  "events",
-			short: "show changes, decisions and results of all nodes",
+			short: "show changes, scheduler decisions and action results from all nodes",
 			run: x.withTimeline(func(r historyView, _ context.Context, _ []string) error {
 				r.print("", r.Story())
 				return nil

@@ -66,7 +66,7 @@ func TestHistoryCommandsWorkOnSavedReports(t *testing.T) {
 		{"source " + savedReport(t), `skipped: alpha/pengine/pe-input-11`},
 		{"resource site", `^.*site started\n.*pe-input-10: .*Start web \( beta \)\n.*Result of start.*\n$`},
 		{"transitions", `^.*alpha/pe-input-10\n.*Start web.*\n$`},
-		{"latest", `Before it:\n.*site started\nDecided:\n.*Start web.*\nThen:\n.*Result of start.*\n$`},
+		{"latest", `Preceding events:\n.*site started\nDecided:\n.*Start web.*\nThen:\n.*Result of start.*\n$`},
 		{"why web -2", `target-role of \w+ is Stopped`},
 		{"diff 9 alpha/pe-input-10", `\n-.*target-role=Stopped\n\+.*target-role=Started`},
 		{"show 9 status", `Online: \[ beta \]`},

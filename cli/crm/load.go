@@ -168,7 +168,7 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 		tagLines(sh.io.Stderr, "ERROR", err.Error())
 		// With --force, do not ask whether to edit again. That option answers every question with yes, so the loop
 		// would never end.
-		if sh.force || !sh.confirm("Edit again (no discards the changes)") {
+		if sh.force || !sh.confirm("Edit again (answering no discards the changes)") {
 			return errors.New("the edit was discarded")
 		}
 	}

@@ -63,7 +63,8 @@ func (e *hostCommand) selectNodes(ctx context.Context, names []string) ([]string
 	}
 	c, err := e.sh.loadCluster(ctx, false)
 	if err != nil {
-		return nil, fmt.Errorf("specify the nodes: %s lists none, and the CIB is not available: %w", ringconf.Path, err)
+		return nil, fmt.Errorf("specify the nodes explicitly, because %s lists no nodes and the CIB is not available: %w",
+			ringconf.Path, err)
 	}
 	return e.sh.resolveNodes(ctx, c, []string{"--all"})
 }

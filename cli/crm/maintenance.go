@@ -30,8 +30,12 @@ func maintenanceLevel() *level {
 			short: "take a resource, or the whole cluster, out of maintenance mode",
 			run:   toggle("false"),
 		},
-		{name: "action", usage: "PRIMITIVE {start|stop|monitor|promote|demote|validate-all} [ssh]", short: "run an action directly, " +
-			"bypassing the cluster: on this node or, with ssh, wherever the resource runs", run: forceAction},
+		{
+			name:  "action",
+			usage: "PRIMITIVE {start|stop|monitor|promote|demote|validate-all} [ssh]",
+			short: "run an action on this node, bypassing the cluster; with ssh, run it where the resource is active",
+			run:   forceAction,
+		},
 	})
 	return &level{
 		name:     "maintenance",

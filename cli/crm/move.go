@@ -157,7 +157,7 @@ func (sh *shell) endMove(ctx context.Context, id string, own []*etree.Element) e
 		f, err := forecast.Of(conf.Base(), conf.Root(), time.Now())
 		if f.Disturbs {
 			return fmt.Errorf("the location constraint was not removed, "+
-				"because resources would move again without the constraint; raise resource-stickiness, "+
+				"because removing it would make resources move again; raise resource-stickiness, "+
 				"then run 'crm resource clear %s'", id)
 		}
 		return err

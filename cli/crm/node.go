@@ -143,7 +143,7 @@ func (sh *shell) resolveNodes(ctx context.Context, c *status.Cluster, args []str
 	if len(args) == 0 {
 		name, err := sh.localNode(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("specify a node; cannot get the name of the local node: %w", err)
+			return nil, fmt.Errorf("specify a node, because the name of the local node cannot be determined: %w", err)
 		}
 		args = []string{name}
 	}
@@ -293,7 +293,8 @@ func clearState(ctx context.Context, sh *shell, args []string) error {
 	question := "This tells the cluster that %s is down. If it is not, data may be lost. Is it down"
 	call := []string{"stonith_admin", "--confirm", n.Name}
 	if n.Online && !n.Unclean {
-		question, call = "%s is online. Clear the failures of its resources", []string{"crm_resource", "--cleanup", "-N", n.Name}
+		question = "%s is online. Do you want to clear the failures of its resources"
+		call = []string{"crm_resource", "--cleanup", "-N", n.Name}
 	}
 	if !sh.confirm(question, n.Name) {
 		return errors.New("node.clearstate: nothing was done; use 'crm -F' to skip the confirmation")

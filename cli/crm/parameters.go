@@ -61,7 +61,8 @@ func (sh *shell) checkAgainstAgent(ctx context.Context, conf *config.Config, o g
 		return append(wrong, checkRequired(conf, o, m)...), slices.Concat(doubts, checkTimeouts(o, m), checkUnique(conf, o, m))
 	case inUse(conf.Base(), a), // the agent may exist only on other nodes, or in a container image
 		o.Element.Parent().Tag == "bundle" && options.Unsupported(a.Class, a.Provider, a.Type) == "":
-		return nil, []string{fmt.Sprintf("%s: cannot check the parameters: %s is not on this node", o.ID, agentName(a))}
+		return nil, []string{fmt.Sprintf("%s: cannot check the parameters, "+
+			"because the agent %s is not on this node", o.ID, agentName(a))}
 	}
 	return []error{sh.noAgent(ctx, a)}, nil
 }

@@ -67,7 +67,7 @@ func resourceControlCommands() []command {
 		{
 			name:  "maintenance",
 			usage: "RESOURCE [on|off|BOOLEAN]",
-			short: "stop or resume managing and monitoring a resource",
+			short: "turn maintenance mode (no management or monitoring) on or off for a resource",
 			run:   resourceMaintenance,
 		},
 		{

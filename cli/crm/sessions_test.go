@@ -193,7 +193,7 @@ func TestGroupWithAnUnconfirmedConstraintCannotBeDeleted(t *testing.T) {
 		d.sh.ask = func(string) string { return "y" }
 		d.must(d.sh.commitAs(t.Context(), commitMode{confirm: time.Minute}))
 		d.runSecondShell("delete g", "configure")
-		isKept, isExplained := strings.Contains(d.stored(), "group g"), strings.Contains(d.out.String(), "rolling it back would not affect")
+		isKept, isExplained := strings.Contains(d.stored(), "group g"), strings.Contains(d.out.String(), "will stay as they are")
 		if isKept != isRefused || isExplained != isRefused {
 			t.Errorf("after %q, the configuration is\n%s%s", edit, d.stored(), &d.out)
 		}

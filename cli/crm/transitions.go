@@ -89,10 +89,10 @@ func (r historyView) printTransition(tr *timeline.Transition) error {
 		return err
 	}
 	if len(decisions) == 0 {
-		decisions = []string{"to leave everything where it is"}
+		decisions = []string{"no actions are needed"}
 	}
 	before, during := r.Around(tr)
-	r.sh.io.Printf("Transition %s at %s\nBefore it:\n", tr, wallTime(tr.At))
+	r.sh.io.Printf("Transition %s at %s\nPreceding events:\n", tr, wallTime(tr.At))
 	r.print("  ", timeline.Events(before))
 	r.sh.io.Printf("Decided:\n  %s\nThen:\n", strings.Join(decisions, "\n  "))
 	r.print("  ", timeline.Events(during))

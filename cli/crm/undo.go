@@ -49,8 +49,8 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 			"undo that commit first")
 	case span > 0:
 		if options.Read(now, time.Now()).Bool("enable-acl") {
-			sh.warn("until the commit is confirmed, the values that it changes are visible to every user who is allowed to " +
-				"read the cluster properties")
+			sh.warn("until you confirm this commit, " +
+				"any user who may read the cluster properties can see the values that the commit changes")
 		}
 		return trial.Begin(now, merged.Root(), time.Now(), span)
 	case pending:
@@ -71,17 +71,17 @@ func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, m
 	}
 	restored, err := patch.Apply(document.Clone(now), diff)
 	if err != nil {
-		return fmt.Errorf("preview the rollback of the unconfirmed commit: %w", err)
+		return fmt.Errorf("cannot preview the rollback of the unconfirmed commit: %w", err)
 	}
 	changed := config.Between(now, restored).ChangedIDs()
 	for _, id := range merged.SupersededConstraints() {
 		if !slices.Contains(changed, id) {
 			continue
 		}
-		problem := "a commit that changes the constraint " + id + " is waiting for confirmation, " +
-			"and rolling it back would not affect the new constraints that you are adding"
+		problem := "an earlier commit that changes the constraint " + id + " is waiting for confirmation; " +
+			"if it is rolled back, the new constraints that you are adding will stay as they are"
 		if !mode.force && !sh.force {
-			return errors.New(problem + "; nothing was committed: confirm or undo that commit first")
+			return errors.New(problem + "; nothing was committed: first run 'configure confirm' or 'configure undo'")
 		}
 		sh.warn("%s", problem)
 	}
@@ -172,7 +172,7 @@ func undo(ctx context.Context, sh *shell, args []string) error {
 func (sh *shell) revert(ctx context.Context, back *config.Config) error {
 	changed, err := sh.submit(ctx, back, commitMode{undoes: true})
 	if err == nil && len(changed) == 0 {
-		sh.info("There is nothing to undo, because no part of that change is still in effect")
+		sh.info("There is nothing to undo, because the change has already been reverted or overwritten")
 	}
 	return err
 }
@@ -199,7 +199,7 @@ func (sh *shell) undoUnconfirmed(ctx context.Context, now *etree.Element) error 
 func (sh *shell) undoFromHistory(ctx context.Context, now *etree.Element, args []string) error {
 	if !sh.isLive() {
 		return errors.New("configure.undo: you are editing a file or a shadow copy, which has no history; " +
-			"only commits of this session can be undone")
+			"you can undo only the commits made in this session")
 	}
 	changes := disk.Changes(sh.io.Paths.CIBDir())
 	version, err := lastUserChange(now, changes)
@@ -211,7 +211,7 @@ func (sh *shell) undoFromHistory(ctx context.Context, now *etree.Element, args [
 	}
 	before, after, err := history.Around(now, changes, version)
 	if err != nil {
-		return fmt.Errorf("configure.undo: %w; configure log lists the changes", err)
+		return fmt.Errorf("configure.undo: %w; run 'configure log' to list the changes", err)
 	}
 	sh.info("Undoing the change that led to version %d.%d", version.AdminEpoch, version.Epoch)
 	if document.Get(before, "validate-with") != document.Get(after, "validate-with") {

@@ -94,7 +94,8 @@ func (c *converter) setDerivedParameters(r *plan.Resource, e *etree.Element, in 
 		}
 		r.Params.Set("configfile", config, "")
 	case "tomcat":
-		c.Warnf(c.locationOf(e), "the agent tomcat needs java_home and catalina_home: set them with crm resource param")
+		c.Warnf(c.locationOf(e), "the tomcat agent needs the parameters java_home and catalina_home: "+
+			"set them with crm resource param")
 	case "nfsserver":
 		if dir := cmp.Or(c.text(e, "path"), in.path); dir != "" {
 			r.Params.Set("nfs_shared_infodir", path.Join(dir, cmp.Or(c.text(e, "nfspath"), ".clumanager/nfs")), "")
@@ -148,7 +149,8 @@ func (c *converter) address(e *etree.Element) *plan.Resource {
 	}
 	r.Params.Set("nic", c.text(e, "prefer_interface"), "")
 	if c.flag(e, "monitor_link", true) {
-		c.Notef(c.locationOf(e), "monitor_link has no effect: to move %s when its cable fails, add a clone of ocf:pacemaker:ping", ip)
+		c.Notef(c.locationOf(e), "monitor_link has no effect: to move the address %s when its network link fails, "+
+			"add a clone of ocf:pacemaker:ping", ip)
 	}
 	return r
 }

@@ -40,7 +40,7 @@ func (c *converter) convertFencing() {
 	if c.flag(daemon, "clean_start", false) {
 		c.Options.Set("startup-fencing", false, c.withLocation(daemon, "clean_start"))
 		c.Warnf(c.locationOf(daemon), "clean_start becomes startup-fencing=false: "+
-			"a node that is absent at startup is assumed to be off, although it may be running services")
+			"a node that is absent at startup is assumed to be off and is not fenced, although it may be running services")
 	}
 	for _, e := range c.findAll(c.root, "fencedevices", "fencedevice") {
 		if isManualFencing(e) {
@@ -56,7 +56,7 @@ func (c *converter) convertFencing() {
 	c.Options.Set("stonith-enabled", len(c.Fences) > 0, "fencing is enabled only if cluster.conf has a fence device")
 	if len(c.Fences) == 0 {
 		c.Warnf(c.locationOf(nil), "there is no fence device, so fencing is disabled: "+
-			"a lost node's services start elsewhere immediately, whereas cman waited for an administrator. "+
+			"the services of a lost node start elsewhere immediately. Under cman, recovery waited for an administrator. "+
 			"Shared disks are not protected")
 		c.blockInsteadOfFencing()
 		return

@@ -28,7 +28,7 @@ func (c *converter) convertNodes() {
 			c.Errorf(c.locationOf(e), "clusternode %s (nodeid %d) has the same name or nodeid as an earlier node; "+
 				"both must be unique", n.Name, n.ID)
 		}
-		n.AddLink(n.Name, "cman also used the address that the node name resolves to")
+		n.AddLink(n.Name, "the node name serves as the address, as it did under cman")
 		for _, alt := range c.findAll(e, "altname") {
 			n.AddLink(c.requiredText(alt, "name"), c.withLocation(alt, "altname"))
 		}
@@ -67,7 +67,8 @@ func (c *converter) convertTotem() {
 		c.markRead(m, "addr", "ttl")
 		c.Port = c.number(m, "port", c.Port)
 	}
-	c.Notef(c.locationOf(nil), "this file contains no secret, so a random authkey is generated: copy the authkey to the other nodes")
+	c.Notef(c.locationOf(nil), "cluster.conf contains no secret to derive a key from, so a random authkey is generated: "+
+		"copy the authkey to the other nodes")
 }
 
 func (c *converter) convertQuorum() {
@@ -103,7 +104,7 @@ func (c *converter) convertQuorumDisk(e *etree.Element) {
 	c.Ring.Set("quorum.device.model", "disk", c.withLocation(e, "quorumd"))
 	c.Ring.Set("quorum.device.votes", c.number(e, "votes", max(len(c.Nodes)-1, 1)), "")
 	c.Ring.Set("quorum.device.sync_timeout", max(4*lease, 30*second),
-		"must exceed the time that another node needs to take over the quorum disk")
+		"this timeout must exceed the time that another node needs to take over the quorum disk")
 	c.Ring.Set("quorum.device.disk.path", path, "")
 	c.Ring.Set("quorum.device.disk.interval", lease/misses, "interval and tko")
 	c.Ring.Set("quorum.device.disk.misses", misses, "")
@@ -129,7 +130,8 @@ func (c *converter) convertHeuristics(disk *etree.Element) {
 	}
 	c.Ring.Set("quorum.device.heuristics.mode", "on", "")
 	c.Ring.Set("quorum.device.heuristics.interval", max(slices.Min(periods), 1)*second,
-		"interval multiplied by tko, because a heuristic now counts as failed after one failed run instead of tko runs")
+		"the old interval multiplied by tko: a heuristic now fails on its first failed run, "+
+			"whereas qdiskd waited for tko failed runs")
 	if needed <= total-slices.Min(scores) {
 		c.Warnf(c.locationOf(disk),
 			"min_score has no effect: all heuristics must pass; to require only one of several commands, join them with ||")

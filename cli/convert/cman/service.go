@@ -51,7 +51,7 @@ func (c *converter) convertServices() {
 	c.Services = slices.DeleteFunc(c.Services, func(s *plan.Service) bool { return len(s.Members) == 0 })
 	if len(c.Services) > 0 {
 		c.Notef(c.locationOf(rm), "start, stop and status operations now time out after %v, "+
-			"whereas rgmanager had no limit without __enforce_timeouts", timeout)
+			"whereas rgmanager applied timeouts only if __enforce_timeouts was set", timeout)
 	}
 }
 
@@ -84,14 +84,15 @@ func (c *converter) convertRecovery(s *plan.Service, e *etree.Element) {
 	switch policy {
 	case "", "restart", "restart-disable":
 		if restarts > 0 {
-			s.Meta.Set("migration-threshold", restarts+1, "the service moves if it fails again after max_restarts restarts")
+			s.Meta.Set("migration-threshold", restarts+1, "the service is restarted up to max_restarts times, "+
+				"and moves on the next failure")
 		}
 		if expiry > 0 {
 			s.Meta.Set("failure-timeout", expiry, "restart_expire_time")
 		}
 	case "relocate":
 		s.Meta.Set("migration-threshold", 1,
-			"recovery=relocate; the service cannot return to a node where it failed until you run clusvcadm -e or -r")
+			"recovery=relocate; after failing on a node, the service cannot return there until you run clusvcadm -e or -r")
 	case "disable":
 	default:
 		c.Errorf(c.locationOf(e), "recovery=%q: expected restart, relocate, disable or restart-disable", policy)

@@ -130,8 +130,8 @@ func (c *converter) resolveRef(e *etree.Element, service string) *etree.Element 
 		c.Errorf(c.locationOf(e), "%s %s is also used by service %s, but it cannot be active on two nodes: "+
 			"use it in only one service", e.Tag, ref, other)
 	default:
-		c.Warnf(c.locationOf(e), "%s %s is used by %s too, so each service will mistake the other's instance for "+
-			"its own and stop it: make the resource a clone", e.Tag, ref, other)
+		c.Warnf(c.locationOf(e), "%s %s is used by %s too, "+
+			"so the two services will stop each other's instance of the resource: make the resource a clone", e.Tag, ref, other)
 	}
 	return def
 }

@@ -96,7 +96,7 @@ func (c *converter) parseSecret(at plan.Place, method string, words []string) se
 
 func (c *converter) derive(s secret) {
 	if s.method == "crc" {
-		c.Warnf(s.at, "a random authkey is generated, because the method crc has no secret: "+
+		c.Warnf(s.at, "a random authkey is generated, because crc authentication has no secret: "+
 			"copy the authkey to the other nodes, or use sha1 with a key so that all nodes derive the same authkey")
 	}
 	if s.text == "" {

@@ -84,7 +84,7 @@ func (c *converter) keepCIB(crm directive) {
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		c.Warnf(crm.at, "Pacemaker's configuration was not found, so there are no services: "+
+		c.Warnf(crm.at, "Pacemaker's configuration was not found, so the cluster will run no services: "+
 			"copy /%s into the directory that contains ha.cf", oldCIB)
 		return
 	}

@@ -27,7 +27,7 @@ func (c *converter) splitLogicalLines(text []string) [][]word {
 		line, _, _ = strings.Cut(line, "#")
 		body, continues := strings.CutSuffix(strings.TrimSpace(line), `\`)
 		if continues && !strings.HasSuffix(line, `\`) {
-			c.Errorf(at, `the backslash (\) is followed by a space, so heartbeat treats it as a script name: `+
+			c.Errorf(at, `the backslash (\) is followed by a space, so heartbeat treats the backslash as a script name: `+
 				`make the backslash the last character of the line`)
 		}
 		for text := range strings.FieldsSeq(body) {
@@ -64,8 +64,9 @@ func (c *converter) convertServices(failback bool, pings []plan.Location) {
 		for _, w := range words[1:] {
 			r := c.resource(w)
 			if line, twice := used[w.text]; twice && r.Type != "MailTo" && r.Type != "Delay" {
-				c.Warnf(w.at, "%s is also listed on line %d, so each service will mistake the other's instance for "+
-					"its own and stop it: list the resource once, or make it a clone", w.text, line)
+				c.Warnf(w.at, "%s is also listed on line %d, "+
+					"so the two services will stop each other's instance of the resource: list the resource once, "+
+					"or make it a clone", w.text, line)
 			}
 			used[w.text] = w.at.Line
 			s.Members = append(s.Members, r)

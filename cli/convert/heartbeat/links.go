@@ -28,7 +28,7 @@ func (c *converter) convertLinks() {
 	media := c.media()
 	if len(media) == 0 {
 		at := c.config.last("serial", "rds", "tipc").at
-		c.Errorf(at, "no heartbeat media defined that can be used (serial, rds and tipc are not supported): "+
+		c.Errorf(at, "no heartbeat media defined, or only serial, rds or tipc media, which are not supported: "+
 			"add a bcast, mcast or ucast line")
 	}
 	if len(media) == 0 || len(c.Nodes) == 0 {
@@ -72,7 +72,8 @@ func (c *converter) linkByNames(at plan.Place) {
 			c.Errorf(at, "node %s has no address that other nodes can reach: "+
 				"add its address to /etc/hosts, or add a ucast line for each node", name)
 		}
-		c.Nodes[i].AddLink(name, "the node name is used, because the addresses on the devices in ha.cf are unknown")
+		c.Nodes[i].AddLink(name, "the node name serves as the address, "+
+			"because the addresses of the interfaces in ha.cf are unknown")
 	}
 }
 
@@ -213,8 +214,8 @@ func (c *converter) media() []*medium {
 		}
 	}
 	if c.Port == 0 && len(media) > 0 {
-		c.Notef(media[0].at, "firewalls must allow UDP port 5405, plus the next port for each additional link, instead of port %d",
-			defaultPort)
+		c.Notef(media[0].at, "firewalls must allow UDP port 5405 and one more port for each additional link "+
+			"(5406 and so on); port %d is no longer used", defaultPort)
 	}
 	return media
 }

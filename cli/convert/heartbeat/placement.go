@@ -68,8 +68,8 @@ func addPlacement(s *plan.Service, home string, failback bool) {
 	} else {
 		s.Placement = "prefers node " + home + ", does not fail back"
 		s.Meta.Set("resource-stickiness", stickiness,
-			"auto_failback off: the service does not return to its preferred node, but still moves to a node that "+
-				"reaches more ping nodes")
+			"auto_failback off: the service does not return to its preferred node, "+
+				"but it still moves if another node can reach more ping nodes")
 		handOver.Operation, handOver.Value = "eq", Takes
 	}
 	s.Locations = []plan.Location{{
@@ -95,7 +95,7 @@ func (c *converter) convertPingNodes(ipfail directive, deadping time.Duration) [
 		case d.name == "ping_group" && len(d.args) < 2:
 			c.Errorf(d.at, "ping_group needs a name and at least one address")
 		case ipfail.name == "" && !c.in.Ping:
-			c.Warnf(d.at, "%s has no effect without ipfail, as under heartbeat: "+
+			c.Warnf(d.at, "%s has no effect without ipfail (the same was true under heartbeat): "+
 				"to move services when connectivity is lost, add `respawn hacluster ipfail` or use --ping", d.name)
 		case d.name == "ping_group":
 			add(d, d.args[0], d.args[1:]...)
@@ -139,11 +139,12 @@ func (c *converter) ping(d directive, name string, hosts []string, deadping time
 	// Otherwise services would move to a node that simply has not pinged the router yet.
 	round := interval + attempts*time.Second
 	r.Params.Set("dampen", max(deadping-attempts*time.Second, round+time.Second),
-		"deadping minus the time for the ping attempts, but long enough for every node to ping once")
+		"this delay is deadping minus the duration of the ping attempts, extended if necessary so that every node can ping once")
 	r.Watch(interval, time.Minute)
 	c.Clones = append(c.Clones, r)
 	return plan.Location{
 		Score: pingScore, Attribute: r.ID, Operation: "gt", Value: "0",
-		Why: d.withLocation("ipfail: services move to the node that reaches more ping nodes, and do not move on a tie"),
+		Why: d.withLocation("ipfail: services move to the node that can reach the most ping nodes; in a tie, " +
+			"they stay where they are"),
 	}
 }

@@ -81,9 +81,9 @@ func (c *converter) convertTimeouts() time.Duration {
 	}
 	token := dead - consensus.Truncate(time.Millisecond)
 	c.Ring.Set("totem.token", token.Milliseconds(),
-		deadLine.withLocation(fmt.Sprintf("token and consensus add up to deadtime %v", dead)))
+		deadLine.withLocation(fmt.Sprintf("the token and consensus timeouts add up to deadtime %v", dead)))
 	c.Ring.Set("totem.consensus", consensus.Milliseconds(), "")
-	c.Ring.Set("totem.token_coefficient", 0, "deadtime does not grow with the number of nodes")
+	c.Ring.Set("totem.token_coefficient", 0, "like deadtime, the token timeout does not grow with the number of nodes")
 	c.Ring.Set("totem.node_down_timeout", dead.Milliseconds(), "a node is declared down only after it has been silent for deadtime")
 
 	warn, warnLine := c.parseDuration("warntime", dead/2)
@@ -102,7 +102,7 @@ func (c *converter) convertTimeouts() time.Duration {
 	if first < dead {
 		c.Errorf(firstLine.at, "initdead %v is smaller than deadtime %v: raise initdead", first, dead)
 	}
-	c.Options.Set("dc-deadtime", first, firstLine.withLocation("initdead, how long a node that starts alone waits for the others"))
+	c.Options.Set("dc-deadtime", first, firstLine.withLocation("initdead: how long a node waits for the other nodes at startup"))
 	deadping, _ := c.parseDuration("deadping", dead)
 	return deadping
 }
@@ -149,7 +149,8 @@ func (c *converter) checkRespawnPrograms() (ipfail directive) {
 			ipfail = d
 		case "ccm": // ccm is not needed, because messagingd tracks membership
 		case "dopd":
-			c.Warnf(d.at, "dopd is not run, so DRBD's drbd-peer-outdater has no effect: use ocf:linbit:drbd with crm-fence-peer.sh")
+			c.Warnf(d.at, "Quorate does not run dopd, so DRBD's drbd-peer-outdater has no effect: "+
+				"use ocf:linbit:drbd with crm-fence-peer.sh")
 		default:
 			c.Warnf(d.at, "%s has no effect: write a systemd unit with Restart=always for %s, or make it a clone", d.name, d.args[1])
 		}

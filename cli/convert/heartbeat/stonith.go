@@ -51,7 +51,7 @@ func (c *converter) convertFencing() {
 	c.Options.Set("stonith-enabled", false, "ha.cf has no STONITH device")
 	c.Notef(plan.Place{File: configFile}, "No STONITH device configured. Shared disks are not protected: "+
 		"if the nodes lose all links, each node runs all services. "+
-		"A service that fails to stop is blocked, whereas heartbeat rebooted the node")
+		"If a service fails to stop, it is now blocked; heartbeat rebooted the node in that case")
 }
 
 // readStonithFile reads a fence device's parameter file and returns the words in it. If the file does not exist at

@@ -105,7 +105,8 @@ func (w *cibWriter) slots(e *etree.Element, n int) {
 		w.set(e, "utilization", Settings{{
 			"slots",
 			strconv.Itoa(n),
-			"an exclusive service uses all slots of a node; any other service uses one slot",
+			"slots keep other services away from an exclusive service: it uses all of a node's slots, " +
+				"and other services use one each",
 		}})
 	}
 }

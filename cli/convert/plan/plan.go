@@ -202,7 +202,8 @@ func (p *Plan) Summary() string {
 		fmt.Fprintf(&b, "On each node: %s\n", r.ID)
 	}
 	for _, f := range p.Fences {
-		fmt.Fprintf(&b, "Fencing: %s (%s) for %s\n", f.ID, f.Type, cmp.Or(f.Params.Get("pcmk_host_list"), "the nodes that it lists"))
+		fmt.Fprintf(&b, "Fencing: %s (%s) for %s\n", f.ID, f.Type,
+			cmp.Or(f.Params.Get("pcmk_host_list"), "the nodes that the device reports"))
 	}
 	if len(p.Fences) == 0 {
 		b.WriteString("Fencing: none\n")

@@ -33,7 +33,7 @@ func (p *Plan) Corosync() ([]byte, error) {
 		s.keys.Set("linknumber", link, "")
 		s.keys.Set("mcastport", p.Port, "the old cluster's port, kept because firewall rules may refer to it")
 	}
-	root.sub("quorum").keys.Set("provider", "corosync_votequorum", "count the votes of the nodes")
+	root.sub("quorum").keys.Set("provider", "corosync_votequorum", "quorum is decided by counting the nodes' votes")
 	for _, k := range p.Ring {
 		s, path := root, strings.Split(k.Name, ".")
 		for _, name := range path[:len(path)-1] {

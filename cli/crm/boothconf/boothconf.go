@@ -97,11 +97,11 @@ func (c Config) validate() error {
 		voters++
 		if a, err := netip.ParseAddr(c.Arbitrator); err != nil || a.Zone() != "" ||
 			slices.ContainsFunc(c.Sites, func(s Site) bool { return s.Address == a }) {
-			wrong = append(wrong, fmt.Errorf("the arbitrator needs an IP address of its own, not %q", c.Arbitrator))
+			wrong = append(wrong, fmt.Errorf("the arbitrator needs an IP address that no site uses, but got %q", c.Arbitrator))
 		}
 	}
 	if voters < minVoters {
-		wrong = append(wrong, errors.New("too few members to keep a majority after the loss of a site: "+
+		wrong = append(wrong, errors.New("the geo cluster has too few members to keep a majority if a site fails: "+
 			"specify three sites, or two sites and an arbitrator"))
 	}
 	if len(c.Tickets) == 0 {

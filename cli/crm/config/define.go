@@ -89,7 +89,7 @@ func (c *Config) create(o grammar.Object) error {
 	case exists:
 		text := fmt.Sprintf("Cannot create %s with ID '%s': Found existing %s with same ID.", o.Kind.Name, o.ID, old.Kind.Name)
 		if o.Kind.Name == grammar.FencingTopology {
-			text += " Change it with edit, or load a definition that lists the levels of all nodes."
+			text += " Use 'edit' to change the existing topology, or load a definition that lists the levels of all nodes."
 		}
 		return errors.New(text)
 	}

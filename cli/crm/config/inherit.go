@@ -29,7 +29,7 @@ func (c *Config) inheritConstraints(from string, members []string) {
 		for _, heir := range heirs[1:] {
 			dup := c.copyConstraint(con, document.ID(con)+"-"+heir)
 			renameReferences(dup, from, heir)
-			c.note("%s inherits %s as %s", heir, document.ID(con), document.ID(dup))
+			c.note("%s inherits the constraint %s under the ID %s", heir, document.ID(con), document.ID(dup))
 		}
 		renameReferences(con, from, heirs[0])
 	}

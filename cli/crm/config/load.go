@@ -188,7 +188,8 @@ func (c *Config) noteLostLevels(old, next *etree.Element) {
 	kept := levelTargets(next)
 	for _, target := range levelTargets(old) {
 		if !slices.Contains(kept, target) {
-			c.note("the new fencing_topology removes the levels of %s; list the levels of all nodes to keep them", target)
+			c.note("the new fencing_topology removes the levels of %s; to keep those levels, "+
+				"include them in the new definition", target)
 		}
 	}
 }

@@ -61,7 +61,8 @@ func (c *Config) unmask(o grammar.Object) error {
 
 func maskError(o grammar.Object, nv *etree.Element) error {
 	return fmt.Errorf("%s: %s=%s means \"keep the current value\", but the current value is missing or ambiguous; "+
-		"enter the real value ('show' hides secrets, and 'save' does not)", identity(o)[1], document.Get(nv, "name"), grammar.Mask)
+		"enter the real value (the output of 'save' includes the secrets that 'show' hides)",
+		identity(o)[1], document.Get(nv, "name"), grammar.Mask)
 }
 
 // ownPairs returns the nvpairs of an object that have a value attribute. It skips the nvpairs of the object's

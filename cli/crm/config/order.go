@@ -40,7 +40,7 @@ func (c *Config) reorder(section *etree.Element, wanted []*etree.Element) {
 		return
 	}
 	if first := slices.Index(all, present[0]); !slices.Equal(all[first:first+len(present)], present) {
-		c.note("the sets in %s were not reordered, because another set lies between them and is not in the input",
+		c.note("the sets in %s were not reordered, because they are separated by a set that your input does not include",
 			section.Tag)
 		return
 	}

@@ -102,7 +102,8 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 	}
 	for i, id := range stuck {
 		if i == maxExplained {
-			return append(out, "These resources are also stopped; run crm resource why for the reason: "+strings.Join(stuck[i:], " ")), nil
+			return append(out, "These resources are also stopped (run 'crm resource why' to see the reason): "+
+				strings.Join(stuck[i:], " ")), nil
 		}
 		in, err := input(root, now)
 		if err != nil {

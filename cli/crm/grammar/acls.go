@@ -166,7 +166,7 @@ func (r *reader) spec(p *etree.Element) error {
 		return r.fail("expected the target of the permission: xpath:PATH, ref:ID, type:ELEMENT, %s…", shortcuts[0].word)
 	}
 	if document.Get(p, "attribute") != "" && document.Get(p, "object-type")+document.Get(p, "tag") == "" {
-		return r.fail("expected type:ELEMENT, which is required together with 'attribute'")
+		return r.fail("expected type:ELEMENT, because 'attribute' requires it")
 	}
 	return nil
 }

@@ -89,8 +89,8 @@ func readTopology(r *reader) (*etree.Element, error) {
 	}
 	if w := r.peek(); r.more() && !isTarget(w) {
 		if len(r.ctx.Nodes) == 0 {
-			return nil, &ValueError{"the fencing levels have no target, and the configuration has no nodes yet; " +
-				"name each node, or write pattern:.* before the devices"}
+			return nil, &ValueError{"the fencing levels have no target, " +
+				"and the configuration has no nodes yet to use as the default; put a node name or pattern:.* before the devices"}
 		}
 		for _, node := range r.ctx.Nodes {
 			for i, devices := range r.words[r.at:] {

@@ -83,7 +83,7 @@ func OfMachines(answers []Answer) Findings {
 
 func (f *Findings) addMachine(a Answer) {
 	if stopped := a.fact("stopped"); stopped != "" {
-		f.fail("%s: not running: %s; run 'crm cluster start %[1]s'", a.Node, stopped)
+		f.fail("%s: these daemons are not running: %s; run 'crm cluster start %[1]s'", a.Node, stopped)
 	}
 	if n := a.number("links"); n > 0 {
 		f.fail("%s: %d link(s) are down; run 'crm corosync status' on that node", a.Node, n)

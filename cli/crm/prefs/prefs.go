@@ -53,8 +53,7 @@ func All() []Option {
 			Key:     "core.check_frequency",
 			Default: "always",
 			Values:  []string{"always", "on-verify", "never"},
-			Text: "when to check parameters: always (including when they are entered), " +
-				"only on verify and commit, or never",
+			Text:    "when to check parameters: always (on entry, verify and commit), on-verify (on verify and commit), or never",
 		},
 		{
 			Name:    "check-mode",
@@ -85,14 +84,14 @@ func All() []Option {
 			Key:     "core.manage_children",
 			Default: "ask",
 			Values:  []string{"ask", "always", "never"},
-			Text: "whether start, stop and " +
-				"manage on a group override its members' settings; scripts treat 'ask' as 'always'",
+			Text: "whether starting, stopping or managing a group overrides its members' own settings; in scripts, " +
+				"'ask' means 'always'",
 		},
 		{
 			Name:    "obscure-pattern",
 			Key:     "core.obscure_pattern",
 			Default: "passw*",
-			Text:    "patterns for the names whose values are hidden, separated by |",
+			Text:    "hide the values of parameters whose names match these patterns; separate patterns with |",
 		},
 		{
 			Name:    "skill-level",
@@ -100,7 +99,7 @@ func All() []Option {
 			Default: "expert",
 			Values:  []string{"operator", "administrator", "expert"},
 			Text:    "accepted for compatibility with crmsh",
-			Idle:    "access rules in the CIB limit what a user may do",
+			Idle:    "permissions are controlled by the ACLs in the CIB instead",
 		},
 		{
 			Name:    "add-quotes",
@@ -108,7 +107,7 @@ func All() []Option {
 			Default: "yes",
 			Values:  yesNo,
 			Text:    "accepted for compatibility with crmsh",
-			Idle:    "command-line arguments are never split again",
+			Idle:    "crm never splits a command-line argument into words, so quotes are not needed",
 		},
 	}
 }

@@ -26,7 +26,7 @@ func All() []Recipe {
 		{
 			Name:  vip,
 			Short: "an IP address that moves between nodes",
-			Needs: "a network that contains the address on every node",
+			Needs: "an interface on each node in the subnet of the virtual IP address",
 			parts: []part{address()},
 		},
 		{Name: fs, Short: "a file system that one node mounts at a time", Needs: shared, parts: []part{filesystem()}},
@@ -66,13 +66,13 @@ func All() []Recipe {
 		{
 			Name: "postgresql", Short: "a replicated database with a virtual IP address on the promoted node",
 			Needs: "PostgreSQL, with its systemd unit disabled; " +
-				"one node's data copied to the others with pg_basebackup; a pg_hba.conf that allows replication",
+				"the same data on all nodes (copy it with pg_basebackup); a pg_hba.conf that allows replication",
 			parts: []part{postgres(), ip}, writeRelations: asPromotableClone("promoted-max=1", vip),
 		},
 		{
 			Name: "mariadb", Short: "a replicated database with a virtual IP address on the promoted node",
-			Needs: "bc and MariaDB, with its systemd unit disabled; " +
-				"on each node the same data, log_bin enabled, a unique server_id and a replication user",
+			Needs: "MariaDB, with its systemd unit disabled, log_bin enabled, a unique server_id and a replication user; " +
+				"the same data on all nodes; the bc program",
 			parts: []part{mariadb(), ip}, writeRelations: func(b *builder) {
 				// Set clone-max to the number of database nodes. The agent waits for that many nodes
 				// to report their replication position before it elects a primary.
@@ -81,7 +81,7 @@ func All() []Recipe {
 		},
 		{
 			Name:  "haproxy",
-			Short: "a load balancer on each node, with a virtual IP address on a node where it is running",
+			Short: "a load balancer on each node, with a virtual IP address that follows a running instance",
 			Needs: "HAProxy listening on all addresses, with its systemd unit disabled",
 			parts: []part{unit("haproxy"), ip}, writeRelations: asClone(vip),
 		},
@@ -129,7 +129,7 @@ func address() part {
 	return part{agent: "ocf:heartbeat:IPaddr2", ops: ops(20, 20, 20), params: []Param{
 		{Name: "ip", Short: "the IP address that clients use", Required: true},
 		{Name: "cidr_netmask", Short: "the prefix length; the default is that of the network"},
-		{Name: "nic", Short: "the network interface; the default is the one on that network"},
+		{Name: "nic", Short: "the network interface; the default is the interface in the subnet of the IP address"},
 		{Name: "broadcast", Short: "the broadcast address; the default is that of the network"},
 	}}
 }

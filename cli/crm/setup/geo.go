@@ -103,7 +103,7 @@ func (c Cluster) Arbitrator(ctx context.Context, b Booth) (Plan, error) {
 		return nil, err
 	case found[0].running:
 		return nil, errors.New("a cluster node cannot be the arbitrator, " +
-			"because booth-arbitrator.service would stop the cluster on it: use another machine")
+			"because starting booth-arbitrator.service would stop the node's cluster services: use another machine")
 	case !slices.ContainsFunc(found[0].addrs, func(a address) bool { return b.hasMember("arbitrator", a.prefix.Addr()) }):
 		return nil, fmt.Errorf("this machine does not have any of the arbitrator addresses in booth.conf, which are %v",
 			boothconf.Values(b.conf, "arbitrator"))

@@ -95,8 +95,8 @@ func (m machine) chooseAddress(wanted, peer string, ipv6 bool) (string, error) {
 	for _, a := range m.addrs {
 		has = append(has, a.device+" "+a.prefix.String())
 	}
-	return "", fmt.Errorf("%s: cannot choose an address for the cluster link: "+
-		"specify an interface or address with -i; the machine has [%s]", m.host, strings.Join(has, ", "))
+	return "", fmt.Errorf("%s: cannot choose an address for the cluster link; "+
+		"specify an interface or address with -i (available: %s)", m.host, strings.Join(has, ", "))
 }
 
 // chooseLinkAddresses chooses the machine's address for each link. If peer holds an existing node's

@@ -41,10 +41,10 @@ func checkStableKeys(root *etree.Element, now time.Time) error {
 	}
 	for _, r := range derivedKeyDevices(root, cluster) {
 		if cluster.Params(r, nil)["key_value"] != "hash" {
-			return fmt.Errorf("%s derives each node's reservation key from the node's position in the node list, "+
-				"so after the removal it could not fence the nodes that come later in the list: "+
-				"stop the resources that use the device's disks, "+
-				"and run 'crm -w resource param %[1]s set key_value hash' while the device is started",
+			return fmt.Errorf("%s derives each node's reservation key from the node's position in the node list. "+
+				"Removing a node shifts the later nodes, so the device could no longer fence them. "+
+				"Stop the resources that use the device's disks, "+
+				"then run 'crm -w resource param %[1]s set key_value hash' while the device is started",
 				r.XMLID())
 		}
 	}
@@ -67,9 +67,9 @@ func checkKeysCanChange(root *etree.Element, now time.Time) error {
 	for _, n := range cluster.Nodes {
 		for _, r := range n.Running {
 			if !r.Is(status.FenceDevice) && (n.Maintenance || !r.Is(status.Managed)) {
-				return fmt.Errorf("%s would keep running on %s, but %s could no longer fence that node, "+
-					"because the device's keys depend on the cluster name: let the cluster manage %[1]s again, "+
-					"or stop that resource", r.XMLID(), n.Name, devices[0].XMLID())
+				return fmt.Errorf("the unmanaged resource %s would keep running on %s, "+
+					"but renaming the cluster changes the reservation keys, so %s could no longer fence that node: "+
+					"stop %[1]s, or let the cluster manage it again", r.XMLID(), n.Name, devices[0].XMLID())
 			}
 		}
 	}

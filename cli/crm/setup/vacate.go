@@ -42,8 +42,8 @@ func (c Cluster) checkVacatedStep(via, name string) Step {
 			return fmt.Errorf("cannot read the CIB: %w", err)
 		}
 		if n := cluster.FindNode(name); n != nil && RemovalSkipsFencing(cluster, n) {
-			return fmt.Errorf("%s might still be running resources: let the cluster manage them again, "+
-				"or make sure that they are stopped and use --force", name)
+			return fmt.Errorf("%s might still be running resources: let the cluster manage those resources again, "+
+				"or make sure that they are stopped and then use --force", name)
 		}
 		return nil
 	}
