@@ -151,7 +151,7 @@ func (j *job) restoreStatus(ctx context.Context, node string) error {
 	}
 	err = retryUntilSuccess(ctx, func() (err error) { // attributes reach the CIB asynchronously
 		if now, err = j.readLiveCIB(ctx); err == nil && len(now.Restore(j.before)) > 0 {
-			return fmt.Errorf("the CIB does not show the effect of the following command: %s",
+			return fmt.Errorf("this command was run, but its change has not appeared in the CIB: %s",
 				strings.Join(now.Restore(j.before)[0], " "))
 		}
 		return err

@@ -158,7 +158,8 @@ func (j *job) checkCIB() {
 		if j.before.Maintenance {
 			j.remarks = append(j.remarks, "this action is pending until maintenance mode ends: "+action)
 		} else {
-			j.obstacles = append(j.obstacles, "the cluster has pending actions (wait, or set maintenance-mode yourself): "+action)
+			j.obstacles = append(j.obstacles, "the cluster has pending actions; "+
+				"wait for this one to finish, or set maintenance-mode yourself: "+action)
 		}
 	}
 	if j.to == stackQuorate {
@@ -176,7 +177,8 @@ func (j *job) checkAgents(ctx context.Context) error {
 		for agent := range strings.FieldsSeq(answers[i]) {
 			text := fmt.Sprintf("%s: %s would not find the agent %s", node, j.to, agent)
 			if slices.Contains(agents[agent], node) {
-				j.obstacles = append(j.obstacles, text+", which is in use on that node: install the agent, or use another agent")
+				j.obstacles = append(j.obstacles, text+"; a resource on that node uses this agent: "+
+					"install the agent, or use another agent")
 			} else {
 				j.remarks = append(j.remarks, text)
 			}

@@ -87,7 +87,7 @@ func (o options) execute(ctx context.Context, io *cli.IO, j *job) error {
 		return err
 	}
 	if j.before == nil {
-		io.Printf("All nodes have %s already.\n", j.to)
+		io.Printf("All nodes already have %s.\n", j.to)
 		return nil
 	}
 	printList(io, "Differences after the migration", j.remarks)

@@ -89,7 +89,7 @@ func (t *testRun) checkResult(s step, r agents.Result) bool {
 	if r.Status != agents.StatusDone {
 		text = r.Status.String() + ": " + r.Reason
 	} else if !ok {
-		text = strings.TrimSuffix(fmt.Sprintf("answered %s, expected %s: %s",
+		text = strings.TrimSuffix(fmt.Sprintf("the agent returned %s, expected %s: %s",
 			t.describeExitCode(r.Exit), t.describeExitCode(s.want), r.Reason), ": ")
 	}
 	t.recordCheck(ok, s.String(), text)
@@ -133,7 +133,7 @@ func (t *testRun) forceTimeout(ctx context.Context, s step, undo func()) bool {
 	for limit := t.took[s] / 2; limit >= time.Millisecond && ctx.Err() == nil; limit /= 2 {
 		switch r := t.call(ctx, s, limit); {
 		case r.Stuck:
-			t.recordCheck(false, what, "its process cannot be killed")
+			t.recordCheck(false, what, "the agent's process cannot be killed")
 			return true
 		case r.Status == agents.StatusTimeout:
 			t.recordCheck(true, what, "killed after "+agents.Readable(limit))
@@ -141,6 +141,6 @@ func (t *testRun) forceTimeout(ctx context.Context, s step, undo func()) bool {
 		}
 		undo()
 	}
-	t.printLine("skip", what, "the action finished too quickly")
+	t.printLine("skip", what, "the action finished too quickly to force a timeout")
 	return false
 }

@@ -50,7 +50,7 @@ func TestBugsInAgentsAreDetected(t *testing.T) {
 		{"ocf:t:a", "validate-all) exit 3 ;;", "skip +validate-all", exit.OK},
 		{"ocf:t:a", "validate-all) exit 6 ;;", "FAIL +validate-all", exit.Error},
 		{"ocf:t:a", "stop) rm $s ;;", "FAIL +stop when stopped", exit.Error},
-		{"ocf:t:a", "start) ;;", `FAIL +monitor +answered 7 \(not running\)`, exit.Error},
+		{"ocf:t:a", "start) ;;", `FAIL +monitor +the agent returned 7 \(not running\)`, exit.Error},
 		{"ocf:t:a", "start) set -C; : >$s ;;", "FAIL +start when started", exit.Error},
 		{"ocf:t:a", "reload) rm $s ;;", "FAIL +monitor after reload", exit.Error},
 		{"ocf:t:a -p", "promote) ;;", "FAIL +monitor when promoted", exit.Error},

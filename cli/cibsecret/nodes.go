@@ -46,7 +46,7 @@ type item struct {
 func (c *invocation) receiveUpdate() error {
 	var p update
 	if err := json.NewDecoder(io.LimitReader(c.io.Stdin, maxUpdate)).Decode(&p); err != nil {
-		return exit.Errorf(exit.DataErr, "cibsecret: the received data is invalid: %w", err)
+		return exit.Errorf(exit.DataErr, "cibsecret: the data received from the other node is invalid: %w", err)
 	}
 	if p.Whole {
 		have, err := c.store.Keys()
@@ -83,7 +83,7 @@ func (c *invocation) sync(ctx context.Context) error {
 	for _, k := range keys {
 		value, err := c.store.Get(k)
 		if err != nil {
-			return exit.Errorf(exit.Digest, "ERROR: secret %s of %s is damaged on this node, so nothing was copied: %w",
+			return exit.Errorf(exit.Digest, "ERROR: secret %s of resource %s is damaged on this node, so nothing was copied: %w",
 				k.Param, k.Resource, err)
 		}
 		p.Set = append(p.Set, item{k, value})

@@ -264,8 +264,9 @@ func (c *invocation) removeSecret(ctx context.Context, change ...string) error {
 	if !c.noCIB && cibsource.File(c.io) == "" {
 		if output, code := c.runCrmResource(ctx, "--wait"); code != exit.OK {
 			return exit.Errorf(code, "ERROR: the configuration was changed, "+
-				"but the secret was kept because the resource might need the secret in order to stop; "+
-				"run 'cibsecret delete --no-cib %s %s' after the resource has restarted: %s", c.key.Resource, c.key.Param, output)
+				"but the secret was kept because the resource might need it to stop. "+
+				"Run 'cibsecret delete --no-cib %s %s' after the resource has restarted. "+
+				"Waiting for the cluster failed: %s", c.key.Resource, c.key.Param, output)
 		}
 	}
 	if err := c.store.Remove(c.key); err != nil {

@@ -225,7 +225,7 @@ func (w *fileWatch) Next(ctx context.Context) (cib.Change, error) {
 		return *c, nil
 	}
 	<-ctx.Done()
-	return cib.Change{}, fmt.Errorf("watch the CIB file: %w", ctx.Err())
+	return cib.Change{}, fmt.Errorf("cannot watch the CIB file: %w", ctx.Err())
 }
 
 func (w *fileWatch) Close() error { return nil }

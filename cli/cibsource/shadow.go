@@ -28,8 +28,8 @@ func File(io *cli.IO) string {
 // that always affect the running cluster. A user who works on a file does not expect the cluster to change.
 func RequireCluster(io *cli.IO) error {
 	if file := File(io); file != "" {
-		return exit.Errorf(exit.UnimplementFeature, "%s: this command acts on the running cluster, but %s is selected; "+
-			"run 'cib use live' in crm, or unset CIB_shadow and CIB_file", io.Tool, file)
+		return exit.Errorf(exit.UnimplementFeature, "%s: this command acts on the running cluster, "+
+			"but you are working on the file %s; run 'cib use live' in crm, or unset CIB_shadow and CIB_file", io.Tool, file)
 	}
 	return nil
 }

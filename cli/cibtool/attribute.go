@@ -263,7 +263,7 @@ func (f *attrFlags) resolve(io *cli.IO) error {
 	known := []string{"crm_config", "rsc_defaults", "op_defaults", "tickets", "nodes", "status"}
 	if !slices.Contains(known, f.scope) {
 		return exit.Errorf(exit.Protocol, "crm_attribute: Error performing operation: No message of desired type\n"+
-			"  type %q is none of %s", f.scope, strings.Join(known, ", "))
+			"  type %q is not one of %s", f.scope, strings.Join(known, ", "))
 	}
 	if f.name == "" && f.id == "" && f.pattern == "" {
 		switch {

@@ -145,8 +145,8 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 	case !f.force && (f.noBroadcast || op == cib.OpErase || op == cib.OpUpgrade || op == cib.OpDeleteAll):
 		return exit.Errorf(exit.Unsafe, "%s", forceRequiredText)
 	case f.noBroadcast && op != cib.OpQuery && cibsource.File(io) == "":
-		return exit.Errorf(exit.UnimplementFeature, "cibadmin: --no-bcast: all nodes have the same CIB, so a "+
-			"change cannot be limited to one node: use crm_shadow to try changes on a copy")
+		return exit.Errorf(exit.UnimplementFeature, "cibadmin: --no-bcast cannot limit a change to one node, "+
+			"because all nodes have the same CIB; use crm_shadow to try changes on a copy")
 	}
 	if _, ok := document.SectionPath(f.scope); !ok && op == cib.OpQuery {
 		// Reject an unknown section. Otherwise the query would silently return the whole

@@ -47,10 +47,10 @@ func unknownAgents(ctx context.Context, io *cli.IO, root *etree.Element, lines d
 		if from.provider != "" {
 			name = class + ":" + from.provider + ":" + typ
 		}
-		text := fmt.Sprintf("%s %s: this machine has no agent %s: install it on all nodes that may run the resource",
+		text := fmt.Sprintf("%s %s: this machine has no agent %s; install the agent on all nodes that may run the resource",
 			e.Tag, document.ID(e), name)
 		if near := nearest.Word(typ, list(from)); near != "" {
-			text += ", or did you mean " + near + "?"
+			text += " (or did you mean " + near + "?)"
 		}
 		hints = append(hints, advice.Hint{Line: lines[e], Text: text})
 	}

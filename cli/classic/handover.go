@@ -67,8 +67,8 @@ func (v view) preferredNodes() map[string]string {
 func (v view) handOverUpdates(which string, give bool) ([]cib.AttrUpdate, error) {
 	homes := slices.Compact(slices.Sorted(maps.Values(v.preferredNodes())))
 	if len(homes) == 0 {
-		return nil, errors.New("this command moves only services that were converted from haresources, and there are none: " +
-			"use crm resource move or crm node standby")
+		return nil, errors.New("this command moves only services that were converted from haresources, and this cluster has none: " +
+			"use 'crm resource move' or 'crm node standby' instead")
 	}
 	takes := func(node string) bool { return (node == v.self) != give }
 	if !slices.ContainsFunc(v.availableNodes(), takes) {

@@ -157,7 +157,7 @@ func runQnetdCertutil(_ context.Context, io *cli.IO, args []string) int {
 		}
 		cluster, err := cert.Refuse(dir, certificate, time.Now())
 		if err == nil {
-			io.Printf("The certificate of cluster %s is refused from now on. To replace it, "+
+			io.Printf("The certificate of cluster %s will be refused from now on. To issue a new certificate, "+
 				"run corosync-qdevice-net-certutil -r on a node, and sign the request here with -s\n", cluster)
 		}
 		return c.reportResult(err)

@@ -252,7 +252,8 @@ func (c *cfgtool) reload(ctx context.Context) int {
 	for _, k := range report.Kept {
 		c.io.Errorf("This change takes effect only after a restart: %s\n", k)
 		if separatesNodes(k) {
-			c.io.Errorf("Nodes that differ in that setting may be unable to communicate. Stop all nodes before you start any of them again.\n")
+			c.io.Errorf("Nodes with different values for that setting may be unable to communicate. " +
+				"Stop all nodes before you start any of them again.\n")
 		}
 	}
 	c.io.Printf("Done\n")

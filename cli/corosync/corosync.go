@@ -45,7 +45,7 @@ func runCorosync(ctx context.Context, io *cli.IO, args []string) int {
 		}
 	}
 	if !test {
-		io.Errorf("corosync: the daemon is messagingd; start it with: systemctl start corosync\n")
+		io.Errorf("corosync: this command does not run the daemon (messagingd); start the daemon with: systemctl start corosync\n")
 		return exitError
 	}
 	if file == "" {
@@ -82,7 +82,7 @@ func Obstacle(ctx context.Context, io *cli.IO) string {
 		return "there is no " + file + ": run 'quorate init' to create a cluster, or 'crm cluster join -c NODE' to join one"
 	}
 	if _, err := tryConfig(ctx, io, file); err != nil && !errors.Is(err, os.ErrPermission) {
-		return err.Error() + " (corosync -t checks the files again)"
+		return err.Error() + " (after fixing this, check the configuration with 'corosync -t')"
 	}
 	return ""
 }

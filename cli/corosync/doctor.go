@@ -102,7 +102,7 @@ func tokenAdvice(k cmapKeys) string {
 	}
 	p("  Longest time without the token since %s: %d ms (ended at %s).", since, gap.Milliseconds(), k.timeText(worst+"timestamp"))
 	_, day := k.longestDelay("stats.token_gap.")
-	p("  Longest delay in the last %d hours: %d ms.", tokengap.Hours, day.Milliseconds())
+	p("  Longest time without the token in the last %d hours: %d ms.", tokengap.Hours, day.Milliseconds())
 	if key, missed := k.longestDelay("stats.schedmiss."); missed > 0 {
 		p("  messagingd on this node did not run for %d ms (ended at %s): the machine was paused or overloaded.",
 			missed.Milliseconds(), k.timeText(key+"timestamp"))
@@ -110,7 +110,7 @@ func tokenAdvice(k cmapKeys) string {
 	}
 	least := tokengap.Least(gap)
 	if !tokengap.Short(token, gap) {
-		p("  The timeout is sufficient: at least %d ms is recommended, twice the longest delay.", least.Milliseconds())
+		p("  The timeout is sufficient: at least %d ms is recommended (twice the longest delay).", least.Milliseconds())
 		return b.String()
 	}
 	// Compute the value to recommend for totem.token. In a cluster with more than two nodes, the effective timeout
@@ -120,7 +120,7 @@ func tokenAdvice(k cmapKeys) string {
 	if file == 0 {
 		file = conf.DefaultToken
 	}
-	p("  The timeout is too short: at least %d ms is recommended, twice the longest delay.", least.Milliseconds())
+	p("  The timeout is too short: at least %d ms is recommended (twice the longest delay).", least.Milliseconds())
 	p("  Set totem.token to %d in corosync.conf on all nodes, then run corosync-cfgtool -R;", (least - token + file).Milliseconds())
 	p("  or find out what delayed the nodes or their network. To reset the statistics: corosync-cmapctl -C totem")
 	return b.String()

@@ -195,7 +195,7 @@ func runQnetdTool(ctx context.Context, io *cli.IO, args []string) int {
 		return exitError
 	}
 	if what == "H" {
-		io.Errorf("Error: stop the server with: systemctl stop corosync-qnetd\n")
+		io.Errorf("Error: -H is not supported; to stop the server, run systemctl stop corosync-qnetd\n")
 		return exitError
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)

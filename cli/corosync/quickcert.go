@@ -38,7 +38,7 @@ type quickStart struct {
 func (c *certutil) runQuickStart(ctx context.Context) error {
 	tmp, err := os.MkdirTemp("", "certutil")
 	if err != nil {
-		return fmt.Errorf("create a temporary directory: %w", err)
+		return fmt.Errorf("cannot create a temporary directory: %w", err)
 	}
 	q := &quickStart{certutil: c, localDir: tmp, tempDirs: map[string]string{}}
 	err = q.runSteps(ctx, c.operands[0], c.operands[1], c.operands[2:])
@@ -106,7 +106,7 @@ func (q *quickStart) makeTempDir(ctx context.Context, host string) error {
 	}
 	room := strings.TrimSpace(out.String())
 	if !plainPath().MatchString(room) {
-		return fmt.Errorf("create a temporary directory on %s: mktemp printed %q", host, room)
+		return fmt.Errorf("cannot create a temporary directory on %s: mktemp printed %q", host, room)
 	}
 	q.tempDirs[host] = room
 	return nil

@@ -29,7 +29,7 @@ func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 func (q *quorumtool) warnOfChangedVotes(before messaging.QuorumView) {
 	for _, n := range before.Nodes {
 		if uint32(n.ID) == q.node && (n.Votes != q.votes || !before.Quorate) {
-			q.io.Errorf("Warning: absent nodes do not know the changed quorum_votes, " +
+			q.io.Errorf("Warning: absent nodes do not know the new value of quorum_votes, " +
 				"and nodes that restart forget the change. Such nodes can form a second quorate partition. " +
 				"To change the votes safely, edit corosync.conf and reload it while all nodes are present.\n")
 		}

@@ -120,7 +120,7 @@ func (s *source) whyNotInCluster(ctx context.Context, io *cli.IO, v *statusview.
 	case !s.cluster:
 	case errors.Is(err, ipc.ErrUnavailable):
 		return cmp.Or(corosync.Obstacle(ctx, io),
-			"systemctl start quorate.target starts this node; only root and members of haclient can see its status")
+			"start this node with 'systemctl start quorate.target'; note that only root and members of haclient can see its status")
 	case err == nil && v.Cluster.DC == nil:
 		return corosync.Obstacle(ctx, io)
 	}

@@ -120,7 +120,7 @@ func (o *options) startInBackground(io *cli.IO) error {
 	cmd.Env = append(os.Environ(), backgroundVariable+"=1")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
-		return exit.Errorf(exit.OSErr, "%s: start in the background: %w", o.request[0], err)
+		return exit.Errorf(exit.OSErr, "%s: cannot start in the background: %w", o.request[0], err)
 	}
 	pid := cmd.Process.Pid
 	if err := writePID(o.pidFile, pid); err != nil {

@@ -344,7 +344,8 @@ func (k *invocation) writeValue(r *status.Resource, data *etree.Element) error {
 			return err
 		}
 	}
-	return exit.Errorf(exit.Old, "the configuration of %s may have changed since %s was read; repeat the command", r.XMLID(), k.o.arg)
+	return exit.Errorf(exit.Old, "the configuration of %s may have changed since the value of %s was read; repeat the command",
+		r.XMLID(), k.o.arg)
 }
 
 // deleteParameter deletes a value. It is not an error if the value does not exist.

@@ -163,7 +163,7 @@ func (k *invocation) probeIfUnmanaged(id string) {
 		return c.Cleanup(ctx, crmd.CleanupRequest{Resource: status.StripInstance(id), Node: self.Node})
 	})
 	if err != nil {
-		k.io.Errorf("crm_resource: warning: the cluster was not told about this action; "+
+		k.io.Errorf("crm_resource: warning: could not tell the cluster about this action; "+
 			"run crm_resource --refresh -r %s before the cluster manages the resource again (%v)\n", status.StripInstance(id), err)
 	}
 }

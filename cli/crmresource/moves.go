@@ -296,7 +296,7 @@ func (k *invocation) checkConstraintID(id string) error {
 	if loc == nil || !k.isForAnotherResource(loc) {
 		return nil
 	}
-	return exit.Errorf(exit.Exists, "crm_resource: the constraint %s belongs to the resource %s: give it another ID with "+
+	return exit.Errorf(exit.Exists, "crm_resource: the constraint %s belongs to the resource %s: change the constraint's ID with "+
 		"crm configure rename, or remove it with crm_resource --clear --resource %[2]s", id, document.Get(loc, "rsc"))
 }
 

@@ -46,7 +46,7 @@ func (k *invocation) restartTarget() (*status.Resource, *status.Node, error) {
 		return top, nil, nil
 	case top.Bundle != nil && top.Bundle.HasNode(k.n):
 		return nil, nil, exit.Errorf(exit.InvalidParam,
-			"crm_resource: %s is a replica of %s: specify its host with --node", k.n.Name, top.ID)
+			"crm_resource: %s is a replica of %s: use --node to specify the node that hosts the replica", k.n.Name, top.ID)
 	}
 	return top, k.n, nil
 }

@@ -155,7 +155,7 @@ func (k *invocation) reasons(r *status.Resource) []string {
 		add("Cluster option stop-all-resources keeps every resource stopped")
 	}
 	if !k.c.Quorate && k.c.Options.NoQuorum != status.NoQuorumIgnore {
-		add("The partition has no quorum, and no-quorum-policy is not ignore")
+		add("The partition has no quorum, and no-quorum-policy is not set to ignore")
 	}
 	if unclean := k.unclean(); unclean != "" && k.c.Options.FencingEnabled {
 		add("Node %s is unclean and has not been fenced", unclean)

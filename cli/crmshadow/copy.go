@@ -207,7 +207,8 @@ func (c *invocation) commit(ctx context.Context) error {
 		return cibsource.Failed("Could not commit shadow instance '"+c.name+"' to the CIB", err)
 	}
 	if c.all && c.real.Env("CIB_file") == "" {
-		c.io.Errorf("crm_shadow: warning: a running cluster keeps its own status section; use crm_ticket to change its tickets\n")
+		c.io.Errorf("crm_shadow: warning: the status section was not committed, because a running cluster keeps its own; " +
+			"use crm_ticket to change tickets\n")
 	}
 	return nil
 }

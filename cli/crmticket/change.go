@@ -137,7 +137,7 @@ func (c *invocation) replaceTicket(ctx context.Context) error {
 			return cibsource.Failed("Could not get local CIB", err)
 		}
 	}
-	return exit.Errorf(exit.Old, "Could not modify ticket: it keeps being changed concurrently; try again")
+	return exit.Errorf(exit.Old, "Could not modify ticket: another client keeps changing it; try again")
 }
 
 // exactPath returns an XPath expression that matches a ticket_state element only if it has exactly the

@@ -51,7 +51,7 @@ const build = "quorate-" + cli.Release
 func (p program) run(io *cli.IO, args []string) int {
 	if len(args) == 0 {
 		io.Errorf("%s: Quorate's daemons run as separate systemd units (systemctl status quorate.target); "+
-			"this program supports only the commands version and metadata\n", p.name)
+			"this program supports only the commands 'version' and 'metadata'\n", p.name)
 		return int(exit.Usage)
 	}
 	switch strings.TrimLeft(args[0], "-") {

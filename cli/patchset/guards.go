@@ -136,7 +136,7 @@ func checkGuards(top, diff *etree.Element) error {
 	for change := range document.Children(diff, "change") {
 		path, problem := document.Get(change, "path"), ""
 		if want, ok := document.Lookup(change, attrMembers); ok && memberList(parentOf(top, change)) != want {
-			problem = "the members have changed at " + path
+			problem = "the members of the group or resource set have changed at " + path
 		}
 		if want, ok := document.Lookup(change, attrContent); ok {
 			if e, ok := find(top, path, -1).(*etree.Element); !ok || contentDigest(e) != want {

@@ -61,7 +61,7 @@ func TestGuardedPatchsetFailsIfMembersHaveChanged(t *testing.T) {
 		{"ab", "axb", "ba"},
 	} {
 		_, err := applyGuarded(mustParse(t, group(c.old)), mustParse(t, group(c.wanted)), mustParse(t, group(c.now)))
-		if !errors.Is(err, ErrMismatch) || !strings.Contains(err.Error(), "the members have changed") {
+		if !errors.Is(err, ErrMismatch) || !strings.Contains(err.Error(), "the members of the group or resource set have changed") {
 			t.Errorf("%+v: got %v, want an error about the members", c, err)
 		}
 	}

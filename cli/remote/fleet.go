@@ -65,7 +65,7 @@ func (f Fleet) Output(ctx context.Context, node string, argv ...string) (string,
 	var out boundedBuffer
 	err := f.Run(ctx, node, nil, &out, argv...)
 	if out.full {
-		err = fmt.Errorf("%s: more than %d MiB of output", node, maxOutput>>20)
+		err = fmt.Errorf("%s: the command printed more than %d MiB of output", node, maxOutput>>20)
 	}
 	return out.text.String(), err
 }

@@ -86,7 +86,7 @@ func (c *collector) configuration(ctx context.Context) *etree.Element {
 // addMasked masks the secrets in a text and adds it to the archive.
 func (c *collector) addMasked(name string, text []byte, changed time.Time) {
 	if len(text) > maxFile {
-		text = append([]byte("(the beginning is left out)\n"), text[len(text)-maxFile:]...)
+		text = append([]byte("(the beginning of this file was omitted)\n"), text[len(text)-maxFile:]...)
 	}
 	c.addRaw(name, c.mask.maskText(text), changed)
 }

@@ -131,7 +131,7 @@ func Extract(archive, dir string) error {
 		err = unpack(io.LimitReader(z, maxNode), dir)
 	}
 	if err != nil {
-		return fmt.Errorf("unpack the report %s: %w", archive, err)
+		return fmt.Errorf("cannot unpack the report %s: %w", archive, err)
 	}
 	return nil
 }

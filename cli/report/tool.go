@@ -95,7 +95,7 @@ func (c *call) flags(cmd *cobra.Command) {
 
 func (c *call) run(ctx context.Context) error {
 	if c.from == "" {
-		return exit.Errorf(exit.Error, "ERROR: Not sure what to do, no time range to extract: say --from TIME")
+		return exit.Errorf(exit.Error, "ERROR: Not sure what to do, no time range to extract: specify --from TIME")
 	}
 	var err1, err2 error
 	c.span.from, err1 = ParseTime(c.from, c.now)

@@ -60,7 +60,7 @@ func (q *logQueue) take() []byte {
 	defer q.mu.Unlock()
 	text := q.text
 	if q.dropped > 0 {
-		text = fmt.Appendf(text, "%d lines were dropped because the output was not being read\n", q.dropped)
+		text = fmt.Appendf(text, "%d log lines were dropped because nothing was reading the output\n", q.dropped)
 	}
 	q.text, q.dropped = nil, 0
 	if text == nil {

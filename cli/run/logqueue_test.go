@@ -25,7 +25,7 @@ func TestLogQueueDropsLinesWhileReaderHangs(t *testing.T) {
 			w.Close()
 		}()
 		got, _ := io.ReadAll(r)
-		const report = "2 lines were dropped because the output was not being read\n"
+		const report = "2 log lines were dropped because nothing was reading the output\n"
 		if short := strings.Replace(string(got), long, "long\n", 1); short != "first\nlong\n"+report {
 			t.Errorf("the output is %.200q", short)
 		}

@@ -148,7 +148,7 @@ func findDaemons(given string) (string, error) {
 			return dir, nil
 		}
 	}
-	return "", fmt.Errorf("no %s in %v: specify the directory of the daemons with --libexec", daemonOrder[0].name, dirs)
+	return "", fmt.Errorf("cannot find %s in %v: specify the directory of the daemons with --libexec", daemonOrder[0].name, dirs)
 }
 
 func nextPort(base string, distance int) (string, error) {

@@ -161,7 +161,7 @@ func TestControllerIsNotRestartedAfterFatalExit(t *testing.T) {
 func TestMissingDaemonsAreReported(t *testing.T) {
 	var stderr bytes.Buffer
 	code := runTool(t.Context(), &cli.IO{Stdout: io.Discard, Stderr: &stderr}, []string{"--libexec", t.TempDir()})
-	if code != 5 || !strings.Contains(stderr.String(), "no messagingd in") {
+	if code != 5 || !strings.Contains(stderr.String(), "cannot find messagingd in") {
 		t.Errorf("code %d: %s", code, &stderr)
 	}
 }

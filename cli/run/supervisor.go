@@ -210,7 +210,7 @@ func (c *child) killIfHung(p *os.Process, ended <-chan struct{}) {
 		case <-c.notify.alive:
 			silence.Reset(c.hangLimit)
 		case <-silence.C:
-			c.log.logf(c.name, "killing the daemon because it sent no watchdog ping for %v", c.hangLimit)
+			c.log.logf(c.name, "killing the daemon because it has not sent a watchdog ping for %v", c.hangLimit)
 			_ = p.Kill()
 			return
 		}

@@ -32,7 +32,7 @@ const (
 // would be reset after every boot.
 func awaitFencing(ctx context.Context, s sbd.Settings) string {
 	if s.CleanStart || s.Delay < 0 {
-		return "not waiting, because SBD_STARTMODE or SBD_DELAY_START already keeps sbd from clearing a poison pill too early"
+		return "no need to wait for fencing: SBD_STARTMODE or SBD_DELAY_START already keeps sbd from clearing a poison pill too early"
 	}
 	var wait time.Duration
 	for _, t := range awaitDisks(ctx, s.Devices) {
@@ -41,7 +41,7 @@ func awaitFencing(ctx context.Context, s sbd.Settings) string {
 		}
 	}
 	if wait == 0 {
-		return "not waiting, because there is no sign that this node is being fenced"
+		return "no need to wait for fencing: there is no sign that this node is being fenced"
 	}
 	pause(ctx, wait)
 	return "found a poison pill, and waited " + wait.String() + " for the fencing of this node to complete"

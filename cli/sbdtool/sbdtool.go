@@ -90,7 +90,7 @@ func (t *tool) run(ctx context.Context, words []string) error {
 	}
 	m, ok := sbd.ParseMessage(words[2])
 	if !ok || m == sbd.Exit {
-		return exit.Errorf(exit.Usage, "sbd: expected the message test, reset, off, crashdump or clear, not %s", words[2])
+		return exit.Errorf(exit.Usage, "sbd: the message must be test, reset, off, crashdump or clear, not %s", words[2])
 	}
 	return disks.Send(ctx, clock.Runtime(), s, words[1], m)
 }

@@ -106,7 +106,7 @@ func describeValuesAndDefault(o *options.Option) string {
 func extraNotes(o *options.Option) string {
 	var list []string
 	if o.Newer != "" {
-		list = append(list, "Pacemaker 3 calls it "+o.Newer+".")
+		list = append(list, "In Pacemaker 3, this option is named "+o.Newer+".")
 	}
 	if o.Idle != "" {
 		list = append(list, "It has no effect: "+o.Idle+".")

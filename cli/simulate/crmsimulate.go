@@ -190,7 +190,7 @@ func (f *flags) profileOrSimulate(ctx context.Context, stdio *cli.IO) error {
 		return f.profileDir(stdio)
 	}
 	if i := &f.o.Inject; i.Quorum != "" && !i.Any() {
-		stdio.Errorf("crm_simulate: --quorum has an effect only together with another event, such as --watchdog or " +
+		stdio.Errorf("crm_simulate: --quorum has no effect unless you also simulate another event, such as --watchdog or " +
 			"--node-up\n")
 	}
 	root, err := f.read(ctx, stdio)

@@ -12,7 +12,7 @@ func (v *View) writeUnusableDaemons(s sink) {
 	var items []string
 	for _, n := range v.Cluster.Nodes {
 		if names := n.Attrs[crmd.AttrUnusableDaemons]; names != "" && chosen.Has(n.Name) {
-			items = append(items, v.nodeName(n)+": "+names+": down, hung or crashing; check the logs on that node")
+			items = append(items, v.nodeName(n)+": these daemons are down, hung or crashing: "+names+"; check the logs on that node")
 		}
 	}
 	writeList(s, "Unusable Daemons", items)
@@ -24,7 +24,7 @@ func (v *View) writeBlockedRecovery(s sink) {
 	var items []string
 	if dc := v.Cluster.DC; dc != nil && dc.Attrs[crmd.AttrOutdatedCIB] != "" {
 		items = append(items, v.nodeName(dc)+": nothing is started, promoted or fenced, "+
-			"because cibd is not running on some nodes and they might have a newer configuration: "+
+			"because some nodes are not running cibd and might have a newer configuration: "+
 			"start the whole cluster stack on those nodes, or remove them if they are gone for good")
 	}
 	for _, n := range v.Cluster.Nodes {

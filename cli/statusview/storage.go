@@ -47,7 +47,7 @@ func (v *View) writeDiscardedConfigs(s sink) {
 	var items []string
 	for _, n := range v.Cluster.Nodes {
 		if number, version, found := strings.Cut(n.Attrs[cib.AttrDiscarded], " "); found {
-			items = append(items, v.nodeName(n)+": version "+version+" was discarded when partitions merged: "+
+			items = append(items, v.nodeName(n)+": configuration version "+version+" was discarded when partitions merged: "+
 				"on that node, run 'quorate cib restore "+
 				number+"' or 'quorate cib dismiss "+number+"'")
 		}

@@ -92,7 +92,7 @@ func (o *options) deregister(root *etree.Element) error {
 func (o *options) registerLevel(root *etree.Element) error {
 	if o.index < 1 || o.index > lastLevel || len(o.members) == 0 {
 		return exit.Errorf(exit.Usage,
-			"stonith_admin: a level needs an --index from 1 to %d and at least one --device", lastLevel)
+			"stonith_admin: a fencing level needs an --index from 1 to %d and at least one --device", lastLevel)
 	}
 	var level *etree.Element
 	if found := o.levels(root); len(found) > 0 {

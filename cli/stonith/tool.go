@@ -235,7 +235,7 @@ func (o *options) warnIfUnknownNode(ctx context.Context, io *cli.IO) {
 		return
 	}
 	if text := fencing.UnknownNode(root, o.arg); text != "" {
-		_, _ = fmt.Fprintf(io.Stderr, "stonith_admin: warning: the confirmation may have had no effect, because %s\n", quote.Line(text))
+		_, _ = fmt.Fprintf(io.Stderr, "stonith_admin: warning: --confirm may have had no effect, because %s\n", quote.Line(text))
 	}
 }
 

@@ -97,7 +97,8 @@ func (o *options) loadCorosyncConf(io *cli.IO) (*conf.Config, error) {
 				"cannot check the loss of a link or an arbiter from a saved CIB alone: "+
 					"specify the cluster's corosync.conf with --config")
 		}
-		io.Errorf("Without --config, the analysis assumes one vote per node and two_node for two nodes, and ignores links.\n")
+		io.Errorf("Without --config, the analysis ignores links and assumes that each node has one vote " +
+			"and that a two-node cluster sets two_node.\n")
 		return nil, nil
 	}
 	ring, err := conf.Load(cmp.Or(o.ring, io.Paths.CorosyncConf()))

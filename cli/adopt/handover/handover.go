@@ -103,21 +103,22 @@ func (s *State) Obstacles() []string {
 	for _, n := range s.result.Cluster.Nodes {
 		if n.Remote && n.Online {
 			out = append(out, n.Name+" is a remote or guest node, "+
-				"and its daemon cannot work with both Pacemaker and Quorate: stop the node, "+
+				"and Pacemaker and Quorate each need their own remote daemon: stop the node, "+
 				"and replace its daemon after the migration")
 		}
 	}
 	for t := range document.All(s.root, "ticket_state") {
 		if document.Get(t, "granted") == "true" && document.Get(t, "expires") != "" {
 			out = append(out, "ticket "+document.ID(t)+" might expire during the migration, "+
-				"and no cluster stack would be running to stop its resources: move the ticket to another site first")
+				"while no cluster stack is running to stop the resources that depend on it: move the ticket to another site first")
 		}
 	}
 	if policy := options.Read(s.root, s.result.Cluster.Now).Text("no-quorum-policy"); policy == "suicide" || policy == "fence" {
-		out = append(out, "no-quorum-policy="+policy+" could reset the nodes that stop last: set it to stop during the migration")
+		out = append(out, "no-quorum-policy="+policy+" could reset the nodes that stop last: "+
+			"set no-quorum-policy=stop during the migration")
 	}
 	if options.Read(s.root, s.result.Cluster.Now).Duration("stonith-watchdog-timeout") != 0 {
-		out = append(out, "stonith-watchdog-timeout could reset a node, and so interrupt its services, "+
+		out = append(out, "stonith-watchdog-timeout could reset a node and interrupt its services "+
 			"while the node waits for the others to join: set the option to 0 during the migration")
 	}
 	return slices.Compact(out)
