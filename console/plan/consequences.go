@@ -166,13 +166,13 @@ func (b *builder) describeOutcome() {
 	}
 	say(b.Scene.Quorate && !b.After.Quorate, "The cluster will not have quorum.")
 	say(len(down) > 0, "Down: "+view.List(down)+".")
-	say(len(unelected) > 0, "The resource agent decides where "+view.List(unelected)+" is promoted after it has started.")
+	say(len(unelected) > 0, "The resource agent decides where "+view.List(unelected)+" is promoted once the resource has started.")
 	say(len(unmanaged) > 0, "The cluster will not recover "+view.List(unmanaged)+" from failures.")
 	say(b.Scene.Options.FencingEnabled && !b.After.Options.FencingEnabled,
 		"Fencing will be disabled, so a node failure can corrupt data.")
 	say(b.After.Options.NoQuorum == status.NoQuorumIgnore && b.Scene.Options.NoQuorum != status.NoQuorumIgnore,
 		"After a network partition, both sides may run the same service.")
-	say(acl.Enabled(b.conf) && !acl.Enabled(b.first), "Users without a role will lose all access, except for hacluster.")
+	say(acl.Enabled(b.conf) && !acl.Enabled(b.first), "Users without a role, other than hacluster, will lose all access.")
 	if b.After.Quorate && len(b.Steps) > 0 && b.Off == "" {
 		b.reportRegressions()
 	}

@@ -247,7 +247,7 @@ func (b *builder) describeDiff() {
 	between := config.Between(before, after)
 	b.Diff = between.Diff(nil)
 	if len(b.Diff) == 0 {
-		b.Diff = []string{"Only secrets or the order of objects change."}
+		b.Diff = []string{"The change affects only secrets or the order of objects."}
 	}
 	if diff := patch.Make(before, after); diff != nil {
 		patch.WithoutVersions(diff)

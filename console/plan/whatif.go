@@ -86,7 +86,7 @@ func (b *builder) simulateEvents() error {
 		b.Title, b.Back, b.Final = "Make these changes", "", b.Back != ""
 	}
 	for _, e := range accidents {
-		b.Off = "Failures can only be simulated."
+		b.Off = "This plan cannot be applied, because it includes a simulated failure."
 		err = cmp.Or(err, b.injectEvent(e))
 	}
 	if err != nil || len(accidents) == 0 {

@@ -114,7 +114,7 @@ func (c command) inputs(ctx context.Context) error {
 func (c command) input(ctx context.Context) error {
 	node, name, ok := strings.Cut(c.operand, "/")
 	if !ok {
-		return errors.New("specify the input as NODE/NAME; run quorate console inputs to list them")
+		return errors.New("specify the input as NODE/NAME; run quorate console inputs to list the saved scheduler inputs")
 	}
 	data, err := c.Records.Read(ctx, node, name)
 	if err == nil {

@@ -53,7 +53,7 @@ func Write(ctx context.Context, to io.Writer, f *feed.Feed, from time.Time, prog
 	}
 	for _, n := range s.Nodes {
 		if err == nil && !n.Remote && !slices.Contains(nodes, n.Name) {
-			gaps = append(gaps, "saved inputs of "+n.Name+", which is not responding")
+			gaps = append(gaps, "the scheduler inputs saved on "+n.Name+", which is not responding")
 		}
 	}
 	inputs = slices.DeleteFunc(inputs, func(in records.Input) bool { return in.Saved.Before(from) })

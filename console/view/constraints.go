@@ -56,7 +56,7 @@ func sentence(e *etree.Element) string {
 			return byScore(get("score"), who, "%s run together", "%s prefer to run together", "%s prefer to run apart", "%s run apart")
 		}
 		return who + byScore(get("score"), inRole(get("with-rsc"), get("with-rsc-role")),
-			" runs where %s runs", " prefers to run where %s runs", " avoids the node of %s", " never runs where %s runs")
+			" runs where %s runs", " prefers to run where %s runs", " avoids the node where %s runs", " never runs where %s runs")
 	case "rsc_order":
 		return order(e, sets)
 	}

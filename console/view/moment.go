@@ -120,7 +120,7 @@ func (m *Moment) Outcome(later *Picture) Mark {
 		return Mark{Tone: Warn, Word: "in the next saved state, " + List(missed) + pluralize(len(missed),
 			" was", " were") + " not placed as planned"}
 	}
-	return Mark{Tone: Good, Word: fmt.Sprintf("all actions, in about %.0f s", max(1, end.Sub(m.At).Seconds()))}
+	return Mark{Tone: Good, Word: fmt.Sprintf("all actions finished in about %.0f s", max(1, end.Sub(m.At).Seconds()))}
 }
 
 // A Chapter is one entry on the History page: a scheduler run together with its causes and

@@ -190,7 +190,7 @@ func (b *Book) OnForgotten(f *wire.Forgotten) { b.recordAnswer(f.ID, f.Why) }
 // NodeUnusable fails the cleanups that are waiting for an answer from node n. Call it when the executor or the CIB
 // daemon of n is unusable, because n might then stay in the cluster indefinitely without answering.
 func (b *Book) NodeUnusable(n *peer.Node, daemons string) {
-	b.failCleanups(n, "these daemons are unusable on "+n.Name+": "+daemons+"; repair them, and repeat the command")
+	b.failCleanups(n, "these daemons are unusable on "+n.Name+": "+daemons+"; repair the daemons and repeat the command")
 }
 
 // failCleanups fails every cleanup request that node n has not answered yet. It records the given error text as

@@ -270,7 +270,7 @@ func (c *Core) reportDaemons(names string) {
 	switch {
 	case names == d.reported:
 	case names == "":
-		v.Log(step.Info, "all local daemons work again")
+		v.Log(step.Info, "all local daemons are working again")
 	default:
 		v.Log(step.Error, "local daemons are down, hung or crashing; check their logs", "daemons", names)
 	}

@@ -122,7 +122,7 @@ func TestBlockedShutdownLogsCauseAndTimesOut(t *testing.T) {
 	if c.countLogged("r0: its stop failed") == 0 {
 		c.fatalf("the log does not name the resource")
 	}
-	if want := "r0: its stop failed with 1 (no reason given) (for 1m5s, at most 20m0s)"; n.waits != want {
+	if want := "r0: its stop failed with exit code 1 (no reason given) (waited 1m5s so far; the limit is 20m0s)"; n.waits != want {
 		c.fatalf("the node waits for %q, want %q", n.waits, want)
 	}
 	c.waitFor("giving up", 20*time.Minute, n.hasLeft)

@@ -32,7 +32,7 @@ func (c *Core) beginRound(round string) {
 	v := c.view
 	v.Election.Begin(round, v.Members)
 	if v.DC == (messaging.MemberID{}) || !slices.Contains(v.Members, v.DC) {
-		v.Input(fsa.InElection, "members joined and there is no DC")
+		v.Input(fsa.InElection, "new members have joined, and the cluster has no DC")
 	}
 	c.awaitVotes()
 }

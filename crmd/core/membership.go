@@ -305,7 +305,8 @@ func (c *Core) warnIfNoFencing() {
 	v := c.view
 	unfenced := v.Root != nil && slices.Contains(v.Quorum.Flags, "2Node") && !v.Options.Bool("stonith-enabled")
 	if unfenced && !c.warnedNoFencing {
-		v.Log(step.Warn, "two_node without fencing: both nodes will run the resources after a network split; set up fencing, or use a quorum device")
+		v.Log(step.Warn, "two_node is set but fencing is disabled, "+
+			"so both nodes will run the resources after a network split; set up fencing, or use a quorum device")
 	}
 	c.warnedNoFencing = unfenced
 }

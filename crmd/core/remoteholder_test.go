@@ -150,7 +150,7 @@ func TestRemoteNodeCannotSwitchMachinesWhileItRunsResources(t *testing.T) {
 		c.waitFor("fencing", 5*time.Minute, func() bool { return c.fenced["far"] > 0 })
 		c.crashRemote(former)
 		c.waitFor("recovery", time.Minute, c.allRunning)
-		if c.countLogged("leads to another machine") == 0 {
+		if c.countLogged("belongs to a different machine") == 0 {
 			c.fatalf("the log does not name the cause")
 		}
 	})

@@ -98,8 +98,8 @@ func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	r := v.Record(n)
 	confirmed := r.HasLate() && r.ConfirmLate(c.showsProbedAndEmpty(n.UUID()), v.Now.Mono)
 	if confirmed {
-		v.Log(step.Warn, "treating a rebooted node as fenced: the node left the cluster a second time just as the "+
-			"fence device reported success, and it was running no resources",
+		v.Log(step.Warn, "treating a rebooted node as fenced, "+
+			"because it was running no resources and left the cluster again just as the fence device reported success",
 			"node", n.Name)
 	}
 	return confirmed

@@ -94,8 +94,8 @@ func (c *Core) rollbackPatch() (*etree.Element, error) {
 		return trial.Confirm(c.view.Root)
 	}
 	if trial.IsOvertaken(c.view.Root) {
-		c.view.Log(step.Warn, "a resource move or restart changed the configuration temporarily; "+
-			"keeping that change, because rolling it back would conflict with a later change")
+		c.view.Log(step.Warn, "keeping a temporary configuration change from a resource move or restart, "+
+			"because rolling it back would conflict with a later change")
 		return trial.Confirm(c.view.Root)
 	}
 	diff, lost, err := trial.TakeBack(c.view.Root)

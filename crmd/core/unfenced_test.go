@@ -35,7 +35,7 @@ func TestTwoNodeClusterWithoutFencingLogsAWarning(t *testing.T) {
 	c := New(view.DefaultConfig(1, "node1", func() string { return "boot" }), step.Time{})
 	warnings := func(ev step.Event) (n int) {
 		for _, e := range c.Step(step.Time{}, ev) {
-			if l, ok := e.(step.Log); ok && l.Level == step.Warn && strings.Contains(l.Msg, "two_node without fencing") {
+			if l, ok := e.(step.Log); ok && l.Level == step.Warn && strings.Contains(l.Msg, "two_node is set but fencing is disabled") {
 				n++
 			}
 		}

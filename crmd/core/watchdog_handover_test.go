@@ -89,7 +89,7 @@ func TestErrorIsLoggedIfAWatchdogCannotBeMarkedAsDisarmed(t *testing.T) {
 		c.nodes[1].last["cib"] = c.now + lag
 		c.nodes[1].shutDown()
 		c.waitFor("the exit", time.Minute, c.nodes[1].hasLeft)
-		if got := c.countLogged("without clearing the CIB records"); got != want {
+		if got := c.countLogged("while the CIB still shows the other nodes' watchdogs"); got != want {
 			t.Errorf("with a lag of %v, the error was logged %d times, want %d", lag, got, want)
 		}
 	}

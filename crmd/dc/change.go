@@ -57,7 +57,7 @@ func (t *transitions) onStatusChanged(diffs []view.Difference) {
 		if slices.Contains(diff.GoneAttrs, nodes.UnfencedAttr) && !expected {
 			// The attribute that records an unfencing disappears when a remote node reboots. Abort the current
 			// graph, because it might start resources on that node without unfencing the node first.
-			t.invalidate("a node's unfencing is no longer recorded")
+			t.invalidate("the attribute that marks a node as unfenced was removed")
 		}
 	}
 	t.finishInheritedOps()
@@ -108,7 +108,7 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 		return
 	}
 	if err != nil {
-		t.abort("record with a broken transition key: " + document.ID(o))
+		t.abort("a resource history entry has a malformed transition key: " + document.ID(o))
 		return
 	}
 	if document.Get(o, "interval") == "0" && document.ID(o) == rsc+"_last_failure_0" {
@@ -141,7 +141,7 @@ func (t *transitions) onPendingMonitor(key graph.Key, record string) {
 	r, id := t.findAction(key)
 	isAwaited := r != nil && r.ledger.State(id) < replan.Done
 	if !isAwaited && (key.UUID != t.uuid || key.TransitionID <= t.outdated) {
-		t.requestRun("a monitor was recorded late: " + record)
+		t.requestRun("a monitor from an earlier transition was recorded late: " + record)
 	}
 }
 

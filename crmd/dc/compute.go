@@ -104,7 +104,7 @@ func (t *transitions) blockedBy() string {
 	case t.Now.Mono < t.notBefore:
 		return "waiting until transition-delay or the backoff after a failure has passed"
 	case t.writer.isWriting() || t.writer.isCIBBehind():
-		return "the CIB does not show the DC's writes yet"
+		return "the DC's updates have not appeared in the CIB yet"
 	case t.writer.hasRefusals():
 		return "the CIB has refused an update from the DC"
 	case !t.joins.joinsSettled() || (t.State != fsa.PolicyEngine && t.State != fsa.TransitionEngine && t.State != fsa.Idle):

@@ -71,7 +71,7 @@ func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 		devices = append(devices, document.ID(r))
 	}
 	for _, id := range devices {
-		s.Log(step.Info, "recording a fence device as stopped because its node has shut down and ran no other resources",
+		s.Log(step.Info, "marking a fence device as stopped, because it was the only resource on a node that has shut down",
 			"node", n.Name, "device", id)
 		s.writer.deleteStatus(n.UUID(), view.HistoryPath(n.UUID(), id), nil)
 	}

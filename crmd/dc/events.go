@@ -82,7 +82,7 @@ func (d *Controller) ControllerLost(n *peer.Node) {
 // CrashLoopChanged is called when a node's controller begins or ceases to crash repeatedly. It is also called when
 // the evacuation of the node's resources begins or ends.
 func (d *Controller) CrashLoopChanged(n *peer.Node) {
-	d.transitions.invalidate("the controller on " + n.Name + " has started or stopped crashing repeatedly")
+	d.transitions.invalidate("the controller on " + n.Name + " has entered or left a crash loop")
 	d.joins.offerNewcomers()
 	d.states.syncNodeStates()
 }

@@ -403,7 +403,7 @@ func (f *fencer) onUnfenced(n *peer.Node, e fencing.Event) {
 	switch {
 	case e.ID != f.unfenceIDs[strings.ToLower(e.Target)]:
 	case e.Joined:
-		f.transitions.invalidate("the unfencing of " + e.Target + " was requested by an earlier transition")
+		f.transitions.invalidate("the unfencing of " + e.Target + " was already requested by an earlier transition")
 		f.transitions.confirmFencing(e, true)
 	default:
 		f.transitions.noteUnfenced(e)
@@ -427,7 +427,7 @@ func (f *fencer) onNonPeerFenced(e fencing.Event) {
 // is not known to be down. The actions that wait for the fencing stay blocked, and the
 // next plan is computed from the target's present state.
 func (f *fencer) onInconclusiveFencing(e fencing.Event) {
-	f.transitions.invalidate("the fencing of " + e.Target + " no longer applies")
+	f.transitions.invalidate("the fencing of " + e.Target + " was inconclusive")
 	f.transitions.confirmFencing(e, true)
 	f.states.syncNodeStates()
 }

@@ -72,7 +72,7 @@ func (t *transitions) executeAction(r *run, a *graph.Action) {
 func (t *transitions) invoke(a *graph.Action, key string) {
 	n := nodeOf(t.Cluster, a)
 	if n == nil || !n.Online() {
-		t.abandonAction(a, "the node has no controller")
+		t.abandonAction(a, "the node's controller is not online")
 		return
 	}
 	paired := withTargetLastKey(t.Cluster, withMigrateToKey(t.Cluster, *a))
@@ -181,7 +181,7 @@ func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 	if f != nil && t.mayBeQueued(r, f) {
 		// The action might still be queued in the executor, so it has not really timed out. However, the
 		// transition engine has already given up on the action. Start a new transition that waits for the result.
-		t.Log(step.Info, "an action has reached its timeout but may have been queued on its node; "+
+		t.Log(step.Info, "an action has reached its timeout, but may have spent part of that time queued on its node; "+
 			"continuing to wait for the result", "key", a.OperationKey, "node", a.OnNode)
 		f.timerResetAt, r.lost = t.Now.Mono, true
 		t.schedule(a.OperationKey + " was queued")

@@ -85,7 +85,7 @@ func (w *writer) removeEntries(what, path string, then func(cib.Version, error))
 func (w *writer) checkDeletion(what string, v cib.Version, err error, then func(error)) {
 	w.whenSeen(v, func() {
 		if err == nil && document.Get(w.Root, "dc-uuid") != w.UUID() {
-			err = &cib.Error{Code: cib.CodeNoSuch, Op: cib.OpDelete, Msg: "the CIB names another DC"}
+			err = &cib.Error{Code: cib.CodeNoSuch, Op: cib.OpDelete, Msg: "the CIB lists another node as the DC"}
 			w.retryLater(what, err)
 		}
 		then(err)

@@ -126,7 +126,7 @@ func (t *transitions) finishInheritedOps() {
 	}
 	slices.Sort(ended)
 	for _, id := range ended {
-		t.invalidate("an inherited operation has ended: " + r.flights[id].action.OperationKey)
+		t.invalidate("an operation that began before this transition has ended: " + r.flights[id].action.OperationKey)
 		t.confirm(id, true, false, true)
 	}
 }

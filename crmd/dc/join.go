@@ -53,7 +53,7 @@ func (j *joins) offerNewcomers() {
 		// A fenced node that returns without a reboot may still run its resources. Do not start those resources on
 		// other nodes until the node has reported which resources it runs.
 		if n := j.Peers.ByMember(m); n != nil && j.Record(n).RefutesFencing() {
-			j.transitions.invalidate(n.Name + " has returned without a reboot, although it was fenced")
+			j.transitions.invalidate(n.Name + " was fenced, but has rejoined without rebooting")
 		}
 	}
 	id := j.round.Offer(to)
@@ -240,7 +240,7 @@ func (j *joins) hasHistory(n *peer.Node, said []byte) bool {
 // advanceState moves the state machine forward when all members have completed a phase of the join.
 func (j *joins) advanceState() {
 	if j.State == fsa.Integration && len(j.pendingJoins(join.Welcomed)) == 0 {
-		j.Input(fsa.InIntegrated, "all members have answered the offer")
+		j.Input(fsa.InIntegrated, "all members have answered the join offer")
 	}
 	if j.State == fsa.FinalizeJoin && j.joinsSettled() {
 		j.Input(fsa.InFinalized, "all members have confirmed")

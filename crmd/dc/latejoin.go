@@ -65,7 +65,7 @@ func (j *joins) reviewLateMember(m messaging.MemberID, n *peer.Node) lateMember 
 			"node", n.Name, "phase", phase, "at_most", late.deadline-j.Now.Mono)
 	default:
 		late.state = lateFailed
-		j.Log(step.Error, "treating a node as failed because its controller does not join", "node", n.Name, "phase", phase)
+		j.Log(step.Error, "treating a node as failed because its controller has not joined in time", "node", n.Name, "phase", phase)
 		if j.Seen.Attr(n.UUID(), "shutdown") != "" {
 			// Delete the shutdown request, because the scheduler does not fence a node that is shutting down. The
 			// node repeats its request if it joins later.

@@ -29,7 +29,7 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 	for _, former := range entriesWithSameName(nodes, "node", n) {
 		xpath := fmt.Sprintf("//nodes/node[@id='%s']", xpathSafe(document.ID(former)))
 		if own != nil {
-			j.writer.removeEntries("removal of the former "+n.Name, xpath, b.add())
+			j.writer.removeEntries("removal of the old node entry for "+n.Name, xpath, b.add())
 			continue
 		}
 		j.Log(step.Warn, "the ID of a node has changed", "node", n.Name, "was", document.ID(former), "is", n.UUID())

@@ -22,7 +22,7 @@ import (
 func (t *transitions) followCIBCheck() {
 	if distrusts := t.DistrustsCIB(); distrusts != t.distrusted {
 		t.distrusted = distrusts
-		t.invalidate("the result of the DC's check for an outdated CIB has changed")
+		t.invalidate("the DC has reassessed whether its CIB is up to date")
 	}
 }
 

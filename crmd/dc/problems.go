@@ -49,7 +49,7 @@ func (w *warnings) warnOnce(texts []string, known map[string]bool) (told map[str
 	told = map[string]bool{}
 	for _, text := range texts[:min(len(texts), maxProblems)] {
 		if !known[text] && !told[text] {
-			w.Log(step.Warn, "setting in the CIB: "+text)
+			w.Log(step.Warn, "problem in the CIB configuration: "+text)
 		}
 		told[text] = true
 	}

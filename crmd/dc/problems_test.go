@@ -28,7 +28,7 @@ func TestInvalidSettingsAreLoggedOnce(t *testing.T) {
 		var out []string
 		for _, a := range v.Take() {
 			if l, ok := a.(step.Log); ok && l.Level == step.Warn {
-				if text, ok := strings.CutPrefix(l.Msg, "setting in the CIB: "); ok {
+				if text, ok := strings.CutPrefix(l.Msg, "problem in the CIB configuration: "); ok {
 					out = append(out, text)
 				}
 			}

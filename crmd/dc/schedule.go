@@ -149,7 +149,7 @@ const fencingFollowUpDelay = 10 * time.Second
 func (t *transitions) scheduleAfterFencing() {
 	erased := t.writer.unplannedErasure()
 	if erased.Set && (t.run == nil || t.Now.Mono >= erased.At+fencingFollowUpDelay) {
-		t.schedule("a fencing may have made further actions possible")
+		t.schedule("fencing a node may have made further actions possible")
 	}
 }
 

@@ -60,8 +60,8 @@ func (t *transitions) forgetDoubtedRemotes() (found bool) {
 			// the CIBs of the partitions merge.
 			found = true
 			t.Log(step.Warn, "deleting the state of an idle remote node, "+
-				"because an absent cluster node might have started resources on it after gaining quorum through "+
-				"the quorum device",
+				"because an absent cluster node might have gained quorum through the quorum device and started "+
+				"resources on the remote node",
 				"node", name)
 			// Make the DC trust the CIB over its in-memory node records. Otherwise the DC would restore the deleted
 			// entry.

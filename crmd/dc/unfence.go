@@ -165,7 +165,8 @@ func (f *fencer) requireUnfencing(target string) {
 	}
 	id := cmp.Or(attrs.NodeID(f.Root, target), target)
 	if len(attrs.Find(f.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: id, Name: nodes.UnfencedAttr})) > 0 {
-		f.Log(step.Warn, "unfencing a node again because an incomplete fencing may have revoked its access", "target", target)
+		f.Log(step.Warn, "unfencing a node again because an incomplete fencing operation may have revoked the "+
+			"node's access", "target", target)
 		f.writer.setAttr(cib.AttrUpdate{Node: cmp.Or(attrs.NodeName(f.Root, id), target), Name: nodes.UnfencedAttr, Value: "0"}, nil)
 	}
 }

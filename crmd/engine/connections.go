@@ -47,7 +47,7 @@ func (e *Engine) joinGroup(ctx context.Context) {
 			break
 		}
 		if attempt == 0 {
-			e.cfg.Log.Warn("cannot join the controllers' group; retrying", "error", err.Error())
+			e.cfg.Log.Warn("cannot join the controllers' process group; retrying", "error", err.Error())
 		}
 		if !e.awaitMessaging(ctx, attempt) {
 			return

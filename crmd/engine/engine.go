@@ -342,7 +342,7 @@ func (e *Engine) executeReport(a step.Action) {
 }
 
 func (e *Engine) reset(x step.Panic) {
-	err := errors.New("no reset method is configured")
+	err := errors.New("no method of resetting this machine is configured")
 	if e.cfg.Panic != nil {
 		err = e.cfg.Panic()
 	}
@@ -449,7 +449,7 @@ func (e *Engine) leaveGroup(cause error) {
 	done()
 	if g := e.group.get(); g != nil {
 		if err := g.Leave(ctx); err != nil {
-			e.cfg.Log.Warn("cannot leave the controllers' group cleanly", "error", fmt.Sprint(err))
+			e.cfg.Log.Warn("cannot leave the controllers' process group cleanly", "error", fmt.Sprint(err))
 		}
 	}
 	e.cancel(cause)

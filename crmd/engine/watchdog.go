@@ -27,8 +27,7 @@ func (e *Engine) feed(x step.Feed) {
 	}
 	left := x.DecidedAt + feedLimit - e.cfg.Clock.Now()
 	if left <= 0 {
-		e.cfg.Log.Warn("not feeding the watchdog because too much time has passed since the controller checked "+
-			"that feeding it is safe",
+		e.cfg.Log.Warn("not feeding the watchdog because the controller's last safety check is too old",
 			"late_by", -left)
 		return
 	}

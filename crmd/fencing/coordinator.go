@@ -317,7 +317,7 @@ func (c *Coordinator) advance(m callContext, o *op) {
 	if o.cause == "" && m.now-o.began >= o.req.Timeout {
 		o.cause = TimedOut // Together, the devices have used up the timeout.
 	}
-	c.finish(m, o, cmp.Or(o.lastWhy, "no node may run a fence device for "+o.req.Target))
+	c.finish(m, o, cmp.Or(o.lastWhy, "no node is allowed to run a device that can fence "+o.req.Target))
 }
 
 // isDeviceBusy reports whether a device has reached its limit of concurrent actions.
@@ -479,8 +479,8 @@ func (c *Coordinator) finish(m callContext, o *op, why string) {
 			e.Cause = string(o.cause)
 		case c.hasMissedItsBoot(m, o, req):
 			e.Cause = string(Withdrawn)
-			e.Why = "an earlier fencing operation had already restarted " + req.Target + " before this request, " +
-				"and no device has fenced the node since then; repeat the request to fence it again"
+			e.Why = "an earlier fencing operation restarted " + req.Target + " before this request, " +
+				"but the node has not been fenced since; to fence it again, repeat the request"
 		default:
 			e.State, e.Device, e.Back = StateSuccess, o.levels[0].decisiveDevice(), c.hasEscaped(m, o)
 		}

@@ -86,13 +86,13 @@ func ignoredLevelProblems(c *status.Cluster, devices []Device) []string {
 		isNamed := slices.ContainsFunc(matching, func(l *etree.Element) bool { return levelKind(l) == byName })
 		at := slices.IndexFunc(matching, func(l *etree.Element) bool { return levelKind(l) != levelKind(matching[0]) })
 		if at >= 0 && !isNamed {
-			list = append(list, fmt.Sprintf("the fencing level with %s is ignored for %s, "+
+			list = append(list, fmt.Sprintf("the fencing level that uses %s is ignored for %s, "+
 				"because only the first pattern or attribute that matches a node is used: "+
 				"define levels that target the node by name", document.Get(matching[at], "devices"), n.Name))
 		}
 		for _, ids := range levelsFor(c.Root, n.Name) {
 			if level, complete := findDevices(devices, ids); complete && !canFence(level) {
-				list = append(list, fmt.Sprintf("the fencing level with only %s is ignored, "+
+				list = append(list, fmt.Sprintf("the fencing level that uses only %s is ignored, "+
 					"because a heuristic agent cannot fence a node: add a real fence device to that level",
 					strings.Join(ids, ",")))
 			}
@@ -139,9 +139,9 @@ func oldPillProblems(c *status.Cluster, devices []Device) []string {
 			}
 			for _, d := range level {
 				if d.Agent == "fence_sbd" && (d.Options.Verb(action) != "reboot" || strings.EqualFold(d.Params["method"], "onoff")) {
-					list = append(list, d.ID+": this configuration makes fence_sbd switch nodes off instead of "+
-						"rebooting them with method=cycle, so it can mistake an old poison pill for a completed "+
-						"fencing: use fence_quorate_sbd instead")
+					list = append(list, d.ID+": fence_sbd is configured to switch nodes off, not to reboot them "+
+						"with method=cycle, so it can mistake an old poison pill for proof that a node was fenced; "+
+						"use fence_quorate_sbd instead")
 				}
 			}
 		}

@@ -38,7 +38,7 @@ const (
 // minorityWhy returns why a partition without quorum must not continue the operation.
 func (o *op) minorityWhy(m callContext) string {
 	if o.cutsOffAbsentNode(m) {
-		return "this partition has no quorum, and " + o.req.Target + " may be using its disks in a quorate partition"
+		return "this partition has no quorum, and " + o.req.Target + " may be in a quorate partition and still using its disks"
 	}
 	return "this partition has no quorum, and the node that made the request has left the partition"
 }

@@ -46,11 +46,12 @@ func (d *Device) problems(c *status.Cluster) []string {
 	}
 	for _, name := range []string{"pcmk_host_list", "pcmk_host_map", "pcmk_delay_base"} {
 		if strings.ContainsAny(d.Params[name], `"'`) {
-			list = append(list, d.ID+": "+name+" has quotation marks, which count as part of the names: leave them out")
+			list = append(list, d.ID+": "+name+" has quotation marks, "+
+				"which are treated as part of the node names; remove the quotation marks")
 		}
 	}
 	if action := d.Params["action"]; action != "" && action != "reboot" {
-		list = append(list, d.ID+": the parameter action is ignored: use pcmk_reboot_action or pcmk_off_action")
+		list = append(list, d.ID+": the 'action' parameter is ignored; use pcmk_reboot_action or pcmk_off_action")
 	}
 	plugs := append(slices.Sorted(maps.Values(d.Options.HostMap)), d.Params["plug"], d.Params["port"])
 	if strings.EqualFold(d.Params["method"], "cycle") && strings.Contains(strings.Join(plugs, ""), ",") {
@@ -191,7 +192,7 @@ func topologyProblems(c *status.Cluster, devices []Device) []string {
 		}
 		for id := range strings.SplitSeq(document.Get(l, "devices"), ",") {
 			if id = strings.TrimSpace(id); !slices.ContainsFunc(devices, func(d Device) bool { return d.ID == id }) {
-				list = append(list, fmt.Sprintf("%s is never used: there is no fence device %s, or it is stopped", where, id))
+				list = append(list, fmt.Sprintf("%s is never used, because fence device %s does not exist or is stopped", where, id))
 			}
 		}
 	}

@@ -30,7 +30,7 @@ func TestConfigurationMistakesCauseWarnings(t *testing.T) {
 		{name: "all is well", params: `<nvpair id="a" name="pcmk_host_map" value="node1=1;NODE2:2 rem1:3"/>`},
 		{
 			name: "quotation marks", params: `<nvpair id="a" name="pcmk_host_map" value="&quot;node1:1;node2:2&quot;"/>`,
-			want: "pdu: pcmk_host_map has quotation marks, which count as part of the names: leave them out",
+			want: "pdu: pcmk_host_map has quotation marks, which are treated as part of the node names; remove the quotation marks",
 		},
 		{
 			name: "full host name", params: `<nvpair id="a" name="pcmk_host_list" value="node1.example.com,node2"/>`,
@@ -43,7 +43,7 @@ func TestConfigurationMistakesCauseWarnings(t *testing.T) {
 		{
 			name: "topology", topology: `<fencing-topology><fencing-level id="l1" index="1" target="node3" devices="pdu, ipmi"/></fencing-topology>`,
 			want: "fencing level l1 names node3, which is not a node: the nodes are node1, node2, rem1\n" +
-				"fencing level l1 is never used: there is no fence device ipmi, or it is stopped",
+				"fencing level l1 is never used, because fence device ipmi does not exist or is stopped",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {

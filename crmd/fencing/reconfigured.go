@@ -33,7 +33,7 @@ func (c *Coordinator) holdIfOutdated(m callContext, o *op) bool {
 	}
 	o.heldUntil = cmp.Or(o.heldUntil, m.now+maxConfigWait)
 	if m.now >= o.heldUntil {
-		c.finish(m, o, "the fence devices have changed, and the DC has not received the change; check its cibd")
+		c.finish(m, o, "the DC has not received the latest change to the fence devices; check cibd on the DC")
 		return true
 	}
 	o.waits, o.recheckAt = true, m.now+recheckInterval

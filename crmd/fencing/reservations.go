@@ -36,7 +36,7 @@ func reservationProblems(c *status.Cluster, devices []Device) []string {
 		levels := Levels(c.Root, devices, n.Name)
 		for _, level := range levels {
 			if other, ok := findOtherDisk(level, slices.Concat(levels...)); ok && !n.Remote {
-				list = append(list, fmt.Sprintf("a node that %s has fenced can still access the disks of %s: "+
+				list = append(list, fmt.Sprintf("a node that is fenced by %s can still access the disks of %s: "+
 					"list all disks in one device, or put the devices in one level of fencing-topology", level[0].ID, other.ID))
 				break
 			}

@@ -126,8 +126,8 @@ func (l *Node) AccessChecked(ev step.AccessChecked) {
 		a.awaited++
 		l.recordCutOff(l.uuid, l.name, func(cib.Version, error) { l.endAccessStep(ev.Token) })
 	case !ev.IsCutOff && ev.Err != nil:
-		l.Log(step.Warn, "cannot check whether this node is cut off; relying on the fencing state that the cluster "+
-			"has recorded",
+		l.Log(step.Warn, "cannot check whether a fence device has cut off this node; "+
+			"relying on the fencing state that the cluster has recorded",
 			"device", ev.Device, "error", ev.Err.Error())
 	}
 	l.endAccessStep(ev.Token)

@@ -142,8 +142,8 @@ func (l *Node) requestUnfencing() {
 	if n == nil || slices.ContainsFunc(c.UnfencingDevices(), hasChanged) {
 		return
 	}
-	l.Log(step.Warn, "this node has to be unfenced again, because its registered reservation key differs from the "+
-		"key that the fence devices would revoke", "keys", l.keys.registered.String())
+	l.Log(step.Warn, "this node has to be unfenced again, because the reservation key that it registered is not "+
+		"the key that the fence devices would revoke", "keys", l.keys.registered.String())
 	for _, name := range []string{"#digests-secure", "#digests-all"} {
 		l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: l.name, Name: name, Value: noDigest}})
 	}

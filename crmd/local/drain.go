@@ -79,7 +79,8 @@ func (l *Node) drainTick() {
 		return
 	}
 	since := l.Now.Mono - l.drainSince
-	l.Emit(step.Draining{WaitsFor: fmt.Sprintf("%s (for %v, at most %v)", l.shutdownBlocker(), since.Round(time.Second), limit)})
+	l.Emit(step.Draining{WaitsFor: fmt.Sprintf("%s (waited %v so far; the limit is %v)",
+		l.shutdownBlocker(), since.Round(time.Second), limit)})
 	if l.Now.Mono-l.drainTold >= shutdownLogInterval {
 		l.drainTold = l.Now.Mono
 		l.Log(step.Warn, "this node's shutdown has not finished yet",

@@ -194,7 +194,7 @@ func (l *Node) checkClientTarget(n *peer.Node) error {
 	if !isStopped || !l.Fences.ClientAsks(n.Name, func(string) bool { return true }) {
 		return nil
 	}
-	return fmt.Errorf("%s has stopped its cluster stack, so it does not reset itself: "+
+	return fmt.Errorf("%s has stopped its cluster stack, so it will not reset itself; "+
 		"switch it off, and run stonith_admin --confirm %[1]s", n.Name)
 }
 
@@ -259,6 +259,6 @@ func resetTime(timeout, lease time.Duration) time.Duration {
 
 // notInNodelist returns the error for an attempt to use watchdog fencing on a node that is not in the nodelist.
 func notInNodelist(name string) error {
-	return fmt.Errorf("a watchdog only resets cluster nodes, and %s is not in the nodelist of corosync.conf: "+
+	return fmt.Errorf("watchdog fencing works only for cluster nodes, and %s is not in the nodelist of corosync.conf: "+
 		"if that node is down, run stonith_admin --confirm %[1]s", name)
 }

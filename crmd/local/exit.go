@@ -28,7 +28,7 @@ import (
 // and would let the cluster unfence the node.
 func (l *Node) exitAfterFencing() {
 	if l.awaitsMigration() {
-		l.resetAfterFencing("a live migration may still bring a resource to this node")
+		l.resetAfterFencing("a resource may still be migrating to this node")
 		return
 	}
 	if l.anyActive() {
@@ -109,5 +109,5 @@ func whyActive(r *history.Resource) string {
 	if why == "" {
 		why = "no reason given"
 	}
-	return fmt.Sprintf("its stop failed with %s (%s)", document.Get(last, "rc-code"), why)
+	return fmt.Sprintf("its stop failed with exit code %s (%s)", document.Get(last, "rc-code"), why)
 }

@@ -158,7 +158,7 @@ func (l *Node) runDelayed() {
 			why = l.whyNotUnfence(d)
 		}
 		if why == "" && run.Delay > 0 && l.Now.Mono >= d.due && !l.isConnected() {
-			why = l.name + " has lost its messaging daemon, and cannot tell whether the fencing is still needed"
+			why = l.name + " has lost its messaging daemon, and cannot tell whether fencing is still needed"
 		}
 		if why == "" && l.Now.Mono >= d.due { // Until then, the change may still arrive.
 			why = l.whyMissedChange(run)
@@ -279,7 +279,7 @@ func (l *Node) whyMissedChange(run *wire.FenceRun) string {
 	if !isFencing || !l.FenceConfig.ChangedAfter(cib.Version{AdminEpoch: run.AdminEpoch, Epoch: run.Epoch}) {
 		return ""
 	}
-	return "the configuration of the fence devices has changed, and " + l.name + " has not received the change; " +
+	return "the fence device configuration has changed, but " + l.name + " has not received the change; " +
 		"check cibd on that node"
 }
 

@@ -31,13 +31,13 @@ func (l *machine) invoke(m *wire.Invoke) {
 func (l *machine) invokeNow(m *wire.Invoke) {
 	switch a := l.underRunningName(&m.Action); {
 	case a.Primitive == nil:
-		l.ack(m.Key, "the action names no resource", cib.Version{})
+		l.ack(m.Key, "the action does not specify a resource", cib.Version{})
 	case a.Operation == history.Cancel:
 		l.invokeCancel(a, m.Key)
 	case a.Operation == "lrm_delete", a.Operation == "delete":
 		l.forgetResource(a.Primitive.ID, l.ackAfter(m.Key))
 	case (isActivating(a.Operation) || a.Operation == "migrate_to") && l.isFrozen():
-		l.ack(m.Key, "with fencing enabled, a node without quorum does not start, promote or migrate resources", cib.Version{})
+		l.ack(m.Key, "a node without quorum does not start, promote or migrate resources while fencing is enabled", cib.Version{})
 	case l.runsUnseenOp(a.Primitive.ID):
 		l.ack(m.Key, "the remote node is still running an operation that began before the current connection was "+
 			"established", cib.Version{})
@@ -51,7 +51,8 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 			for _, record := range l.history.Know(op.Resource, op.Agent).RequireRestart() {
 				l.amendRecord(op.Resource, record)
 			}
-			l.ack(m.Key, "the change needs a restart, because the agent's metadata has changed or cannot be read", cib.Version{})
+			l.ack(m.Key, "the resource must be restarted instead of reloaded, "+
+				"because the agent's metadata has changed or cannot be read", cib.Version{})
 			return
 		}
 		// Protocol version 2 added certificates for starts, and version 3 added them for promotions and

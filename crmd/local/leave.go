@@ -110,17 +110,16 @@ func (l *Node) continueDeparture() {
 		return
 	}
 	if l.awaitsPeerRetraction() && l.mayHaveUnmanaged() {
-		l.Log(step.Error, "leaving the cluster without clearing the CIB records that show the other nodes' "+
-			"watchdogs as armed; this node might later treat those nodes as fenced while they still run unmanaged "+
+		l.Log(step.Error, "leaving the cluster while the CIB still shows the other nodes' watchdogs as armed; "+
+			"this node might later treat those nodes as fenced while they still run unmanaged "+
 			"resources",
 			"remedy", "start the cluster stack on all nodes before the resources are managed again")
 	}
 	needsSBD = (needsSBD || l.mayMissArrivalWithSBD()) && !l.hasOutlastedPeers()
 	switch w := &l.watchdog; {
 	case needsSBD || needsWatchdog && (w.countsDown() || w.triedFeed):
-		l.Log(step.Error, "the watchdog stays armed and will reset this machine: resources might still be active "+
-			"here, and other nodes might not know that this node is leaving and might still rely on its watchdog "+
-			"for fencing")
+		l.Log(step.Error, "the watchdog stays armed and will reset this machine, because resources might still "+
+			"be active here and other nodes might still rely on the watchdog, unaware that this node is leaving")
 	case needsWatchdog:
 		l.Log(step.Error, "resources might still be active, and this node has not armed its watchdog; "+
 			"the other nodes might count this node as fenced and start the same resources")

@@ -126,7 +126,7 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 	then, ours := l.writes[t]
 	delete(l.writes, t)
 	if ours && err != nil && !view.NoSuch(err) {
-		l.Log(step.Error, "a write of this node's state failed; the CIB will be checked and corrected", "error", err.Error())
+		l.Log(step.Error, "cannot write this node's state; the CIB will be checked and corrected", "error", err.Error())
 		l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 	}
 	if then != nil {

@@ -181,7 +181,7 @@ func (l *machine) whyKeepFailedStop(rsc string) string {
 	for _, guest := range l.Remotes() {
 		if l.containerOf(guest) == rsc && l.Runs(guest) && l.isRemoved(rsc) {
 			return "the removed container " + rsc + " has failed to stop on " + l.name + ", and may still run resources; " +
-				"make sure that it is down, run 'stonith_admin --confirm " + guest + "', and clean up again"
+				"make sure that the container is down, run 'stonith_admin --confirm " + guest + "', and clean up again"
 		}
 	}
 	return ""

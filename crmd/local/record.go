@@ -82,7 +82,7 @@ func (l *machine) LRMResult(res lrmd.Result) {
 		return // This is a duplicate: the snapshot had the result, and a retried request returned it again.
 	}
 	if res.Lost && l.isCoveredByLaterStop(res.Op) {
-		l.ack(l.withOriginalKey(res).Op.UserData, "the stop was interrupted, and a later stop replaces it", cib.Version{})
+		l.ack(l.withOriginalKey(res).Op.UserData, "the stop operation was interrupted and is superseded by a later stop", cib.Version{})
 		return
 	}
 	if l.repeatIfLost(res) {

@@ -45,7 +45,7 @@ func (l *Node) restoreReleased() {
 		if document.Get(state, attachmentAttr) != r.attachment || document.Get(state, "in_ccm") != "true" || l.heldElsewhere(name) {
 			continue
 		}
-		l.Log(step.Info, "a CIB merge discarded the record that a remote node is disconnected; writing the record again",
+		l.Log(step.Info, "marking a remote node as disconnected again, because that state was lost in a CIB merge",
 			"node", name)
 		path := fmt.Sprintf("/cib/status/node_state[@id=%s and @%s=%s and @in_ccm='true']",
 			xpath.Literal(name), attachmentAttr, xpath.Literal(r.attachment))

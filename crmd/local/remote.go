@@ -200,7 +200,7 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 			return
 		}
 		if l.isAnotherMachine(r, snap) {
-			l.onConnectionLost(r, "the new address of "+r.name+" leads to another machine, "+
+			l.onConnectionLost(r, "the new address of "+r.name+" belongs to a different machine, "+
 				"and the previous machine might still be running resources", false)
 			return
 		}

@@ -58,8 +58,8 @@ func (l *Node) whyNotUnfence(d delayedRun) string {
 // has discarded the original record. Any controller may write the record, not only the DC, because the DC might
 // come from the partition that missed the fencing.
 func (l *Node) RestoreCutOff(uuid, name string) {
-	l.Log(step.Warn, "a CIB merge discarded the record that a fence device has cut off a node; "+
-		"the node has to be unfenced again",
+	l.Log(step.Warn, "a fence device has cut off a node, "+
+		"but the record of that was lost in a CIB merge; the node has to be unfenced again",
 		"node", name)
 	l.recordCutOff(uuid, name, nil)
 }

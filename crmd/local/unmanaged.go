@@ -90,7 +90,7 @@ func (l *Node) warnOfUnguardedResources() {
 	if unguarded && !l.unmanaged.unguarded {
 		l.Log(step.Error, "resources are active on this node, which has no quorum and has not armed its watchdog; "+
 			"the other nodes might count this node as fenced and start the same resources",
-			"remedy", "stop the resources, or let this node join the other nodes before the resources are managed again")
+			"remedy", "stop the resources, or let this node join the cluster before the resources are managed again")
 	}
 	l.unmanaged.unguarded = unguarded
 }

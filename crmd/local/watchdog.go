@@ -111,11 +111,11 @@ type watchdogWait struct {
 func (l *Node) whyWatchdogUnsafe() string {
 	switch {
 	case slices.Contains(l.Quorum.Flags, "2Node"):
-		return "a watchdog cannot fence with two_node, because both nodes keep quorum after a network split: use a quorum device"
+		return "watchdog fencing does not work with two_node, because both nodes keep quorum after a network split: use a quorum device"
 	case slices.Contains(l.Quorum.Flags, "NoProvider"):
-		return "a watchdog cannot fence if every partition has quorum: set quorum.provider in corosync.conf"
+		return "watchdog fencing does not work if every partition has quorum: set quorum.provider in corosync.conf"
 	case l.Options.Text("no-quorum-policy") == "ignore":
-		return "a watchdog cannot fence with no-quorum-policy=ignore"
+		return "watchdog fencing does not work with no-quorum-policy=ignore"
 	}
 	return ""
 }
@@ -465,7 +465,8 @@ func (l *Node) AwaitWatchdogs() {
 			ran.Why = w.run.Target + " may have been reset, but it rejoined before the watchdog fencing timeout had passed"
 			ran.Cause = string(fencing.NotItsTarget)
 		case !away && w.away > 0, n != nil && n.Ring && n.Online() && n.Member != w.told, l.Now.Mono >= w.until:
-			ran.Why, ran.Cause = w.run.Target+" is still in the ring, or the other nodes have no quorum without it", string(fencing.NotItsTarget)
+			ran.Why = w.run.Target + " is still in the ring, or the other nodes would not have quorum without it"
+			ran.Cause = string(fencing.NotItsTarget)
 		default:
 			left = append(left, w)
 			continue

@@ -55,7 +55,7 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	switch {
 	case l.mayHoldResources() || needsReset:
 	case !settings.AnyUnmanaged, l.withdrawing, l.isShuttingDown():
-		l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
+		l.Log(step.Error, "leaving the cluster until the failed local daemons are working again", "daemons", daemons)
 		l.leaveWith("no resources run on this node, and these daemons are unusable: "+daemons, err)
 		return false
 	case !settings.Awaited && len(settings.Managed) == 0:

@@ -46,5 +46,5 @@ func (c controller) Status(ctx context.Context) (crmd.Status, error) {
 }
 
 func (c controller) RequestShutdown(context.Context) error {
-	return fmt.Errorf("%w: %s is a remote node: stop pacemaker_remote there", crmd.ErrDenied, c.node)
+	return fmt.Errorf("%w: %s is a remote node; to shut it down, stop pacemaker_remote on that node", crmd.ErrDenied, c.node)
 }

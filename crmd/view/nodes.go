@@ -28,7 +28,7 @@ func (c *Cluster) Excused(n *peer.Node) string {
 	case c.Record(n).IsFenced():
 		return n.Name + " has been fenced since the request"
 	case c.Record(n).ExpectedDown() && c.Fences.ShutDownSinceRequest(n.Name):
-		return n.Name + " has returned and shut down since the request"
+		return n.Name + " has rejoined and then shut down since fencing was requested"
 	}
 	return c.OutOfReach(n)
 }
@@ -53,7 +53,7 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 	case r.IsStopped():
 		return n.Name + " has shut down cleanly"
 	case c.Speakers.Version() >= wire.OutageSince && r.Recovered(c.Now.Mono):
-		return "the daemons of " + n.Name + " work again"
+		return "the daemons of " + n.Name + " are working again"
 	}
 	return ""
 }

@@ -142,7 +142,7 @@ func since(f reflect.StructField) int {
 	}
 	n, err := strconv.Atoi(tag)
 	if err != nil || n < 1 || n > Newest {
-		panic("wire: " + f.Name + ": the since tag is not a valid version: " + tag)
+		panic("wire: " + f.Name + ": the struct tag 'since' is not a valid version: " + tag)
 	}
 	return n
 }

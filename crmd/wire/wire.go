@@ -323,7 +323,7 @@ var handle codec.MsgpackHandle
 func Encode(m *Message) ([]byte, error) {
 	c := *m
 	if c.V = max(c.V, Oldest); c.V > Newest {
-		return nil, fmt.Errorf("wire: encode: version %d is not supported, only %v", c.V, Spoken())
+		return nil, fmt.Errorf("wire: cannot encode protocol version %d; this node supports %v", c.V, Spoken())
 	}
 	if c.isHandshake() {
 		c.V = handshakeVersion

@@ -144,7 +144,7 @@ func (a *Archive) Save(in Item) string {
 		case p := <-path:
 			return p
 		case <-limit.C():
-			a.log.Warn("the directory of the scheduler inputs does not respond; this input may not be saved", "dir", a.dir)
+			a.log.Warn("timed out writing to the directory for scheduler inputs; this input might not be saved", "dir", a.dir)
 			return ""
 		}
 	}

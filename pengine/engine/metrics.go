@@ -27,7 +27,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			prometheus.CounterOpts{Name: "quorate_pengine_computations_total", Help: "Transitions computed."},
 		),
 		failures: prometheus.NewCounter(
-			prometheus.CounterOpts{Name: "quorate_pengine_failures_total", Help: "Inputs that could not be read."},
+			prometheus.CounterOpts{Name: "quorate_pengine_failures_total", Help: "Number of scheduler inputs that could not be read."},
 		),
 		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "quorate_pengine_duration_seconds", Help: "Time taken to compute a transition.",
@@ -42,7 +42,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			[]string{"series"},
 		),
 		fencings: prometheus.NewCounter(
-			prometheus.CounterOpts{Name: "quorate_pengine_fencings_total", Help: "Nodes scheduled to be fenced."},
+			prometheus.CounterOpts{Name: "quorate_pengine_fencings_total", Help: "Number of nodes scheduled to be fenced."},
 		),
 		last: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "quorate_pengine_last_actions",

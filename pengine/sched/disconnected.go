@@ -65,8 +65,8 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 		if len(n.Running) == 0 || !s.mayLoseUnmanaged(n) {
 			continue
 		}
-		warning := "node " + n.Name + " is not connected; until it is, resources that depend on its resources are " +
-			"not started or promoted"
+		warning := "node " + n.Name + " is not connected; until it is connected, " +
+			"nothing that depends on its resources is started or promoted"
 		if s.endsGuest(n) {
 			warning = endingGuestWarning(n)
 		}
@@ -83,8 +83,8 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 }
 
 func endingGuestWarning(n *node) string {
-	return "an unmanaged resource will stop together with guest node " + n.Name + ", so resources that depend on " +
-		"that resource are not started or promoted"
+	return "an unmanaged resource will stop together with guest node " + n.Name + ", so resources that depend " +
+		"on the unmanaged resource are not started or promoted"
 }
 
 // avoidEndingGuests bans a resource from a guest node if an earlier scheduling round has blocked the resource's start

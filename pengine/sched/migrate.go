@@ -27,7 +27,7 @@ func (r *rsc) canMigrate(current *node) bool {
 		// An interrupted migration would split one instance of the cloned group across two nodes, and the order of
 		// the group's members could not be enforced.
 		r.s.c.Warnings = appendNew(r.s.c.Warnings, "ignoring allow-migrate for "+r.XMLID()+
-			", because the members of a cloned group are stopped and started instead")
+			", because the members of a cloned group cannot be live-migrated")
 		return false
 	}
 	if !r.Is(status.Migratable|status.Managed) || r.Any(status.Failed|status.StartPending) || current == nil || r.assigned == nil {

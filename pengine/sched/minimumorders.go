@@ -47,8 +47,7 @@ func (s *scheduler) orderAfterMinInstances(
 	met.minRunnable = least
 	if firstTask == taskPromote && first.Is(status.Promotable) && least > first.PromotedMax && s.c.IsRunByQuorate() {
 		s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" can never be met: "+
-			"it waits until clone-min instances of "+first.ID+" are promoted, but promoted-max allows fewer "+
-			"than that; lower clone-min")
+			"it waits until clone-min instances of "+first.ID+" are promoted, but promoted-max is less than clone-min; lower clone-min")
 	}
 	for _, k := range first.children {
 		s.addOrdering(ordering{

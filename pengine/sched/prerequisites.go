@@ -33,7 +33,7 @@ func (s *scheduler) banPrerequisites() {
 			case n.Online && !n.Unclean && slices.Contains(r.Top(false).Nodes(false), n):
 				s.c.Warnings = appendNew(s.c.Warnings, r.top().ID+" runs on "+n.Name+", but an order constraint "+
 					"makes it start before that node's connection or container; remove the constraint, "+
-					"or a restart of the whole cluster can start a second copy of the resource")
+					"because a restart of the whole cluster could otherwise start a second copy of the resource")
 			default:
 				a.set(-infinity, why)
 			}

@@ -64,7 +64,8 @@ func (s *scheduler) freezePlacement() {
 	if s.c.Quorate || s.c.Options.NoQuorum != status.NoQuorumFreeze || !s.c.IsRunByQuorate() {
 		return
 	}
-	why := s.cause(CauseHistory, "no-quorum-policy=freeze does not allow moving a resource to this node without quorum", nil)
+	why := s.cause(CauseHistory, "no-quorum-policy=freeze prevents resources from moving to this node while the "+
+		"partition has no quorum", nil)
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
 			for _, a := range r.allowed.list() {

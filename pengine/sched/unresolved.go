@@ -227,7 +227,7 @@ func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 func (s *scheduler) hiddenWarning(n *node) string {
 	warning := "resources that may be running on " + n.Name + " are blocked until that node is connected or known to be down"
 	if s.c.IsUnknownInMaintenance(n) {
-		warning += "; it is not fenced while it is in maintenance or its connection is unmanaged"
+		warning += "; the node is not fenced while it is in maintenance or its connection is unmanaged"
 	}
 	return warning
 }

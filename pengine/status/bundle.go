@@ -363,7 +363,7 @@ func (s *bundleSpec) nextAddress(offset int) string {
 	}
 	if s.lastIP == "" {
 		s.c.errorf(
-			"ip-range-start=%s of %s has no address for replica %d: multiple replicas require an IPv4 address range",
+			"ip-range-start=%s in bundle %s yields no address for replica %d; multiple replicas require an IPv4 address range",
 			start,
 			s.r.ID,
 			offset,

@@ -286,7 +286,7 @@ func (c *Cluster) OnFailOf(r *Resource, task string, intervalMS uint, meta map[s
 				"the remote node", r.ID)
 		case ok && (f == OnFailFence || f == OnFailStandby) && r.Is(IsConnection) && task != "stop" && c.IsRunByQuorate():
 			c.warnf("on-fail=%s has no effect on the connection %s, "+
-				"because it would apply to the cluster node that holds the connection instead of the remote node", v, r.ID)
+				"because it would apply not to the remote node but to the cluster node that hosts the connection", v, r.ID)
 		case ok && f == OnFailIgnore && task == "migrate_to" && c.IsRunByQuorate():
 			c.warnf("on-fail=ignore has no effect on migrate_to of %s, because the migration cannot continue after it has failed", r.ID)
 		case ok:

@@ -120,8 +120,8 @@ func (m *Machine) checkRunning() error {
 	for _, r := range m.opts.Running {
 		a := m.actions[r.ActionID]
 		if a == nil || a.src.Kind == graph.PseudoEvent || seen[r.ActionID] {
-			return fmt.Errorf("%w: action %d is listed as already running, but it is not in the graph, "+
-				"is a pseudo event or is listed twice",
+			return fmt.Errorf("%w: action %d is listed as already running, "+
+				"but it is missing from the graph, is a pseudo event, or is listed twice",
 				transition.ErrInvalid, r.ActionID)
 		}
 		seen[r.ActionID] = true

@@ -34,7 +34,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			Name: "quorate_transition_run_seconds", Help: "Duration of transitions.", Buckets: buckets,
 		}),
 		actions: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "quorate_transition_actions_total", Help: "Actions of transitions, by operation and result.",
+			Name: "quorate_transition_actions_total", Help: "Number of transition actions, by operation and result.",
 		}, []string{"operation", "result"}),
 		action: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "quorate_transition_action_seconds",

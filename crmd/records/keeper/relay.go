@@ -54,7 +54,7 @@ type pendingRequest struct {
 func (k *Keeper) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := k.joinAndServe(ctx); ctx.Err() == nil {
-			k.cfg.Log.Debug("not a member of the records process group; retrying", "error", err)
+			k.cfg.Log.Debug("this node is not in the process group that serves history requests; retrying", "error", err)
 		}
 		t := k.cfg.Clock.NewTimer(rejoinPause)
 		select {
