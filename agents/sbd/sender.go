@@ -63,7 +63,7 @@ func (s *Sender) Read(r Reading) *Write {
 	d, at := &s.disks[r.Disk], r.Find(s.to)
 	err := cmp.Or(r.Err, r.Header.Check())
 	if err == nil && at < 0 {
-		err = fmt.Errorf("%s has no slot: start the cluster on that node; if the node has a different host name, "+
+		err = fmt.Errorf("%s has no slot: start the cluster on that node; if its host name differs from its node name, "+
 			"first set SBD_OPTS=\"-n %[1]s\" there", s.to)
 	}
 	if d.fault == nil {

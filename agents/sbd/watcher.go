@@ -149,7 +149,7 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	case at >= 0 && r.Slots[at].Message.Pill():
 		return w.handlePoisonPill(d, r, at)
 	case r.Header.Timeouts != w.timeouts:
-		return w.releaseUnsafeSlot(r, at), fmt.Errorf("this disk has the timeouts %+v, but this node uses %+v: "+
+		return w.releaseUnsafeSlot(r, at), fmt.Errorf("this disk was formatted with the timeouts %+v, but this node uses %+v; "+
 			"format all disks with the same timeouts and restart the cluster on this node", r.Header.Timeouts, w.timeouts)
 	case at < 0:
 		return w.claimSlot(d, r)

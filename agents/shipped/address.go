@@ -129,7 +129,7 @@ func (c *Call) instanceAddress(ip netip.Addr) (netip.Addr, error) {
 	n += int(b[len(b)-1])
 	if n > 255 {
 		// Do not fall back to the configured address, because that address belongs to clone instance 0.
-		return netip.Addr{}, fmt.Errorf("parameter ip: the last byte of %s plus the clone instance number is greater than 255: "+
+		return netip.Addr{}, fmt.Errorf("parameter ip: adding the clone instance number to %s makes the last byte greater than 255; "+
 			"choose a lower address", ip)
 	}
 	b[len(b)-1] = byte(n)

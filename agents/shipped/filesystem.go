@@ -160,7 +160,7 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 		return agents.OK
 	}
 	if hidden := mountsUnder(list, f.dir); len(hidden) > 0 {
-		return c.fail(agents.GenericError, "%s is already mounted, and mounting %s would hide it: "+
+		return c.fail(agents.GenericError, "%s is already mounted and would be hidden by a mount on %s; "+
 			"add an ordering constraint that starts this resource first", hidden[0].dir, f.dir)
 	}
 	f.waitForDevice(ctx)
@@ -181,7 +181,8 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 	if list, err := readMounts(); err == nil {
 		if _, mounted := mountAt(list, f.dir); !mounted {
 			return c.fail(agents.GenericError,
-				"mount did not mount %s on %s: remove options such as nofail and bg to see why", f.device, f.dir)
+				"the mount command succeeded but did not mount %s on %s; "+
+					"remove options such as nofail and bg to see the error", f.device, f.dir)
 		}
 		c.claimDisk(f, list)
 	}

@@ -95,7 +95,7 @@ func (d *disk) release() (why string, err error) {
 	d.stuck = slices.DeleteFunc(d.refusing, func(ns string) bool { return !slices.Contains(refusing, ns) })
 	d.refusing = refusing
 	if why == "" && d.wasMounted && errors.Is(d.tryExclusiveOpen(), unix.EBUSY) {
-		why = d.file + " is still in use, by a lazily detached mount or by a mount namespace without processes"
+		why = d.file + " is still in use, either after a lazy unmount or in a mount namespace that has no processes"
 	}
 	return why, nil
 }

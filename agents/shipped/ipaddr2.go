@@ -51,7 +51,8 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 		return c.failNotConfigured("parameter clusterip_hash is not supported: " + instead)
 	}
 	if n, _ := c.intParam("CRM_meta_clone_max", 1); n > 1 && a.nic != "lo" && !c.boolParam("unique_clone_address", false) {
-		return c.failNotConfigured("instances of a clone cannot share %s: "+instead+", or set unique_clone_address", a.ip)
+		return c.failNotConfigured("instances of a clone cannot share the address %s unless unique_clone_address is set: "+
+			instead, a.ip)
 	}
 	return agents.OK
 }
@@ -168,7 +169,7 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 		// Refuse to add the address to this interface. The monitor and stop actions do not
 		// search this interface, so they would not find the address.
 		return c.fail(agents.GenericError, "the route to %s uses interface %s, "+
-			"which the monitor and stop actions do not check: set parameter nic", a.ip, nic)
+			"where the monitor and stop actions would not find the address; set parameter nic", a.ip, nic)
 	}
 	if _, err := a.interfaceLabel(nic); err != nil {
 		return c.failNotConfigured("%v", err)
@@ -210,8 +211,8 @@ func (c *Call) updateRecord(suffix, text string) {
 		return
 	}
 	if _, err := c.writeState(suffix, []byte(text)); err != nil {
-		c.log("cannot record which interface or namespace has the address; the agent might not find the address if "+
-			"the interface is renamed or the namespace's name is deleted: %v", err)
+		c.log("cannot record where the address is assigned, so the agent might not find the address after its interface is "+
+			"renamed or its network namespace is deleted: %v", err)
 	}
 }
 

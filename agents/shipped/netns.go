@@ -90,8 +90,8 @@ func (c *Call) checkFormerNamespace(ctx context.Context, name string) agents.Exi
 	case err != nil:
 		return c.fail(agents.GenericError, "%v", err)
 	case len(assigned) > 0:
-		return c.fail(agents.GenericError, "network namespace %s was deleted, but a process keeps it alive, "+
-			"and address %s is still assigned in it", name, a.ip)
+		return c.fail(agents.GenericError, "network namespace %s was deleted, but a process still uses the namespace, "+
+			"and address %s is still assigned there", name, a.ip)
 	}
 	return agents.OK
 }

@@ -170,8 +170,8 @@ func (c *Class) resolveDeadlocks(ctx context.Context, name string, limit time.Ti
 		return nil, err
 	}
 	for _, unit := range jobs.toExpedite(time.Now().After(limit)) {
-		c.cfg.Log.Info("stopping a unit without waiting for its systemd ordering dependencies, "+
-			"because they block the cluster's shutdown",
+		c.cfg.Log.Info("ignoring systemd's ordering dependencies to stop a unit, "+
+			"because waiting for them would block the cluster's shutdown",
 			"unit", unit, "waits_for", jobs[unit].waitsFor)
 		if err := c.mgr.expedite(ctx, unit); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("cannot stop the unit", "unit", unit, "error", err)

@@ -259,7 +259,7 @@ func (c *Class) terminateUnsupervised(ctx context.Context, name string) error {
 			return err
 		}
 		if p.IsUnsupervised && hasEnded(u) && !u.hasJob && p.main().terminate() {
-			c.cfg.Log.Warn("terminating the daemon of a unit whose start has not succeeded", "unit", owner, "pid", p.PID)
+			c.cfg.Log.Warn("terminating a daemon that was left running after its unit failed to start", "unit", owner, "pid", p.PID)
 		}
 	}
 	return nil

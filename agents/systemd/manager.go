@@ -166,7 +166,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 		return unit{}, fmt.Errorf("systemd: cannot read the result of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
 	if err := conn.readParts(ctx, name, p, &b.resources, &u); err != nil {
-		return unit{}, fmt.Errorf("systemd: cannot read the parts of %s: %w", name, conn.wrapIfReplyLost(err))
+		return unit{}, fmt.Errorf("systemd: cannot read the component units of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
 	if hasEnded(u) {
 		if err := conn.readDependents(ctx, p, &b.resources, &u); err != nil {
@@ -278,7 +278,7 @@ func (b *bus) job(ctx context.Context, verb, name string) (string, error) {
 				continue
 			}
 		}
-		return "", fmt.Errorf("systemd: wait for %s of %s: %w", verb, name, errReplyLost)
+		return "", fmt.Errorf("systemd: cannot get the result of the %s job for %s: %w", verb, name, errReplyLost)
 	}
 }
 

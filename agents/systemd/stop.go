@@ -39,7 +39,7 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		return lostStopCommandResult(name, u.load)
 	}
 	if u.unstoppablePart != "" {
-		return lostStopCommandResult(u.unstoppablePart, "it is a part of "+name)
+		return lostStopCommandResult(u.unstoppablePart, "it is a component unit of "+name)
 	}
 	clusterStopping := slices.ContainsFunc(managerUnits, func(manager string) bool {
 		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
@@ -101,10 +101,11 @@ func (c *Class) stopParts(ctx context.Context, name string, next func(unit) stri
 			return err
 		}
 		if slices.Contains(stopped, part) {
-			return fmt.Errorf("systemd unit %s has ended, but its part %s did not stop; see systemctl status", name, part)
+			return fmt.Errorf("systemd unit %s is no longer active, but its component unit %s did not stop; "+
+				"see systemctl status", name, part)
 		}
-		c.cfg.Log.Warn("a unit file is missing or invalid, so systemd does not stop a part of this unit; "+
-			"stopping that part directly",
+		c.cfg.Log.Warn("stopping a component unit directly, because a missing or invalid unit file keeps systemd from stopping "+
+			"it with its parent unit",
 			"unit", name, "part", part)
 		waitErr := c.superviseStop(ctx, part, func() bool {
 			_, err = c.runJob(ctx, "stop", part)
@@ -165,7 +166,7 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []string) {
 	for _, trigger := range triggers {
 		if u, err := c.mgr.unit(ctx, trigger); err == nil && isActive(u) {
-			c.cfg.Log.Warn("the unit has stopped, but another unit can start it again; let the cluster stop that unit too",
+			c.cfg.Log.Warn("the unit has stopped, but another unit can start it again; have the cluster stop the triggering unit too",
 				"unit", name, "trigger", trigger)
 		}
 	}
@@ -211,16 +212,16 @@ func (c *Class) hasFailedStop(name string, u unit) bool {
 
 func lostStopCommandResult(name, detail string) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusDone,
-		"systemd unit %s has lost its stop command (%s); unmask or restore the unit, and then run a cleanup", name, detail)
+		"systemd unit %s no longer has a stop command (%s); unmask or restore the unit, and then clean up the resource", name, detail)
 }
 
 func failedStopResult(name string) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusDone,
 		"systemd unit %s may still be active because its stop command failed or has an unknown result; "+
-			"make sure that it is down, and then run systemctl reset-failed and a cleanup", name)
+			"make sure that the service is down, run systemctl reset-failed, and then clean up the resource", name)
 }
 
 func mountedPartResult(name string, u unit) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusDone,
-		"systemd unit %s has stopped, but its part %s is still mounted; see systemctl status", name, u.mountedPart)
+		"systemd unit %s has stopped, but its component unit %s is still mounted; see systemctl status", name, u.mountedPart)
 }

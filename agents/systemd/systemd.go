@@ -237,7 +237,7 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 		return missingUnitResult(name, u)
 	}
 	if sparesChildren(u.killMode) {
-		c.cfg.Log.Warn("a stop of this unit can leave child processes running; use KillMode=mixed unless that is intended",
+		c.cfg.Log.Warn("stopping this unit can leave child processes running; use KillMode=mixed unless that is intended",
 			"unit", name, "setting", "KillMode="+u.killMode)
 	}
 	if err := c.installDropIn(ctx, name, dropInName, dropInText(name)); err != nil {
@@ -275,11 +275,13 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 
 func deadPartResult(name string, u unit) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusDone,
-		"systemd unit %s is not running any service, because its part %s has ended; see systemctl status", name, u.deadPart)
+		"systemd unit %s is not running any service, because its component unit %s has exited; see systemctl status",
+		name, u.deadPart)
 }
 
 func leftoverPartResult(name string, u unit) agents.Result {
-	return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, but its part %s still runs", name, u.leftoverPart)
+	return agents.Failed(agents.GenericError, agents.StatusDone,
+		"systemd unit %s is no longer active, but its component unit %s is still running", name, u.leftoverPart)
 }
 
 func (c *Class) monitor(ctx context.Context, name string) agents.Result {
@@ -300,7 +302,8 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 		return failedStopResult(u.unstoppedPart)
 	// In the next four cases the unit needs a stop, so it must not be reported as stopped.
 	case awaitsRestart(u):
-		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, and systemd is going to restart it", name)
+		return agents.Failed(agents.GenericError, agents.StatusDone,
+			"systemd unit %s has exited, and systemd is going to restart it", name)
 	case u.mountedPart != "" && c.footprints.get(name).IsStopping:
 		return mountedPartResult(name, u)
 	case u.leftoverPart != "":
@@ -326,10 +329,10 @@ func (c *Class) checkDaemon(ctx context.Context, name string, u unit) agents.Res
 		return deadPartResult(name, u)
 	case u.service.hasExited:
 		return agents.Failed(agents.GenericError, agents.StatusDone,
-			"the daemon of systemd unit %s has ended, and only RemainAfterExit=yes keeps the unit active", name)
+			"the daemon of systemd unit %s has exited; the unit is still active only because of RemainAfterExit=yes", name)
 	case u.service.hasLostMain:
 		return agents.Failed(agents.GenericError, agents.StatusDone,
-			"the main process of systemd unit %s (PID %d) has ended, although the unit is still active", name, u.service.main.pid)
+			"the main process of systemd unit %s (PID %d) has exited, although the unit is still active", name, u.service.main.pid)
 	case c.hasLostDaemon(ctx, name, u):
 		return agents.Failed(agents.GenericError, agents.StatusDone,
 			"systemd unit %s has no process left, and %s reports that the service is not running", name, u.service.script)

@@ -16,7 +16,7 @@ import (
 // example. systemd reports an umbrella unit as active even if its parts have failed, so the state of the resource
 // must be derived from the parts.
 
-var errPartStarting = errors.New("a part of the unit is still starting")
+var errPartStarting = errors.New("one of the unit's component units is still starting")
 
 // isUmbrella reports whether an active unit is an umbrella unit, which only starts and stops other units. All
 // targets are umbrella units. A oneshot service is an umbrella unit if it has no stop commands.

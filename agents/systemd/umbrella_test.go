@@ -47,9 +47,9 @@ func TestPartlyActiveUnitIsReportedAsFailed(t *testing.T) {
 		u              unit
 	}{
 		{"monitor", "going to restart", unit{active: "activating", sub: "auto-restart"}},
-		{"monitor", "db.service has ended", unit{active: "active", deadPart: "db.service"}},
-		{"monitor", "db.service still runs", unit{active: "failed", leftoverPart: "db.service"}},
-		{"start", "db.service has ended", unit{active: "active", deadPart: "db.service"}},
+		{"monitor", "db.service has exited", unit{active: "active", deadPart: "db.service"}},
+		{"monitor", "db.service is still running", unit{active: "failed", leftoverPart: "db.service"}},
+		{"start", "db.service has exited", unit{active: "active", deadPart: "db.service"}},
 		{"start", "still starting: db.service", unit{active: "active", startingPart: "db.service"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -40,7 +40,7 @@ func (e *Env) BeginDrain() (end func()) {
 		err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX) //nolint:gosec // A file descriptor fits in an int.
 	}
 	if err != nil {
-		e.Log.Warn("cannot lock the drain lock file, so the other daemons may stop before this node's resources "+
+		e.Log.Warn("cannot acquire the lock that delays shutdown, so the other daemons may stop before this node's resources "+
 			"have moved away",
 			"file", e.drainLock(), "error", err)
 	}

@@ -84,7 +84,7 @@ func (e *Env) KillIfHung() {
 		err = timer.reset(interval)
 	}
 	if err != nil {
-		e.Log.Warn("cannot set a timer, so a hang during a shutdown will not be detected", "error", err)
+		e.Log.Warn("cannot set the timer that detects a hang during shutdown", "error", err)
 		return
 	}
 	e.mu.Lock()

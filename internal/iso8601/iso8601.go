@@ -92,7 +92,7 @@ func ParseDuration(s string) (Duration, error) {
 		}
 		n, err := strconv.Atoi(rest[:end])
 		if err != nil || end == len(rest) {
-			return d, badf(s, "a number and a unit were expected")
+			return d, badf(s, "expected a number followed by a unit")
 		}
 		field := d.field(rest[end], inTime)
 		if field == nil {

@@ -23,7 +23,7 @@ func Decode(data []byte) (text []byte, form string) {
 	if !bytes.Contains(data, []byte("\n")) && bytes.Contains(bytes.TrimSpace(data), []byte("\r")) {
 		data = bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
 		if form == "" {
-			form = "with carriage returns for line ends"
+			form = "with carriage returns as line endings"
 		}
 	}
 	// Concatenated files can have byte-order marks in the middle too.

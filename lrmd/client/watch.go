@@ -49,7 +49,7 @@ func (c *Client) Watch(ctx context.Context) (lrmd.Watch, error) {
 	}
 	if first.GetSnapshot() == nil {
 		stop()
-		return nil, errors.New("client: the first message of the watch is not a snapshot")
+		return nil, errors.New("client: the watch stream did not begin with a snapshot of the executor's state")
 	}
 	w := &watch{
 		c: c, stop: stop, snap: wire.ToSnapshot(first.GetSnapshot()),

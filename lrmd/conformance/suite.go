@@ -333,14 +333,14 @@ func testExpectArrival(t *testing.T, s *session) {
 		t.Fatal(err)
 	}
 	if strays := s.watch().Snapshot().Strays; !slices.Equal(strays, []string{"vm"}) {
-		t.Errorf("the strays are %v after the results of vm were deleted, want vm", strays)
+		t.Errorf("Snapshot.Strays is %v after the results of vm were deleted, want [vm]", strays)
 	}
 	probe := Op("vm", "monitor", 0)
 	probe.UserData += "-second" // A request with the old key would count as a retry.
 	s.execute(probe)
 	s.next(w)
 	if strays := s.watch().Snapshot().Strays; len(strays) > 0 {
-		t.Errorf("the strays %v remain after a probe", strays)
+		t.Errorf("Snapshot.Strays is %v after a probe, want it to be empty", strays)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // uncheckedReason is the prefix of the exit reason for a probe that could not check an active resource.
-const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
+const uncheckedReason = "the probe cannot determine whether the resource is still active on this node: "
 
 // minSecondRun is the minimum timeout for the second run of an operation that is repeated with different parameters. If
 // the operation's configured timeout is shorter, that timeout is the minimum instead. The two runs together can thus
@@ -195,8 +195,7 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	if i := c.instances[e.op.Resource]; !succeeded(res) && i.Reloaded == nil && i.Probed == nil {
 		stop.ExitCode, stop.Status, stop.ExitReason = res.ExitCode, res.Status, res.ExitReason
 	} else if !succeeded(res) {
-		stop.ExitReason = "the resource has stopped, but the stop was repeated with the parameters of the last " +
-			"reload or probe, and that second stop failed: " +
+		stop.ExitReason = "the resource has stopped, but a second stop, using the parameters of the last reload or probe, failed: " +
 			cmp.Or(res.ExitReason, res.ExitCode.Word())
 	}
 	return stop

@@ -48,8 +48,9 @@ func (c *Core) chooseRole(probe, check lrmd.Result) lrmd.Result {
 	case findsUnpromoted(probe.Op, check), c.unpromoted[probe.Op.Resource]:
 		return probe
 	default:
-		check.ExitReason = "the resource is running, but its role is unknown, because a second probe with its " +
-			"previous parameters was inconclusive:  " + cmp.Or(check.ExitReason, check.ExitCode.Word())
+		check.ExitReason = "the resource is running, " +
+			"but a second probe with the previous parameters could not determine its role: " +
+			cmp.Or(check.ExitReason, check.ExitCode.Word())
 		check.ExitCode, check.Status = outcome.GenericError, lrmd.StatusDone
 	}
 	return check
@@ -80,8 +81,7 @@ func chooseDemotion(first, second lrmd.Result) lrmd.Result {
 	if endsPromotion(second) {
 		return res
 	}
-	res.ExitReason = "the demotion was repeated with the parameters of the last reload or probe, " +
-		"and that second demotion failed: " +
+	res.ExitReason = "a second demotion, using the parameters of the last reload or probe, failed: " +
 		cmp.Or(second.ExitReason, second.ExitCode.Word())
 	if first.ExitCode == outcome.NotRunning {
 		res.ExitCode = outcome.GenericError

@@ -214,7 +214,8 @@ func (m *machine) drain() {
 				stream.Close()
 			}
 		}
-		m.env.Stopping("stopping: waiting for " + cmp.Or(hold.Host, "the next holder of the connection") + " to move the resources away")
+		m.env.Stopping("stopping: waiting for " + cmp.Or(hold.Host, "the next cluster node that connects") +
+			" to move the resources away")
 		again := m.env.Clock.NewTimer(time.Second)
 		select {
 		case <-changed:

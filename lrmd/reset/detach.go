@@ -46,11 +46,10 @@ func (g *Guard) vacateIfDetached(ctx context.Context, s sbd.Settings) {
 	if _, err := os.Stat(g.Paths.Abs(detachedFile)); err != nil || reliedOn {
 		return
 	}
-	g.Log.Info("freeing this node's SBD slots, because the node will no longer check for a poison pill but might " +
-		"still run resources")
+	g.Log.Info("freeing this node's SBD slots, because the node might keep running resources but can no longer be fenced through SBD")
 	if err := disks.Vacate(ctx, g.Clock, s.Devices, s.Node); err != nil {
-		g.Log.Error("cannot free an SBD slot, so other nodes might write a poison pill that this node never reads, "+
-			"and wrongly count the node as fenced; start the cluster on this node before you end maintenance",
+		g.Log.Error("cannot free this node's SBD slot; other nodes might wrongly count this node as fenced although it no "+
+			"longer reads poison pills; start the cluster on this node before you end maintenance",
 			"error", err.Error())
 	}
 }

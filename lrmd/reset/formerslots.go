@@ -63,9 +63,8 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 	}
 	g.Log.Info("freeing the SBD slots that this node no longer watches", "slot", former.Name, "devices", abandoned)
 	if err := disks.Vacate(ctx, g.Clock, abandoned, former.Name); err != nil {
-		g.Log.Error("cannot free an SBD slot that this node no longer watches, "+
-			"so other nodes could write a poison pill to that slot and wrongly count this node as fenced; "+
-			"make sure that no other node still uses that disk",
+		g.Log.Error("cannot free an SBD slot that this node no longer watches; a node that writes a poison pill there would "+
+			"wrongly count this node as fenced, so make sure that no other node still uses that disk",
 			"slot", former.Name, "error", err.Error())
 	}
 	if ctx.Err() == nil {

@@ -226,7 +226,8 @@ func (g *Guard) applyReport(s lrmd.Standing) (watcher string, err error) {
 func (g *Guard) becomeReliableLocked() bool {
 	err := g.saveLocked()
 	if err != nil && !g.loggedUnsaved {
-		g.Log.Error("SBD cannot fence this node, because the state of its watcher cannot be saved", "error", err.Error())
+		g.Log.Error("SBD cannot fence this node, because lrmd cannot save the state that it needs to resume monitoring the "+
+			"disks after a restart", "error", err.Error())
 	}
 	g.loggedUnsaved = err != nil
 	return err == nil

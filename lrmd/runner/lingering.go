@@ -133,7 +133,8 @@ func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req age
 		res = agents.Result{Exit: agents.GenericError, Status: agents.StatusCancelled}
 	case len(remnants) > 0:
 		res = agents.Failed(agents.GenericError, agents.StatusDone,
-			"processes of a failed %s are still running as descendants of process %d", remnants[0].action, remnants[0].subreaper.PID)
+			"processes left by a failed %s action are still running as descendants of process %d",
+			remnants[0].action, remnants[0].subreaper.PID)
 	default:
 		res = c.Run(ctx, req)
 	}

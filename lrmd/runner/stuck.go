@@ -32,7 +32,8 @@ func changedBy(op lrmd.Op) []string {
 // blockLeftOver handles an unkillable agent left by the previous executor. It blocks the
 // resources that the agent may still change.
 func (e *Executor) blockLeftOver(p agents.Process, resources []string) {
-	e.cfg.Log.Error("cannot kill an agent that the previous executor left running; blocking the resources that it may affect",
+	e.cfg.Log.Error("cannot kill an agent that the previous executor left running; "+
+		"blocking operations on the resources that the agent may still change",
 		"pid", p.PID, "blocks", resources)
 	e.block(p, resources)
 }

@@ -130,7 +130,7 @@ func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.
 	}
 	late := isLate(ctx, req.GetDeadline())
 	if late && !req.GetLeft() {
-		return nil, fmt.Errorf("report the node's health: %w", context.DeadlineExceeded)
+		return nil, fmt.Errorf("cannot report the node's health: %w", context.DeadlineExceeded)
 	}
 	watcher, err := s.power.Vouch(lrmd.Standing{
 		Sound: req.GetSound() && !late, Left: req.GetLeft(), Slot: req.GetSlot(),

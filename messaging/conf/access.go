@@ -26,7 +26,7 @@ func readAccess(dir string) ([]Principal, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("conf: look for uidgid sections: %w", err)
+		return nil, fmt.Errorf("conf: cannot list the uidgid files: %w", err)
 	}
 	if len(files) > maxAccessFiles {
 		return nil, fmt.Errorf("conf: directory %s has %d files, but the maximum is %d", dir, len(files), maxAccessFiles)
@@ -39,7 +39,7 @@ func readAccess(dir string) ([]Principal, error) {
 		}
 		text, err := os.ReadFile(path)
 		if err != nil {
-			return nil, fmt.Errorf("conf: read uidgid sections: %w", err)
+			return nil, fmt.Errorf("conf: cannot read a uidgid file: %w", err)
 		}
 		more, err := parseAccess(path, text)
 		if err != nil {

@@ -35,7 +35,7 @@ func (b *builder) checkConsistency() {
 			c.Transport = UDP
 			c.Warnings = append(c.Warnings, Warning{
 				c.File, b.lineOf("totem.interface"),
-				"no nodelist: transport udp (multicast) is used, as corosync 1 and 2 did",
+				"there is no nodelist, so transport udp (multicast) is used, as in corosync 1 and 2",
 			})
 		} else {
 			b.addError(b.lineOf("nodelist", "totem"), "nodelist is missing: list each node with ring0_addr and nodeid")
@@ -50,10 +50,11 @@ func (b *builder) checkBroadcast() {
 		switch f := b.cfg.Interfaces[l]; {
 		case !f.Broadcast:
 		case b.cfg.Transport != UDP:
-			b.warn(b.lineOf("totem.interface.broadcast"), "broadcast has no effect with transport %s: packets go to each node",
+			b.warn(b.lineOf("totem.interface.broadcast"), "broadcast has no effect with transport %s, "+
+				"which sends packets to each node separately",
 				b.cfg.Transport)
 		case f.McastAddr.IsValid():
-			b.warn(b.lineOf("totem.interface.mcastaddr"), "mcastaddr has no effect: broadcast is set")
+			b.warn(b.lineOf("totem.interface.mcastaddr"), "mcastaddr has no effect because broadcast is set")
 		}
 	}
 }
@@ -133,8 +134,7 @@ func (c *Config) addressProblem(addr string) string {
 	case a.IsUnspecified() || a.IsMulticast():
 		return "is not a unicast address"
 	case !slices.Contains(c.Families(), version):
-		return fmt.Sprintf("has an IP version that ip_version does not allow (if ip_version is not set, "+
-			"the default for transport %s applies)", c.Transport)
+		return fmt.Sprintf("has an IP version that is not allowed by ip_version (or by its default for transport %s)", c.Transport)
 	}
 	return ""
 }

@@ -12,8 +12,8 @@ var (
 		"resources.process": "processes are not monitored",
 	}
 	ignoredKeys = map[string]string{
-		"resources.watchdog_device": "this daemon does not use a watchdog device; " +
-			"systemd restarts the daemon if it hangs; to have systemd use the watchdog device, set RuntimeWatchdogSec=",
+		"resources.watchdog_device": "this daemon uses no watchdog device, and systemd restarts the daemon if it hangs; " +
+			"set RuntimeWatchdogSec= to have systemd use the device",
 		"system.move_to_root_cgroup": "the daemon stays in the cgroup of its systemd unit",
 	}
 )

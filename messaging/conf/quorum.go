@@ -259,7 +259,7 @@ func (b *builder) checkQuorum() {
 	case "":
 		if len(c.Nodes) == 0 {
 			b.warn(b.lineOf("quorum", "totem"),
-				"no quorum provider and no nodelist: every partition counts as quorate and may run all resources; "+
+				"without a quorum provider or a nodelist, every partition counts as quorate and may run all resources; "+
 					"add a quorum section with provider: corosync_votequorum and expected_votes")
 		} else {
 			b.warnOfSecondQuorum() // with a nodelist, votes are counted even without a provider

@@ -8,7 +8,7 @@ import (
 	"unicode"
 )
 
-const ownLine = "a comment needs a line of its own"
+const ownLine = "a comment must be on its own line"
 
 // typoHint returns a hint if a value contains likely typos, such as characters inserted by an editor or syntax from
 // another file format. The value is deliberately left uncorrected. Quorate must read each value exactly as corosync
@@ -38,7 +38,7 @@ func typoHint(value string) string {
 func lineTypoHint(line string) string {
 	switch {
 	case strings.ContainsRune(line, 0):
-		return "this is not text: save the file as UTF-8"
+		return "the line contains binary data: save the file as UTF-8"
 	case strings.HasPrefix(line, "//") || strings.HasPrefix(line, ";"):
 		return "a comment begins with #"
 	case strings.Contains(line, "#"):

@@ -104,7 +104,7 @@ func (b *builder) warnOfSecondQuorum() {
 	_, sum := c.countVotes()
 	all := sum + c.DeviceVotes()
 	tooLow := 2*(c.ExpectedVotes()/2+1) <= all || (q.LastManStanding || q.AutoTieBreaker) && c.ExpectedVotes() < all
-	const restarted = "nodes that have restarted can form a second quorum; set wait_for_all: 1"
+	const restarted = "restarted nodes can form a second quorate partition; set wait_for_all: 1"
 	for _, x := range []struct {
 		on        bool
 		key, text string

@@ -171,7 +171,7 @@ func (l *Lab) replay(n *Node) {
 		_, err = new(tape.Player).Replay(rec)
 	}
 	if err != nil {
-		l.t.Errorf("the recording of node %d: %v", rec.Header.Node, err)
+		l.t.Errorf("cannot replay the recording of node %d: %v", rec.Header.Node, err)
 	}
 }
 
@@ -219,7 +219,8 @@ func (l *Lab) Await(id messaging.NodeID, quorate bool, members ...messaging.Node
 	for {
 		v, err := w.Next(ctx)
 		if err != nil {
-			l.t.Fatalf("node %d never saw members %v quorate %v: %v; last %+v", id, members, quorate, err, v)
+			l.t.Fatalf("node %d never saw a view with members %v and quorate=%v: %v; the last view was %+v",
+				id, members, quorate, err, v)
 		}
 		var have []messaging.NodeID
 		for _, n := range v.Nodes {

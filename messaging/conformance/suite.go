@@ -60,7 +60,7 @@ func testFirstEvent(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	}
 	if len(cc.Members) != 1 || cc.Members[0] != g.Self() || len(cc.Joined) != 1 ||
 		cc.Joined[0] != (messaging.MemberChange{Member: g.Self(), Reason: messaging.ReasonJoin}) {
-		t.Errorf("first change %+v of %v", cc, g.Self())
+		t.Errorf("the first membership change is %+v, want only the join of %v", cc, g.Self())
 	}
 	if cc.Ring.Rep != 1 || cc.Ring.Seq == 0 {
 		t.Errorf("ring %v", cc.Ring)
@@ -105,7 +105,7 @@ func testTotalOrder(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 			var node, client, from, n int
 			if _, err := fmt.Sscanf(line, "{%d %d} %d.%d", &node, &client, &from, &n); err == nil && from == i {
 				if n != last+1 {
-					t.Fatalf("sender %d: %d after %d", i, n, last)
+					t.Fatalf("messages from sender %d are out of order: got number %d after number %d", i, n, last)
 				}
 				last = n
 			}
@@ -160,11 +160,11 @@ func testLeaveReasons(t *testing.T, open func(*testing.T, messaging.NodeID) Bus)
 				break
 			}
 			if err != nil {
-				t.Fatalf("next after the end: %v", err)
+				t.Fatalf("Next on a group that was left or closed returned %v, want ErrClosed", err)
 			}
 		}
 		if err := g.Multicast(t.Context(), []byte("x")); !errors.Is(err, messaging.ErrClosed) {
-			t.Errorf("multicast after the end: %v", err)
+			t.Errorf("Multicast on a group that was left or closed returned %v, want ErrClosed", err)
 		}
 	}
 }
@@ -187,14 +187,14 @@ func testBadArguments(t *testing.T, open func(*testing.T, messaging.NodeID) Bus)
 	b := open(t, 1)
 	for _, name := range []string{"", strings.Repeat("x", 129)} {
 		if _, err := b.Join(t.Context(), name); !errors.Is(err, messaging.ErrInvalid) {
-			t.Errorf("join a group with a name of %d bytes: %v", len(name), err)
+			t.Errorf("joining a group with a name of %d bytes returned %v, want ErrInvalid", len(name), err)
 		}
 	}
 	if err := b.SetExpectedVotes(t.Context(), 1); !errors.Is(err, messaging.ErrInvalid) {
-		t.Errorf("expected votes below those present: %v", err)
+		t.Errorf("setting the expected votes below the current votes returned %v, want ErrInvalid", err)
 	}
 	if err := b.SetCmap(t.Context(), messaging.CmapEntry{Key: "a b", Type: "str"}); !errors.Is(err, messaging.ErrInvalid) {
-		t.Errorf("set a bad key: %v", err)
+		t.Errorf("setting an invalid cmap key returned %v, want ErrInvalid", err)
 	}
 }
 

@@ -494,7 +494,7 @@ func (e *Engine) logNotice(n *totem.Notice) {
 		e.cfg.Log.Warn("this daemon was paused or got no CPU time", "for", n.Why)
 		e.announce("warning", "TOTEM", "Process pause detected for %s, flushing membership messages.", n.Why)
 	case "member_lacks_messages":
-		e.cfg.Log.Warn("a member keeps losing messages; check its load, its receive errors and the path to it",
+		e.cfg.Log.Warn("a member keeps losing messages; check that node's load, receive errors and network path",
 			"node", n.From, "reason", n.Why)
 	case "duplicate_node_id", "failed_to_receive", "submit_refused":
 		e.cfg.Log.Error("the ring protocol reported an error", "name", n.Name, "node", n.From, "reason", n.Why)

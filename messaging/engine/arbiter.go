@@ -75,8 +75,8 @@ func (e *Engine) withdrawIfStalled() {
 	case !waitsForDisk || e.core.State() == totem.Operational:
 		a.inRing = now
 	case !a.stalled && now-a.inRing >= e.stallLimit():
-		e.cfg.Log.Error("this node cannot form a ring because writing the ring number to disk has stalled; "+
-			"the node gives up quorum and the vote of any quorum device",
+		e.cfg.Log.Error("this node cannot form a ring because the disk write of the ring number has stalled; "+
+			"giving up quorum and the quorum device's vote, if any",
 			"for", e.stallLimit())
 		a.stalled, a.denied = true, true
 		if len(e.countedSet) > 0 {
@@ -129,7 +129,7 @@ func (e *Engine) saveAgreedDevice(terms quorum.DeviceTerms) {
 		a.saving.Lock()
 		defer a.saving.Unlock()
 		if err := save(*a.agreed.Load()); err != nil {
-			log.Warn("cannot save which quorum device the cluster uses; after a restart, "+
+			log.Warn("cannot record which quorum device the cluster uses; after a restart, "+
 				"this node might have no quorum until the other nodes are present", "error", err)
 		}
 	})

@@ -127,7 +127,7 @@ func (e *Engine) addMember(m *member) error {
 		return fmt.Errorf("%w: %d group memberships are already open", messaging.ErrInvalid, len(e.members))
 	}
 	if e.joins >= maxJoins {
-		return fmt.Errorf("%w: %d joins are already waiting for the ring", messaging.ErrInvalid, e.joins)
+		return fmt.Errorf("%w: %d requests to join a group are already pending", messaging.ErrInvalid, e.joins)
 	}
 	e.nextID++
 	body, err := e.groups.Join(e.nextID, m.pid, m.group)

@@ -134,7 +134,7 @@ func (e *Engine) validateDraft(d *Draft) (out []string) {
 	for _, id := range e.ringSet {
 		if losesLastLink(id, &e.cfg, c, e.links.States()) {
 			out = append(out, fmt.Sprintf("the new file removes or changes every reliable link to node %d: "+
-				"first repair another link or add one in a separate reload, and wait until that link is stable", id))
+				"before this reload, repair another link or add one in a separate reload, and wait until that link is stable", id))
 		}
 	}
 	if err := e.checkRaisedVotes(c.Quorum); err != nil {

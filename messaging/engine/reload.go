@@ -198,7 +198,7 @@ func (e *Engine) onUnknownKey(id uint64) {
 		if err != nil || d.Config.Key.ID() != id || len(e.ringSet) > 1 || e.reload.core.Open() {
 			return
 		}
-		e.cfg.Log.Warn("the other nodes use a new authkey; switching to the matching key in this node's key file")
+		e.cfg.Log.Warn("the other nodes use a new authkey; switching to that key, which is already in this node's key file")
 		e.guard.Stage(d.Config.Key)
 		if err := e.guard.Switch(d.Config.Key); err != nil {
 			e.cfg.Log.Error("cannot change the key", "error", err)

@@ -145,8 +145,8 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 			e.saveAgreedDevice(a.Terms)
 		case *quorum.Unconfirmed:
 			e.cfg.Log.Warn("the quorum device or the cluster name has changed, and some nodes may still use the "+
-				"old setting. While any of those nodes is absent, this partition might have no quorum. "+
-				"Start those nodes with the same corosync.conf, or reload the configuration while they are present. If they are down, "+
+				"old setting. This partition might have no quorum until those nodes join. "+
+				"Start them with the same corosync.conf, or reload the configuration while they are members. If they are down, "+
 				"run 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1'", "nodes", plainIDs(a.Nodes))
 		case *quorum.Waiting:
 			e.announce("notice", "VOTEQ", "Waiting for all cluster members. Current votes: %d expected_votes: %d", a.Total, a.Expected)

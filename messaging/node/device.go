@@ -139,8 +139,8 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 		cfg.Device.Failover += checkLimit
 	}
 	if cfg.Device.Failover > cfg.Device.SyncTimeout {
-		s.Log.Warn("the quorum disk can take longer to fail over than the cluster waits for it after a membership "+
-			"change: raise quorum.device.sync_timeout",
+		s.Log.Warn("a failover of the quorum disk can take longer than the cluster waits for the disk's vote after a membership "+
+			"change; raise quorum.device.sync_timeout",
 			"failover", cfg.Device.Failover, "sync_timeout", cfg.Device.SyncTimeout)
 	}
 	every := d.Heuristics.Interval.Millis(3 * cfg.Device.Timeout)

@@ -126,7 +126,7 @@ func checkAddresses(m conf.Machine, c *conf.Config, running []engine.Link, cfg *
 		return &conf.SyntaxError{
 			File: c.File,
 			Line: line,
-			Text: fmt.Sprintf("ring%d_addr of this node is %s, but none of its interfaces has that address", l.Number, l.Local),
+			Text: fmt.Sprintf("ring%d_addr of this node is %s, but no local interface has that address", l.Number, l.Local),
 		}
 	}
 	return nil

@@ -243,7 +243,7 @@ func resolveNodelist(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]
 		if a := out[local.Pos][l]; a.IsLoopback() && loops < len(all) {
 			return nil, fmt.Errorf("conf: ring%d_addr %q of this node resolves to %s, "+
 				"which the other nodes cannot reach: "+
-				"use an IP address, or remove the name from that line of /etc/hosts",
+				"use an IP address, or remove the name from the loopback entry in /etc/hosts",
 				l, local.Addrs[l], a)
 		}
 	}

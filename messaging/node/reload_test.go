@@ -166,7 +166,8 @@ func TestReloadRejectsNonLocalAddress(t *testing.T) {
 	a.write(t, wrong)
 	b.write(t, wrong)
 	_, err := a.Bus(1).Reload(t.Context())
-	want := "node 2: parser error: " + b.source.ConfPath + ":12: ring0_addr of this node is 192.0.2.2, but none of its interfaces has that address"
+	want := "node 2: parser error: " + b.source.ConfPath +
+		":12: ring0_addr of this node is 192.0.2.2, but no local interface has that address"
 	if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}

@@ -82,7 +82,8 @@ func shortenTokenTimeout(c *conf.Config, t *totem.Config) (fault string) {
 	t.Derive()
 	limit := time.Duration(allowed)*t.TokenRetransmit + time.Duration(c.Timers.MaxNetworkDelay.Or(defaultNetworkDelay))*time.Millisecond
 	if limit >= t.Token {
-		return fmt.Sprintf("%d × token_retransmit (%d ms) + max_network_delay is %d ms: it must be less than the token timeout, %d ms",
+		return fmt.Sprintf("%d × token_retransmit (%d ms) + max_network_delay adds up to %d ms, "+
+			"but must be less than the token timeout (%d ms)",
 			allowed, t.TokenRetransmit.Milliseconds(), limit.Milliseconds(), t.Token.Milliseconds())
 	}
 	t.Token = limit

@@ -134,7 +134,8 @@ func (c *Core) makeRoom() bool {
 		return false
 	}
 	oldest := slices.MinFunc(most, func(a, b *client) int { return cmp.Compare(a.id, b.id) })
-	c.close(oldest, fmt.Sprintf("the limit of %d connections is reached, and this client has not identified itself", len(c.clients)))
+	c.close(oldest, fmt.Sprintf("the server has reached its limit of %d connections, "+
+		"and this client has not yet identified itself", len(c.clients)))
 	return true
 }
 

@@ -151,8 +151,8 @@ func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	for _, other := range slices.Clone(k.clients) {
 		if other.node == m.NodeID && !other.isAuthenticated() {
 			c.notice(other, true, "client replaced",
-				other.addr+" has not presented the cluster's certificate, so it is replaced by "+cl.addr+
-					", which has the same node ID and has presented the certificate")
+				other.addr+" did not present the cluster's certificate and is replaced by "+cl.addr+
+					", which has the same node ID and did present it")
 			c.close(other, "another client with the same node ID has presented the certificate of this cluster")
 		}
 	}
@@ -256,7 +256,7 @@ func (c *Core) warnIfNodelistDiffers(cl *client) {
 	for _, other := range cl.cluster.clients {
 		if len(other.reports.config) > 0 && !sameNodes(cl.reports.config, other.reports.config) {
 			c.notice(cl, true, "nodelists differ",
-				fmt.Sprintf("node %d has a different nodelist, which can delay or prevent the vote: "+
+				fmt.Sprintf("node %d has a different nodelist, which can delay or prevent this server's vote; "+
 					"update or stop the outdated node", other.node))
 			return
 		}

@@ -90,19 +90,19 @@ func (c Config) Normalize() (Config, []string) {
 	var notes []string
 	if c.TwoNode && c.AutoTieBreaker {
 		c.TwoNode = false
-		notes = append(notes, "two_node and auto_tie_breaker exclude each other: two_node is off")
+		notes = append(notes, "two_node is off because it cannot be combined with auto_tie_breaker")
 	}
 	if c.TwoNode && c.Device.Name != "" {
 		c.TwoNode = false
-		notes = append(notes, "two_node and a quorum device exclude each other: two_node is off")
+		notes = append(notes, "two_node is off because it cannot be combined with a quorum device")
 	}
 	if c.AutoTieBreaker && c.ExpectedVotes%2 == 1 && !c.WaitForAll {
 		c.AutoTieBreaker = false
-		notes = append(notes, "auto_tie_breaker with an odd number of votes needs wait_for_all: auto_tie_breaker is off")
+		notes = append(notes, "auto_tie_breaker is off because it needs wait_for_all when the number of votes is odd")
 	}
 	if c.LastManStanding && c.Votes > 1 {
 		c.LastManStanding = false
-		notes = append(notes, "last_man_standing needs one vote per node: last_man_standing is off")
+		notes = append(notes, "last_man_standing is off because it needs one vote per node")
 	}
 	c.Tracking = c.Tracking || c.AllowDownscale
 	if c.Window == 0 {

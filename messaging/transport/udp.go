@@ -116,7 +116,7 @@ func (u *UDP) openLink(l LinkConfig) ([]*socket, error) {
 		reach = setBroadcastSender
 	}
 	if err := reach(s); err != nil {
-		return nil, errors.Join(fmt.Errorf("transport: link %d: send to group %s: %w", l.Link, l.Group, err), s.close())
+		return nil, errors.Join(fmt.Errorf("transport: cannot set up link %d to send to group %s: %w", l.Link, l.Group, err), s.close())
 	}
 	g, err := u.listen(l, l.Group, true)
 	if err != nil {

@@ -176,7 +176,7 @@ func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 		}
 		if t.FindFreed(node) >= 0 {
 			return fmt.Errorf("%s has freed its SBD slot and might be running resources without watching this disk; "+
-				"start or restart the cluster on that node, and the node will allocate the slot itself", node)
+				"start or restart the cluster on that node to make it allocate the slot again", node)
 		}
 		claim, err := t.Claim(node)
 		if err != nil {

@@ -72,8 +72,8 @@ func run(ctx context.Context, env *daemon.Env, cfg engine.Config, locked bool) e
 		select {
 		case <-signaled:
 			e.PrepareToLeave(ctx, func() {
-				const why = "waiting for the quorum device to answer the other nodes, " +
-					"because they will need the device's vote after this node leaves"
+				const why = "delaying shutdown until the quorum device answers the other nodes, " +
+					"which will need its vote after this node leaves"
 				env.Log.Info(why)
 				env.Stopping(why)
 			})

@@ -116,7 +116,7 @@ const maxRunning = 4 * MaxChecks
 // ignores the timeout.
 func (r *Runner) Run(ctx context.Context, limit time.Duration) bool {
 	if r.running.Load() >= maxRunning {
-		r.Log.Warn("heuristics failed, because too many earlier checks are still blocked; check the storage that they use")
+		r.Log.Warn("heuristics failed because too many earlier checks are still hung; inspect the storage that those checks use")
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)

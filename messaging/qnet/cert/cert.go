@@ -211,7 +211,8 @@ func ImportBundle(dir string, bundle []byte) error {
 	}
 	c, err := parseCert(bundle)
 	if err != nil {
-		return fmt.Errorf("%w (a PKCS#12 file of another tool must be turned into PEM first: openssl pkcs12 -nodes -in FILE)", err)
+		return fmt.Errorf("%w (if this is a PKCS#12 file from another tool, convert it to PEM first: "+
+			"openssl pkcs12 -nodes -in FILE)", err)
 	}
 	key, err := parseKey(bundle)
 	if err != nil {

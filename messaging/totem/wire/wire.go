@@ -54,7 +54,7 @@ var (
 	ErrType    = errors.New("wire: unknown packet type")
 	ErrFlags   = errors.New("wire: unknown packet flags")
 	ErrBound   = errors.New("wire: count exceeds its limit")
-	ErrNodes   = errors.New("wire: node list not strictly ascending")
+	ErrNodes   = errors.New("wire: the node list is not in strictly ascending order")
 	ErrValue   = errors.New("wire: field out of range")
 )
 

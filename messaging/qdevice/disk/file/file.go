@@ -40,7 +40,8 @@ func Open(path string) (s Store, direct bool, err error) {
 		f, err = os.OpenFile(path, os.O_RDWR|unix.O_DSYNC, 0)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, false, fmt.Errorf("file: quorum disk: %w (create it on a file system that all nodes share: truncate -s 2M %s)",
+		return nil, false, fmt.Errorf("file: cannot open the quorum disk: %w (create it on a file system that all nodes share: "+
+			"truncate -s 2M %s)",
 			err, path)
 	}
 	if errors.Is(err, unix.EPERM) {
