@@ -47,7 +47,8 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	fs := cmd.Flags()
-	fs.BoolVarP(&o.check, "check", "n", false, "show the migration's obstacles, differences and steps without changing anything")
+	fs.BoolVarP(&o.check, "check", "n", false,
+		"show what blocks the migration, what would differ and the steps to take, but change nothing")
 	fs.BoolVarP(&o.back, "back", "b", false, "migrate from Quorate back to corosync and Pacemaker")
 	fs.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
 	return cli.Execute(ctx, io, cmd, args)

@@ -50,7 +50,8 @@ func Tools() []cli.Tool {
 			"agent advises")
 		fs.BoolVarP(&t.promotable, "promotable", "p", false, "test the agent as an instance of a promotable clone")
 		fs.StringVarP(&t.node, "node", "N", "", "`node` whose power status a fence agent should query")
-		fs.BoolVar(&t.powerCycle, "power-cycle", false, "really turn the node named by --node off and on, and reboot it")
+		fs.BoolVar(&t.powerCycle, "power-cycle", false,
+			"power off, power on and reboot the node given with --node; this is not a simulation")
 		fs.BoolVarP(&t.verbose, "verbose", "V", false, "show the agent's output even for checks that pass")
 		return cli.Execute(ctx, io, cmd, args)
 	}}}

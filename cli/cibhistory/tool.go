@@ -48,9 +48,9 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		RunE:  func(cmd *cobra.Command, args []string) error { return c.run(cmd.Context(), args) },
 	}
 	fs := cmd.Flags()
-	fs.IntVarP(&c.number, "number", "n", 20, "With log, the maximum number of changes to show; 0 shows all")
-	fs.BoolVarP(&c.patch, "patch", "p", false, "With log, show the changes as patchsets for cibadmin --patch")
-	fs.BoolVar(&c.dry, "dry-run", false, "With undo and restore, show the result without changing anything")
+	fs.IntVarP(&c.number, "number", "n", 20, "Maximum number of changes that the log command shows; 0 shows all")
+	fs.BoolVarP(&c.patch, "patch", "p", false, "Make the log command show the changes as patchsets for cibadmin --patch")
+	fs.BoolVar(&c.dry, "dry-run", false, "Show what the undo or restore command would do, without changing anything")
 	return cli.Execute(ctx, io, cmd, args)
 }
 

@@ -42,21 +42,21 @@ func attrdUpdater(ctx context.Context, io *cli.IO, args []string) int {
 	fs.BoolVarP(&f.delayOnly, "update-delay", "Y", false, "Update the attribute's dampening; needs --delay")
 	fs.BoolVarP(&f.query, "query", "Q", false, "Query the attribute's value")
 	fs.BoolVarP(&f.remove, "delete", "D", false, "Unset the attribute: its value becomes the empty string")
-	fs.BoolVarP(&f.refresh, "refresh", "R", false, "(Advanced) Write all values that are still waiting for their "+
-		"delay to the CIB now")
+	fs.BoolVarP(&f.refresh, "refresh", "R", false,
+		"(Advanced) Write all delayed values to the CIB now, without waiting for their delay to expire")
 	fs.StringVarP(&f.delay, "delay", "d", "", "The time to wait (dampening) for further changes before writing to "+
 		"the CIB. With --update, the delay applies only to this update, unless the update creates the attribute")
 	fs.StringVarP(&f.set, "set", "s", "", "(Advanced) The attribute set in which to place the value")
 	fs.StringVarP(&f.node, "node", "N", "", "Set or query the attribute of the named node (instead of the local one)")
 	fs.BoolVarP(&f.all, "all", "A", false, "Show values of the attribute for all nodes (query only)")
-	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "Accepted and ignored: values last until the node leaves")
-	fs.BoolVarP(&f.private, "private", "p", false, "If this creates a new attribute, never write it to the CIB")
+	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "Accepted but ignored, because values always last until the node leaves the cluster")
+	fs.BoolVarP(&f.private, "private", "p", false, "If the update creates a new attribute, never write that attribute to the CIB")
 	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Accepted for compatibility")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")
 	fs.StringVar(&f.as, "output-as", "text", "Output format: text, xml")
 	fs.StringVarP(&f.wait, "wait", "W", "no", waitUsage)
 	fs.StringVarP(&f.pattern, "pattern", "P", "", "Operate on all attributes matching this pattern")
-	fs.BoolVarP(&f.utilization, "utilization", "z", false, "If this creates a new attribute, make it a utilization attribute")
+	fs.BoolVarP(&f.utilization, "utilization", "z", false, "If the update creates a new attribute, make it a utilization attribute")
 	fs.StringVarP(&f.update, "attr-value", "v", "", "")
 	fs.StringVarP(&f.section, "section", "S", "", "")
 	for _, hidden := range []string{"attr-value", "section", "quiet"} {
@@ -100,8 +100,8 @@ func shellQuote(s string) string {
 
 // waitUsage is the help text of --wait. By default, a tool waits until a majority of the nodes have the change. The
 // change then survives a crash of all other nodes.
-const waitUsage = "How long to wait: no or local (until this node and a majority of the nodes have the change), or " +
-	"cluster (until all nodes have it)"
+const waitUsage = "With 'no' or 'local', wait until this node and a majority of the nodes have the change; " +
+	"with 'cluster', wait until all nodes have it"
 
 // parseWait parses the value of --wait and reports whether to wait for all nodes.
 func parseWait(tool, wait string) (bool, error) {

@@ -68,9 +68,9 @@ func joinOptional(args []string, short, long string) []string {
 
 func (f *attrFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVarP(&f.id, "id", "i", "", "(Advanced) Operate on the attribute with this XML ID")
-	fs.StringVarP(&f.name, "name", "n", "", "Operate on the attribute or option with this name; queries may leave it out")
+	fs.StringVarP(&f.name, "name", "n", "", "Operate on the attribute or option with this name (optional for queries)")
 	fs.StringVarP(&f.pattern, "pattern", "P", "", "Operate on all attributes matching this pattern")
-	fs.StringVarP(&f.promotion, "promotion", "p", "", "Operate on the promotion score of this resource, or of $OCF_RESOURCE_INSTANCE")
+	fs.StringVarP(&f.promotion, "promotion", "p", "", "Operate on the promotion score of this resource (default: $OCF_RESOURCE_INSTANCE)")
 	fs.Lookup("promotion").NoOptDefVal = noInstance
 	fs.StringVarP(&f.set, "set-name", "s", "", "(Advanced) Operate on the attribute within the set with this XML ID")
 	fs.BoolVarP(&f.remove, "delete", "D", false, "Delete the attribute/option")
@@ -79,7 +79,7 @@ func (f *attrFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVarP(&f.fallback, "default", "d", "", "(Advanced) Value to display if none is found")
 	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "Lifetime of the node attribute: reboot, forever")
 	fs.StringVarP(&f.node, "node", "N", "", "Operate on an attribute of the named node (instead of a cluster option)")
-	fs.StringVarP(&f.scope, "type", "t", "", "Where the option is: crm_config, rsc_defaults, op_defaults, tickets")
+	fs.StringVarP(&f.scope, "type", "t", "", "CIB section that contains the option: crm_config, rsc_defaults, op_defaults, tickets")
 	fs.BoolVarP(&f.utilization, "utilization", "z", false, "Operate on a utilization attribute of the node")
 	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Print only the value on stdout")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")

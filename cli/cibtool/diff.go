@@ -37,8 +37,8 @@ func crmDiff(ctx context.Context, io *cli.IO, args []string) int {
 	fs.StringVarP(&f.next, "new", "n", "", "Compare the original XML to the contents of the named file")
 	fs.StringVarP(&f.nextText, "new-string", "N", "", "Compare the original XML with the contents of the supplied string")
 	fs.StringVarP(&f.patch, "patch", "p", "", "Patch the original XML with the contents of the named file")
-	fs.BoolVarP(&f.asCIB, "cib", "c", false, "Compare/patch the inputs as a CIB: include a digest, ignore the "+
-		"order of attributes, and require the version to match a patch")
+	fs.BoolVarP(&f.asCIB, "cib", "c", false,
+		"Treat the inputs as CIBs: include a digest, ignore the order of attributes, and apply a patch only if its version matches")
 	fs.BoolVarP(&f.stdin, "stdin", "s", false, "Read the inputs from stdin")
 	fs.BoolVarP(&f.noVersion, "no-version", "u", false, "Generate the difference without version details")
 	f.out.Flags(fs)

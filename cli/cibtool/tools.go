@@ -38,7 +38,7 @@ func Tools(opts Options) []cli.Tool {
 		{Name: "crm_verify", Short: "check a configuration for errors", Run: func(ctx context.Context, io *cli.IO, args []string) int {
 			return crmVerify(ctx, io, args, opts.Schedule)
 		}},
-		{Name: "crm_diff", Short: "compare configurations, or apply the difference", Run: crmDiff},
+		{Name: "crm_diff", Short: "compare two configurations, or apply a patchset to one", Run: crmDiff},
 	}
 }
 

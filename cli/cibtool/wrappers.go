@@ -131,7 +131,7 @@ func (f *nodeFlags) target(ctx context.Context, io *cli.IO) string {
 
 func crmMaster(ctx context.Context, io *cli.IO, args []string) int {
 	var f nodeFlags
-	cmd := f.command("crm_master", "query, update, or delete a resource's promotion score (deprecated: crm_attribute --promotion)")
+	cmd := f.command("crm_master", "query, update, or delete a resource's promotion score (deprecated; use crm_attribute --promotion)")
 	fs := cmd.Flags()
 	fs.StringVarP(&f.update, "update", "v", "", "Update the value of the promotion score")
 	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "How long the setting lasts: reboot, forever")
@@ -179,7 +179,7 @@ func crmFailcount(ctx context.Context, io *cli.IO, args []string) int {
 	fs := cmd.Flags()
 	fs.StringVarP(&f.resource, "resource", "r", "", "Name of the resource to use (required)")
 	fs.StringVarP(&f.operation, "operation", "n", "", "Name of operation to use (instead of all operations)")
-	fs.StringVarP(&f.interval, "interval", "I", "", "If operation is specified, its interval")
+	fs.StringVarP(&f.interval, "interval", "I", "", "Interval of the operation given with --operation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if f.resource == "" {
 			return exit.Errorf(exit.Usage, "error: resource name required")

@@ -35,9 +35,9 @@ const (
 func runClStatus(ctx context.Context, io *cli.IO, args []string) int {
 	cmd := &cobra.Command{Use: "cl_status COMMAND [ARGUMENT]...", Short: clStatusShort, Long: clStatusLong}
 	normal := cmd.Flags().BoolP("normal", "n", false, "List only the members")
-	ping := cmd.Flags().BoolP("ping", "p", false, "List only the ping nodes; with hbparameter, "+
-		"-p precedes the name of the directive to show")
-	cmd.Flags().BoolP("message", "m", false, "Accepted for old scripts; the output is the same")
+	ping := cmd.Flags().BoolP("ping", "p", false, "List only the ping nodes; for the hbparameter command, "+
+		"-p is followed by the name of the directive to show")
+	cmd.Flags().BoolP("message", "m", false, "Accepted for compatibility; does not change the output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return cmd.Help()

@@ -36,7 +36,7 @@ func runClustat(ctx context.Context, io *cli.IO, args []string) int {
 	f.StringVarP(&l.service, "service", "s", "", "Show only this `SERVICE`")
 	f.StringVarP(&l.member, "member", "m", "", "Show only this `NODE`")
 	f.BoolVarP(&l.xml, "xml", "x", false, "Print XML")
-	f.BoolVarP(&l.quorum, "quorum", "Q", false, "Print nothing; exit with 0 if the cluster has quorum, else with 1")
+	f.BoolVarP(&l.quorum, "quorum", "Q", false, "Print nothing; exit with status 0 if the cluster has quorum, and 1 otherwise")
 	every := f.Uint16P("interval", "i", 0, "Repeat the output every `SECONDS` seconds")
 	cmd.RunE = func(*cobra.Command, []string) error {
 		for {

@@ -24,8 +24,8 @@ const requestTimeout = 30 * time.Second
 func Tools() []cli.Tool {
 	return []cli.Tool{
 		{Name: "cl_status", Short: clStatusShort, Run: runClStatus},
-		handOverTool("hb_standby", "hand services to the other node, as under heartbeat", true),
-		handOverTool("hb_takeover", "take services from the other node, as under heartbeat", false),
+		handOverTool("hb_standby", "hand services over to the other node, like heartbeat's command", true),
+		handOverTool("hb_takeover", "take over services from the other node, like heartbeat's command", false),
 		{Name: "clustat", Short: clustatShort, Run: runClustat},
 		{Name: "clusvcadm", Short: clusvcadmShort, Run: runClusvcadm},
 	}

@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	clusvcadmShort = "enable, disable and move services, as under rgmanager"
+	clusvcadmShort = "enable, disable and move services, like rgmanager's command"
 	// moveTimeout limits the wait for a service to move. A move is a stop followed by a start, so the limit is
 	// longer than the sum of the stop and start timeouts that "quorate convert" sets.
 	moveTimeout  = 30 * time.Minute
@@ -52,7 +52,7 @@ func runClusvcadm(ctx context.Context, io *cli.IO, args []string) int {
 		{"relocate", "r", "Move `SERVICE` to another node"},
 		{"migrate", "M", "Move `SERVICE`, using live migration if possible"},
 		{"restart", "R", "Restart `SERVICE` in place"},
-		{"freeze", "Z", "Stop managing `SERVICE`, even if it fails"},
+		{"freeze", "Z", "Stop managing `SERVICE`, so that it is not recovered even if it fails"},
 		{"unfreeze", "U", "Manage `SERVICE` again"},
 		{"lock", "l", "Stop managing all services (maintenance mode)"},
 		{"unlock", "u", "Manage all services again"},

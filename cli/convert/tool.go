@@ -53,11 +53,11 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&c.from, "from", "", "Read the files in `DIR`, not in /etc/ha.d or /etc/cluster")
+	f.StringVar(&c.from, "from", "", "Read the files from `DIR` instead of /etc/ha.d or /etc/cluster")
 	f.StringVar(&c.out, "out", "", "Write corosync.conf, cib.xml and authkey into `DIR`")
-	f.BoolVar(&c.apply, "apply", false, "Install the result on this node, and back up what it replaces in /var/backups")
-	f.BoolVar(&c.atStart, "at-start", false, "Act like --apply if there is no corosync.conf; "+
-		"otherwise only warn if the files have changed since they were converted")
+	f.BoolVar(&c.apply, "apply", false, "Install the result on this node, and save the replaced files in /var/backups")
+	f.BoolVar(&c.atStart, "at-start", false, "If there is no corosync.conf, act like --apply; otherwise, "+
+		"only warn if the original files have changed since the conversion")
 	f.BoolVar(&c.ping, "ping", false, "Move services when heartbeat's ping nodes become unreachable, "+
 		"even if ipfail is not configured")
 	return cli.Execute(ctx, io, cmd, args)

@@ -19,8 +19,8 @@ const qnetdCertutilUsage = `corosync-qnetd-certutil: [-i|-s|-R] [-c certificate]
 
  -i                  Initialize QNetd CA and generate server certificate
  -s                  Sign cluster certificate (needs cluster certificate)
- -R                  Refuse a cluster's certificate from now on (lost or stolen; -c cluster-NAME.crt)
- -c certificate      CRQ certificate file name (for -R the signed certificate)
+ -R                  Revoke a lost or stolen cluster certificate, given with -c cluster-NAME.crt
+ -c certificate      CRQ certificate file name (with -R, the signed certificate)
  -G                  Do not set group write bit for new files
  -n cluster_name     Name of cluster (for -s operation)
 `
@@ -28,7 +28,7 @@ const qnetdCertutilUsage = `corosync-qnetd-certutil: [-i|-s|-R] [-c certificate]
 const deviceCertutilUsage = `corosync-qdevice-net-certutil: [-i|-m|-M|-r|-s|-Q] [-c certificate] [-S ssh_command] [-C scp_command] [-n cluster_name]
 
  -i      Initialize node CA. Needs CA certificate from server
- -m      Import cluster certificate on node (needs the bundle of -M)
+ -m      Import cluster certificate on node (needs the bundle that -M exports)
  -r      Generate cluster certificate request
  -M      Import signed cluster certificate and export certificate with key to a bundle
  -Q      Quick start. Uses ssh/scp to initialize both qnetd and nodes.

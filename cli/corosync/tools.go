@@ -21,7 +21,7 @@ import (
 func Tools() []cli.Tool {
 	return []cli.Tool{
 		{Name: "corosync", Short: "show the version of the messaging daemon, or test its configuration", Run: runCorosync},
-		{Name: "corosync-blackbox", Short: "show the messaging daemon's recording of the last few minutes", Run: runBlackbox},
+		{Name: "corosync-blackbox", Short: "show the events that the messaging daemon recorded in the last few minutes", Run: runBlackbox},
 		{Name: "corosync-cfgtool", Short: "show links and nodes, reload the configuration, or shut down the " +
 			"messaging daemon", Run: runCfgtool},
 		{Name: "corosync-cmapctl", Short: "show and set keys of the configuration map", Run: runCmapctl},
@@ -29,13 +29,13 @@ func Tools() []cli.Tool {
 		{Name: "corosync-keygen", Short: "generate the secret key that the nodes of a cluster share", Run: runKeygen},
 		{
 			Name:  "corosync-qdevice-net-certutil",
-			Short: "request and import a cluster's certificates for its arbitration server", Run: runDeviceCertutil,
+			Short: "request and import the certificates that a cluster needs to use an arbitration server", Run: runDeviceCertutil,
 		},
-		{Name: "corosync-qdevice-tool", Short: "show the arbitration device of this node", Run: runQdeviceTool},
-		{Name: "corosync-qnetd-certutil", Short: "create an arbitration server's certificates, and sign those of " +
-			"clusters", Dir: "bin", Run: runQnetdCertutil},
+		{Name: "corosync-qdevice-tool", Short: "show the status of this node's quorum device", Run: runQdeviceTool},
+		{Name: "corosync-qnetd-certutil", Short: "create an arbitration server's certificates, " +
+			"and sign clusters' certificate requests", Dir: "bin", Run: runQnetdCertutil},
 		{Name: "corosync-qnetd-tool", Short: "show the clusters that an arbitration server serves", Dir: "bin", Run: runQnetdTool},
-		{Name: "corosync-quorumtool", Short: "show and set votes and quorum", Run: runQuorumtool},
+		{Name: "corosync-quorumtool", Short: "show the quorum status, and change votes", Run: runQuorumtool},
 		{Name: "doctor", Short: doctorShort, Dir: cli.NoLink, Run: runDoctor},
 	}
 }

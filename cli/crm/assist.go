@@ -33,7 +33,7 @@ func assistLevel() *level {
 		{
 			name:  "template",
 			usage: "PRIMITIVE…",
-			short: "create a template from the settings that primitives share",
+			short: "create a template from the settings that several primitives have in common",
 			edits: true,
 			run:   commonTemplate,
 		},

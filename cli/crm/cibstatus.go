@@ -40,7 +40,7 @@ func cibstatusLevel() *level {
 		{
 			name:  "load",
 			usage: "{FILE|shadow:SHADOW|live}",
-			short: "discard the simulated events and load the status of a CIB",
+			short: "discard the simulated events, and load the status section from a CIB",
 			run: func(ctx context.Context, sh *shell, args []string) error {
 				return sh.loadStatus(ctx, args[0])
 			},
@@ -93,7 +93,7 @@ func cibstatusLevel() *level {
 		{
 			name:  "simulate",
 			usage: simulateUsage,
-			short: "show what the cluster would do and the resulting status",
+			short: "show the actions that the cluster would take, and the resulting status",
 			run:   withSimulatedStatus(simulateHandler(true)),
 		},
 	})}

@@ -33,7 +33,7 @@ func clusterLevel() *level {
 		{
 			name:  "init",
 			usage: initUsage,
-			short: "create a cluster on this machine and, optionally, others",
+			short: "create a cluster on this machine, optionally including other machines",
 			run:   hostHandler((*hostCommand).initCluster),
 		},
 		{

@@ -108,7 +108,8 @@ func editCommands() []command {
 			run:   modgroup,
 		},
 		{name: "set", usage: "ID.[OPERATION.[INTERVAL.]]NAME VALUE", short: "change one value", edits: true, run: set},
-		{name: "erase", usage: "[nodes]", short: "delete everything except the nodes, or only the nodes", edits: true, run: erase},
+		{name: "erase", usage: "[nodes]", short: "delete everything except the nodes; " +
+			"with 'nodes', delete only the nodes", edits: true, run: erase},
 		{
 			name:  "default-timeouts",
 			usage: "PRIMITIVE…",

@@ -59,7 +59,7 @@ func corosyncLevel() *level {
 		{
 			name:  "diff",
 			usage: "[--checksum] [NODE…]",
-			short: "compare the file between nodes",
+			short: "compare corosync.conf between nodes",
 			run: hostHandler(func(e *hostCommand, ctx context.Context, args []string) error {
 				return e.compareFile(ctx, append([]string{ringconf.Path}, args...))
 			}),

@@ -48,10 +48,10 @@ Options:
   -c, --cib NAME      work on a shadow copy of the configuration
       --timeout TIME  fail if waiting takes longer than TIME
   -H, --history REPORT
-                      use REPORT as the source of the history level
-  -D, --display STYLE plain, color, color-always or uppercase
+                      make the history commands read from REPORT
+  -D, --display STYLE set the output style: plain, color, color-always or uppercase
   -o, --opt NAME=VALUE
-                      set an option for this run; crm help options lists them
+                      set an option for this run; 'crm help options' lists the options
   -d, --debug         print the tools that each command runs
       --version       print the version
   -h, --help          print this help

@@ -55,8 +55,8 @@ func (f *forms) level() *level {
 				return err
 			}),
 		},
-		{name: "apply", usage: "[update] [NAME]", short: "add the generated objects to the configuration; update " +
-			"replaces objects with the same IDs", run: f.apply},
+		{name: "apply", usage: "[update] [NAME]", short: "add a form's objects to the configuration; with 'update', " +
+			"replace objects that have the same IDs", run: f.apply},
 		{
 			name:  "delete",
 			usage: "NAME",

@@ -20,7 +20,7 @@ func globalCommands() []command {
 			name:    "help",
 			aliases: []string{"?", "-h", "--help"},
 			usage:   "[topics|TOPIC|LEVEL… COMMAND]",
-			short:   "explain commands",
+			short:   "show help for commands",
 			run:     help,
 		},
 		{name: "ls", short: "list the commands of this level", run: listCommands},

@@ -44,7 +44,7 @@ func (x *historyState) level() *level {
 		{
 			name:  "source",
 			usage: "{live|REPORT}",
-			short: "read from the live cluster, or from a report's archive or directory",
+			short: "choose the source of the history: the live cluster, or a report (archive or directory)",
 			run:   x.setSource,
 		},
 		{
@@ -66,10 +66,10 @@ func (x *historyState) level() *level {
 		{name: "exclude", usage: "[REGEX|clear]", short: "hide log lines that match a pattern", run: x.exclude},
 		{
 			name:  "refresh",
-			short: "reload the source",
+			short: "reload the history from the cluster or the report",
 			run:   func(ctx context.Context, sh *shell, _ []string) error { return x.load(ctx, sh) },
 		},
-		{name: "info", short: "summarize the contents of the source", run: x.withTimeline(historyView.info)},
+		{name: "info", short: "summarize the loaded history", run: x.withTimeline(historyView.info)},
 		{
 			name:  "events",
 			short: "show changes, scheduler decisions and action results from all nodes",
@@ -99,13 +99,13 @@ func (x *historyState) level() *level {
 		{
 			name:  "show",
 			usage: "TRANSITION [status]",
-			short: "show the configuration or the status at a transition",
+			short: "show the configuration or the status at the time of a transition",
 			run:   x.withTimeline(historyView.show),
 		},
 		{
 			name:  "diff",
 			usage: "TRANSITION {TRANSITION|live} [status]",
-			short: "compare the configuration or the status at two transitions",
+			short: "compare the configuration or the status between two transitions",
 			run:   x.withTimeline(historyView.compare),
 		},
 	}}

@@ -33,7 +33,7 @@ func maintenanceLevel() *level {
 		{
 			name:  "action",
 			usage: "PRIMITIVE {start|stop|monitor|promote|demote|validate-all} [ssh]",
-			short: "run an action on this node, bypassing the cluster; with ssh, run it where the resource is active",
+			short: "run a resource action on this node, bypassing the cluster; with 'ssh', run it where the resource is active",
 			run:   forceAction,
 		},
 	})

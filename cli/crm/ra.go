@@ -24,7 +24,7 @@ func raLevel() *level {
 			name:    "info",
 			aliases: []string{"meta"},
 			usage:   "{[CLASS:[PROVIDER:]]TYPE|cluster|TYPE CLASS [PROVIDER]}",
-			short:   "show what an agent does, and its parameters",
+			short:   "show an agent's description and parameters",
 			run:     raInfo,
 		},
 		{

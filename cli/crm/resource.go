@@ -67,7 +67,7 @@ func resourceControlCommands() []command {
 		{
 			name:  "maintenance",
 			usage: "RESOURCE [on|off|BOOLEAN]",
-			short: "turn maintenance mode (no management or monitoring) on or off for a resource",
+			short: "turn a resource's maintenance mode on or off; in that mode it is neither managed nor monitored",
 			run:   resourceMaintenance,
 		},
 		{
@@ -77,7 +77,12 @@ func resourceControlCommands() []command {
 			short:   "move a resource to a node, or away from its current node",
 			run:     moveResource("move"),
 		},
-		{name: "ban", usage: "RESOURCE [NODE] [LIFETIME] [force]", short: "keep a resource off a node", run: moveResource("ban")},
+		{
+			name:  "ban",
+			usage: "RESOURCE [NODE] [LIFETIME] [force]",
+			short: "prevent a resource from running on a node",
+			run:   moveResource("ban"),
+		},
 		{
 			name:    "clear",
 			aliases: []string{"unmigrate", "unmove", "unban"},
@@ -88,14 +93,14 @@ func resourceControlCommands() []command {
 		{
 			name:  "cleanup",
 			usage: "[RESOURCE] [NODE] [force]",
-			short: "clear failures and probe again",
+			short: "clear the failures of resources, and probe the resources again",
 			run:   cleanResource("--cleanup"),
 		},
 		{
 			name:    "refresh",
 			aliases: []string{"reprobe"},
 			usage:   "[RESOURCE] [NODE] [force]",
-			short:   "clear the operation history and probe again",
+			short:   "clear the operation history of resources, and probe the resources again",
 			run:     cleanResource("--refresh"),
 		},
 	}
@@ -108,7 +113,7 @@ func resourceDetailCommands() []command {
 		{
 			name:  "why",
 			usage: "[RESOURCE [NODE]]",
-			short: "show why a resource is where it is, and what would change that",
+			short: "explain a resource's placement, and what would change it",
 			run:   whyResource,
 		},
 		{name: "constraints", usage: "RESOURCE", short: "show what a resource depends on", run: eachResource("-a")},

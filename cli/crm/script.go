@@ -23,13 +23,13 @@ func scriptLevel() *level {
 			name:    "show",
 			aliases: []string{"describe"},
 			usage:   "SERVICE",
-			short:   "show what a service needs, and its parameters",
+			short:   "show a service's requirements and parameters",
 			run:     showRecipe,
 		},
 		{
 			name:  "verify",
 			usage: "SERVICE NAME=VALUE…",
-			short: "check the parameters and show the configuration",
+			short: "check a service's parameters, and show the configuration that would be added",
 			run: func(ctx context.Context, sh *shell, args []string) error {
 				return runRecipe(ctx, sh, append(slices.Clone(args), "dry_run=yes"))
 			},

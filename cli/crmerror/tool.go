@@ -43,7 +43,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	fs := cmd.Flags()
-	fs.BoolVarP(&names, "name", "n", false, "Also show the code's name in Pacemaker's source")
+	fs.BoolVarP(&names, "name", "n", false, "Also show the name that each code has in Pacemaker's source code")
 	fs.BoolVarP(&list, "list", "l", false, "List all known codes (the default if no CODE is given)")
 	cli.AddVerb(fs, &kind, nil, "exit", "X", false, "Interpret the codes as exit codes of tools")
 	cli.AddVerb(fs, &kind, nil, "rc", "r", false, "Interpret the codes as return codes of functions")

@@ -77,7 +77,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 
 func (o *options) defineFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&o.as, "output-as", "", "output format: console (default), html, text, xml")
-	fs.StringVar(&o.to, "output-to", "", "`file` for the output (- is standard output)")
+	fs.StringVar(&o.to, "output-to", "", "write the output to this `file` (- means standard output)")
 	fs.BoolVar(&o.cgi, "html-cgi", false, "add CGI headers (with --output-as=html)")
 	fs.StringVar(&o.stylesheet, "html-stylesheet", "", "link to a style sheet (with --output-as=html)")
 	fs.StringVar(&o.title, "html-title", "Cluster Status", "title of the page (with --output-as=html)")
@@ -93,8 +93,8 @@ func (o *options) defineFlags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.show.Timing, "timing-details", "t", false, "show the operation history with timing details")
 	o.sectionFlag(fs, "tickets", "c", statusview.SecTickets, "show cluster tickets")
 	fs.StringVarP(&o.fencing, "fence-history", "m", "1",
-		"fencing history to show: 0 for none, 1 for failed and pending actions, 2 to add successful actions, "+
-			"3 to add repeated actions")
+		"how much fencing history to show: 0 shows none, 1 shows failed and pending actions, 2 adds successful actions, "+
+			"and 3 adds repeated actions")
 	fs.Lookup("fence-history").NoOptDefVal = "2"
 	fs.StringVarP(&o.bans, "neg-locations", "L", "",
 		"show negative location constraints, optionally only those whose ID starts with `prefix`")
@@ -103,23 +103,23 @@ func (o *options) defineFlags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.hideHeaders, "hide-headers", "D", false, "hide the summary")
 	fs.BoolVarP(&o.show.Detail, "show-detail", "R", false, "show node IDs and individual clone instances")
 	fs.BoolVar(&o.show.Descriptions, "show-description", false, "show the descriptions of resources")
-	fs.BoolVarP(&o.show.Brief, "brief", "b", false, "brief output")
+	fs.BoolVarP(&o.show.Brief, "brief", "b", false, "show resources in a brief format")
 	fs.BoolVarP(&o.simple, "simple-status", "s", false, "show the status as one line, for Nagios")
-	fs.StringVarP(&o.intervalText, "interval", "i", "5s", "`time` between updates while nothing changes")
+	fs.StringVarP(&o.intervalText, "interval", "i", "5s", "`time` between updates of the display when the cluster does not change")
 	fs.BoolVarP(&o.once, "one-shot", "1", false, "show the state once and exit")
-	fs.BoolVarP(&o.daemonize, "daemonize", "d", false, "run in the background (with --output-to or --external-agent)")
-	fs.StringVarP(&o.pidFile, "pid-file", "p", "/tmp/ClusterMon.pid", "`file` for the process id (with --daemonize)")
+	fs.BoolVarP(&o.daemonize, "daemonize", "d", false, "run in the background (needs --output-to or --external-agent)")
+	fs.StringVarP(&o.pidFile, "pid-file", "p", "/tmp/ClusterMon.pid", "with --daemonize, write the process ID to this `file`")
 	fs.StringVarP(&o.agent, "external-agent", "E", "", "`program` to run for each operation result and fencing event")
 	fs.StringVarP(&o.recipient, "external-recipient", "e", "",
 		"`text` to pass to the external agent in CRM_notify_recipient")
-	fs.BoolVarP(&o.watchFencing, "watch-fencing", "W", false, "not supported: use alerts")
+	fs.BoolVarP(&o.watchFencing, "watch-fencing", "W", false, "not supported; configure alerts instead")
 	fs.StringVarP(&o.asHTML, "as-html", "h", "", "write the state to an HTML `file`; deprecated")
 	fs.BoolVarP(&o.legacyXML, "as-xml", "X", false, "write the legacy XML format; deprecated")
 	fs.BoolVarP(&o.noCurses, "disable-ncurses", "N", false, "disable the interactive screen; deprecated")
-	fs.BoolP("web-cgi", "w", false, "HTML for CGI; deprecated")
+	fs.BoolP("web-cgi", "w", false, "write HTML with CGI headers; deprecated")
 	fs.CountP("verbose", "V", "accepted for compatibility")
 	fs.BoolVarP(&o.show.Quiet, "quiet", "Q", false, "show less output")
-	fs.BoolVarP(&o.pending, "pending", "j", false, "pending operations are always shown")
+	fs.BoolVarP(&o.pending, "pending", "j", false, "accepted for compatibility; pending operations are always shown")
 	fs.StringVarP(&o.file, "xml-file", "x", "", "read the CIB from this `file` instead of the cluster")
 	_ = fs.MarkHidden("pending")
 }

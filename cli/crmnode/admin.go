@@ -43,10 +43,10 @@ func RunAdmin(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	fs := cmd.Flags()
-	cli.AddVerb(fs, &o.verb, &o.arg, "status", "S", true, "show the state of the controller of a `node`")
-	cli.AddVerb(fs, &o.verb, &o.arg, "pacemakerd", "P", false, "show the state of the daemons of this node")
+	cli.AddVerb(fs, &o.verb, &o.arg, "status", "S", true, "show the state of the controller on the given `node`")
+	cli.AddVerb(fs, &o.verb, &o.arg, "pacemakerd", "P", false, "show the state of the daemons on the local node")
 	cli.AddVerb(fs, &o.verb, &o.arg, "dc_lookup", "D", false, "show which node is the designated controller")
-	cli.AddVerb(fs, &o.verb, &o.arg, "nodes", "N", true, "list nodes, of a `type`: all, cluster, guest, remote").NoOptDefVal = "all"
+	cli.AddVerb(fs, &o.verb, &o.arg, "nodes", "N", true, "list the nodes of this `type`: all, cluster, guest, remote").NoOptDefVal = "all"
 	fs.StringVarP(&o.timeout, "timeout", "t", "30s", "`time` to wait for an answer")
 	fs.BoolVarP(&o.bash, "bash-export", "B", false, "with -N, print the nodes as shell export commands")
 	fs.BoolVarP(&o.quiet, "quiet", "q", false, "print only the value")

@@ -43,10 +43,10 @@ func RunNode(ctx context.Context, io *cli.IO, args []string) int {
 	}
 	fs := cmd.Flags()
 	cli.AddVerb(fs, &o.verb, &o.arg, "cluster-id", "i", false, "show this node's id")
-	cli.AddVerb(fs, &o.verb, &o.arg, "list", "l", false, "list all nodes that are known")
+	cli.AddVerb(fs, &o.verb, &o.arg, "list", "l", false, "list all known nodes")
 	cli.AddVerb(fs, &o.verb, &o.arg, "name", "n", false, "show the name of this node")
 	cli.AddVerb(fs, &o.verb, &o.arg, "partition", "p", false, "list the members of this partition")
-	cli.AddVerb(fs, &o.verb, &o.arg, "quorum", "q", false, "show 1 if the partition has quorum, else 0")
+	cli.AddVerb(fs, &o.verb, &o.arg, "quorum", "q", false, "print 1 if this partition has quorum, and 0 otherwise")
 	cli.AddVerb(fs, &o.verb, &o.arg, "name-for-id", "N", true, "show the name of the node with this `id`")
 	cli.AddVerb(fs, &o.verb, &o.arg, "remove", "R", true, "remove the stopped node with this `name` from the cluster")
 	fs.BoolVarP(&o.force, "force", "f", false, "allow dangerous commands")

@@ -48,8 +48,8 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	fs := cmd.Flags()
 	fs.BoolVarP(&o.check, "check", "c", false, "Check whether rules are in effect")
 	fs.StringArrayVarP(&o.rules, "rule", "r", nil, "The `id` of a rule to check; may be given more than once")
-	fs.StringVarP(&o.date, "date", "d", "", "Check for this `date` instead of now")
-	fs.StringVarP(&o.xml, "xml-text", "X", "", "Look for the rules in this `XML` instead of the CIB; - is standard input")
+	fs.StringVarP(&o.date, "date", "d", "", "Evaluate the rules for this `date` instead of the current time")
+	fs.StringVarP(&o.xml, "xml-text", "X", "", "Look for the rules in this `XML` instead of the CIB (- means standard input)")
 	o.out.Flags(fs)
 	return cli.Execute(ctx, io, cmd, args)
 }

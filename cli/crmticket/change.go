@@ -32,11 +32,11 @@ type ticketChanges struct {
 func (w *ticketChanges) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&w.grant, "grant", "g", false, "Grant a ticket to this site (needs --force)")
 	fs.BoolVarP(&w.revoke, "revoke", "r", false, "Revoke a ticket from this site (needs --force)")
-	fs.BoolVarP(&w.standby, "standby", "s", false, "Stop the resources that depend on a ticket cleanly, in "+
-		"preparation for revoking it")
+	fs.BoolVarP(&w.standby, "standby", "s", false,
+		"Cleanly stop the resources that depend on a ticket, in preparation for revoking the ticket")
 	fs.BoolVarP(&w.activate, "activate", "a", false, "Undo --standby")
-	fs.StringArrayVarP(&w.names, "set-attr", "S", nil, "Set this `attribute` of a ticket to the value of -v")
-	fs.StringArrayVarP(&w.values, "attr-value", "v", nil, "The `value` for -S")
+	fs.StringArrayVarP(&w.names, "set-attr", "S", nil, "Set this `attribute` of a ticket to the value given with -v")
+	fs.StringArrayVarP(&w.values, "attr-value", "v", nil, "The `value` to set with -S")
 	fs.StringArrayVarP(&w.remove, "delete-attr", "D", nil, "Delete this `attribute` of a ticket")
 }
 

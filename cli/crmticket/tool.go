@@ -64,7 +64,7 @@ func (c *invocation) flags(fs *pflag.FlagSet) {
 	fs.StringVarP(&c.ticket, "ticket", "t", "", "The `id` of the ticket")
 	fs.StringVarP(&c.fallback, "default", "d", "", "With --get-attr, the `value` to show if the attribute is not set")
 	fs.BoolVarP(&c.force, "force", "f", false, "Grant or revoke a ticket without checking the other sites")
-	fs.StringVarP(&c.file, "xml-file", "x", "", "Show the tickets of this `file` instead of the CIB")
+	fs.StringVarP(&c.file, "xml-file", "x", "", "Read the tickets from this `file` instead of the cluster's CIB")
 	// These options are obsolete. They are accepted and ignored.
 	fs.StringP("set-name", "n", "", "")
 	fs.StringP("nvpair", "i", "", "")

@@ -51,9 +51,9 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 
 func (o *options) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.now, "now", "n", false, "Show the current time")
-	fs.StringVarP(&o.date, "date", "d", "", "Read this `date`, as in '2019-09-24 00:30:00+01:00', 2019-040 or 2019-W07-1")
-	fs.StringVarP(&o.period, "period", "p", "", "Read this `interval`, as in 2005-040/2005-043 or 2005-040/P3D")
-	fs.StringVarP(&o.duration, "duration", "D", "", "Read this `duration`, as in P1M; with a date, show when it ends")
+	fs.StringVarP(&o.date, "date", "d", "", "Parse this `date`, such as '2019-09-24 00:30:00+01:00', 2019-040 or 2019-W07-1")
+	fs.StringVarP(&o.period, "period", "p", "", "Parse this `interval`, such as 2005-040/2005-043 or 2005-040/P3D")
+	fs.StringVarP(&o.duration, "duration", "D", "", "Parse this `duration`, such as P1M; if a start date is given, also show the end date")
 	fs.StringVarP(&o.expected, "expected", "E", "", "Fail unless the resulting date (with --duration, "+
 		"the end date) matches this `text`")
 	fs.BoolVarP(&o.seconds, "seconds", "s", false, "Show times as seconds since the beginning of year 1")

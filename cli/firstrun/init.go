@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	short       = "create a cluster of this machine and others, start it and show its status"
+	short       = "create a cluster from this machine and other hosts, start it, and show its status"
 	defaultName = "hacluster"
 )
 
@@ -42,8 +42,8 @@ func Tools(find Finder) []cli.Tool {
 		fs := cmd.Flags()
 		fs.StringVarP(&o.name, "name", "n", "", "`name` of the cluster")
 		fs.StringArrayVarP(&o.nodes, "node", "N", nil, "another `host` to include; root must be able to reach it by ssh")
-		fs.StringArrayVarP(&o.interfaces, "interface", "i", nil, "`interface` or address of a link (default: the "+
-			"interface of the default route)")
+		fs.StringArrayVarP(&o.interfaces, "interface", "i", nil,
+			"network `interface` or address to use for a cluster link (default: the interface of the default route)")
 		fs.BoolVarP(&o.yes, "yes", "y", false, "do not ask any questions")
 		return cli.Execute(ctx, io, cmd, args)
 	}}}

@@ -40,7 +40,7 @@ func Tools(files fs.FS, daemons []string) []cli.Tool {
 			return nil
 		}}
 		flags := cmd.Flags()
-		flags.StringVar(&in.destdir, "destdir", "", "install into the image in this `directory` instead of on this machine")
+		flags.StringVar(&in.destdir, "destdir", "", "install under this staging `directory` instead of this machine's root directory")
 		flags.StringVar(&in.prefix, "prefix", "/usr", "installation prefix: the `directory` for programs and documentation")
 		flags.BoolVar(&in.remove, "remove", false, "uninstall; the cluster's configuration and data are kept")
 		flags.BoolVar(&in.list, "list", false, "list the files without changing anything")

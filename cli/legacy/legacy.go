@@ -20,11 +20,11 @@ const dir = "lib/pacemaker"
 
 // Tools returns the stand-ins for pacemakerd and Pacemaker's other daemons.
 func Tools() []cli.Tool {
-	tools := []cli.Tool{{Name: "pacemakerd", Short: "report the version, or shut down the node, under Pacemaker's " +
-		"daemon name", Run: runPacemakerd}}
+	tools := []cli.Tool{{Name: "pacemakerd", Short: "show the version, or shut down the cluster on this node " +
+		"(a stand-in for Pacemaker's daemon)", Run: runPacemakerd}}
 	for _, d := range daemons {
 		tools = append(tools, cli.Tool{
-			Name: d.name, Short: "report the version and options under Pacemaker's daemon name", Dir: dir,
+			Name: d.name, Short: "show the version or the supported options (a stand-in for Pacemaker's daemon)", Dir: dir,
 			Run: func(_ context.Context, io *cli.IO, args []string) int { return d.run(io, args) },
 		})
 	}

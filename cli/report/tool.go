@@ -62,7 +62,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 func (c *call) flags(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVarP(&c.from, "from", "f", "",
-		`Start of the period to collect, such as "2026-12-24 13:05:00", 2026-12-24, 13:05, or 30M, 2H, 3d ago (required)`)
+		`Start of the period to collect (required): a time ("2026-12-24 13:05:00", 2026-12-24, 13:05) or an age (30M, 2H, 3d)`)
 	fs.StringVarP(&c.to, "to", "t", "now", "End of the period to collect")
 	fs.StringArrayVarP(&c.nodes, "nodes", "n", nil, "The `nodes` to collect from, if the cluster is not running "+
 		"here; may be repeated")
@@ -73,12 +73,12 @@ func (c *call) flags(cmd *cobra.Command) {
 	fs.StringArrayVarP(&c.logs, "logfile", "l", nil, "An additional log `file` to collect; may be repeated")
 	fs.StringArrayVarP(&c.secrets, "sanitize", "p", nil, "Also mask variables whose names match this "+
 		"regular `expression` (passw.* is always masked); may be repeated")
-	fs.StringArrayVarP(&c.patterns, "pattern", "L", nil, "An additional regular `expression` for log lines to list "+
-		"in the analysis; may be repeated")
-	fs.StringVarP(&c.user, "user", "u", "root", "The user on the other nodes")
-	fs.StringVarP(&c.rsh, "rsh", "e", remote.Default, "The `command` that runs commands on the other nodes")
-	fs.BoolVarP(&c.asIs, "as-directory", "d", false, "Leave a directory instead of an archive")
-	fs.StringVar(&c.dest, "dest", "", "The `name` of the archive without its extension, or of the directory")
+	fs.StringArrayVarP(&c.patterns, "pattern", "L", nil,
+		"In the analysis, also list log lines that match this regular `expression`; may be repeated")
+	fs.StringVarP(&c.user, "user", "u", "root", "The user to log in as on the other nodes")
+	fs.StringVarP(&c.rsh, "rsh", "e", remote.Default, "The remote shell `command` used to reach the other nodes")
+	fs.BoolVarP(&c.asIs, "as-directory", "d", false, "Write the report as a directory instead of an archive")
+	fs.StringVar(&c.dest, "dest", "", "The `name` of the archive (without its extension) or directory to create")
 	fs.BoolVar(&c.single, "sos-mode", false, "Collect from this node only (used by sosreport)")
 	fs.BoolVar(&c.collect, "collect", false, "Write this node's data to standard output as a tar archive")
 	fs.BoolP("version", "v", false, "Display software version and exit")

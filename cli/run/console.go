@@ -21,7 +21,7 @@ func ConsoleTools() []cli.Tool {
 	return []cli.Tool{{Name: "console", Short: consoleShort, Dir: cli.NoLink, Run: consoleTool}}
 }
 
-const consoleShort = "show the web console's certificate, and read its records"
+const consoleShort = "show the web console's certificate fingerprint, cluster summary and scheduler inputs"
 
 func consoleTool(ctx context.Context, tool *cli.IO, args []string) int {
 	return cli.Execute(ctx, tool, &cobra.Command{

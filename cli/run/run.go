@@ -53,14 +53,14 @@ func runTool(ctx context.Context, io *cli.IO, args []string) int {
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd.Context(), io) },
 	}
 	fs := cmd.Flags()
-	fs.StringVar(&o.root, "root", io.Paths.Root, "`directory` under which all of the node's paths are placed")
+	fs.StringVar(&o.root, "root", io.Paths.Root, "root `directory` for all of the node's files")
 	fs.StringVar(&o.libexec, "libexec", "",
 		"`directory` that contains the daemons (default: this program's directory, or else ../libexec/quorate)")
 	fs.StringVar(&o.metrics, "metrics", "",
 		"`host:port` on which the controller serves metrics; the other daemons use the next higher port numbers")
-	fs.StringVar(&o.level, "log-level", "info", "lowest `level` that is logged")
+	fs.StringVar(&o.level, "log-level", "info", "log only messages of this `level` or higher")
 	fs.StringSliceVar(&o.only, "only", nil, "start only these `daemons`")
-	fs.DurationVar(&o.stopTimeout, "stop-timeout", 5*time.Minute, "how long the node may take to drain and stop")
+	fs.DurationVar(&o.stopTimeout, "stop-timeout", 5*time.Minute, "how long the node may take to stop its resources and shut down")
 	return cli.Execute(ctx, io, cmd, args)
 }
 

@@ -50,12 +50,14 @@ func Tools() []cli.Tool {
 		fs.StringArrayVarP(&t.devices, "device", "d", nil,
 			"use the disk at this `path` instead of SBD_DEVICE; may be given up to three times")
 		fs.Uint16VarP(&t.watchdog, "watchdog", "1", uint16(def.Watchdog.Seconds()),
-			"create: `seconds` after which the watchdog resets a node")
+			"for the create command, the number of `seconds` after which the watchdog resets a node")
 		fs.Uint16VarP(&t.allocate, "allocate", "2", uint16(def.Allocate.Seconds()),
-			"create: `seconds` to wait before a claim to a slot takes effect")
-		fs.Uint16VarP(&t.loop, "loop", "3", uint16(def.Loop.Seconds()), "create: maximum `seconds` between two reads of a node's slot")
-		fs.Uint16VarP(&t.msgwait, "msgwait", "4", 0, "create: `seconds` until a node counts as fenced (default: twice --watchdog)")
-		fs.BoolVar(&t.force, "force", false, "create: overwrite a disk that is not empty")
+			"for the create command, the number of `seconds` before a node's claim to a slot takes effect")
+		fs.Uint16VarP(&t.loop, "loop", "3", uint16(def.Loop.Seconds()),
+			"for the create command, the maximum number of `seconds` between two reads of a node's slot")
+		fs.Uint16VarP(&t.msgwait, "msgwait", "4", 0, "for the create command, "+
+			"the number of `seconds` after a poison pill until a node is considered fenced (default: twice the watchdog timeout)")
+		fs.BoolVar(&t.force, "force", false, "let the create command overwrite a disk that is not empty")
 		return cli.Execute(ctx, io, cmd, args)
 	}}}
 }

@@ -66,7 +66,7 @@ func runSimulate(ctx context.Context, stdio *cli.IO, args []string) int {
 	f.defineWhyFlag(fs)
 	fs.BoolVarP(&f.o.Quiet, "quiet", "Q", false, "Display only essential output")
 	fs.StringVarP(&f.as, "output-as", "o", "text", "Specify output `FORMAT` as one of: text (default), xml")
-	fs.StringVar(&f.to, "output-to", "", "Specify file name for output (or \"-\" for stdout) `DEST`")
+	fs.StringVar(&f.to, "output-to", "", "Write the output to the file `DEST` (or \"-\" for stdout)")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output (may be specified multiple times)")
 	return cli.Execute(ctx, stdio, cmd, args)
 }
@@ -80,7 +80,7 @@ func (f *flags) defineOperationFlags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&f.o.FailCounts, "show-failcounts", "c", false, "Show resource fail counts")
 	fs.BoolVarP(&f.o.Scores, "show-scores", "s", false, "Show allocation scores")
 	fs.BoolVarP(&f.o.Utilization, "show-utilization", "U", false, "Show utilization information")
-	fs.StringVarP(&f.profile, "profile", "P", "", "Process all the XML files in the named `DIR`ectory to create profiling data")
+	fs.StringVarP(&f.profile, "profile", "P", "", "Process all the XML files in the directory `DIR` to create profiling data")
 	fs.IntVarP(&f.repeat, "repeat", "N", 1, "With --profile, repeat each test `N` times and print timings")
 	fs.BoolP("pending", "j", true, "Display pending state")
 	_ = fs.MarkHidden("pending")
@@ -92,15 +92,16 @@ func (f *flags) defineEventFlags(fs *pflag.FlagSet) {
 	fs.StringArrayVarP(&i.Down, "node-down", "d", nil, "Simulate taking a `NODE` offline")
 	fs.StringArrayVarP(&i.Fail, "node-fail", "f", nil, "Simulate a `NODE` failing")
 	fs.StringArrayVarP(&i.Ops, "op-inject", "i", nil,
-		"Generate a failure for the cluster to react to in the simulation (`OPSPEC`, see below)")
+		"Simulate the operation result `OPSPEC` (see below), such as a failure, for the cluster to react to")
 	fs.StringArrayVarP(&f.o.Failures, "op-fail", "F", nil,
-		"If the specified task occurs during the simulation, have it fail with return code RC "+
-			"(`OPSPEC`, see below); the transition will normally stop at the failed action: "+
+		"If the operation in `OPSPEC` (see below) runs during the simulation, make it fail with return code RC. "+
+			"The transition normally stops at the failed action. To continue, "+
 			"save the result with --save-output and re-run with --xml-file")
-	fs.StringVarP(&f.date, "set-datetime", "t", "", "Set `DATETIME` (ISO 8601 format)")
-	fs.StringVarP(&i.Quorum, "quorum", "q", "", "Set to '1' (or 'true') to indicate that the cluster has `QUORUM`; "+
-		"takes effect only together with another simulated event")
-	fs.StringVarP(&i.Watchdog, "watchdog", "w", "", "Set to '1' (or 'true') to indicate that the cluster has an active watchdog `DEVICE`")
+	fs.StringVarP(&f.date, "set-datetime", "t", "", "Use `DATETIME` (ISO 8601 format) as the current time")
+	fs.StringVarP(&i.Quorum, "quorum", "q", "", "Set `QUORUM` to '1' (or 'true') to indicate that the cluster has quorum; "+
+		"this option takes effect only if another event is also simulated")
+	fs.StringVarP(&i.Watchdog, "watchdog", "w", "",
+		"Set `DEVICE` to '1' (or 'true') to indicate that the cluster has an active watchdog device")
 	fs.StringArrayVarP(&i.Grant, "ticket-grant", "g", nil, "Simulate granting a `TICKET`")
 	fs.StringArrayVarP(&i.Revoke, "ticket-revoke", "r", nil, "Simulate revoking a `TICKET`")
 	fs.StringArrayVarP(&i.TicketStandby, "ticket-standby", "b", nil, "Simulate making a `TICKET` standby")

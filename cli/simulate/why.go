@@ -21,8 +21,8 @@ import (
 // defineWhyFlag declares the option --why, which Pacemaker's crm_simulate does not
 // have.
 func (f *flags) defineWhyFlag(fs *pflag.FlagSet) {
-	fs.StringArrayVar(&f.why, "why", nil, "Explain a resource's placement or planned action, "+
-		"and what would change it; with a node, explain why the resource is not on that node (`RESOURCE[@NODE]`)")
+	fs.StringArrayVar(&f.why, "why", nil, "Explain the placement or planned action of `RESOURCE[@NODE]`, and what would change it; "+
+		"if NODE is given, explain why the resource is not on that node")
 }
 
 // explain answers the --why questions, after applying all injected events.

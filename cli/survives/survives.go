@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/pengine/explain"
 )
 
-const short = "show which single failures each resource survives"
+const short = "show whether each resource would survive the failure of any one component"
 
 type options struct {
 	ring      string
@@ -49,9 +49,9 @@ func runSurvives(ctx context.Context, io *cli.IO, args []string) int {
 	}
 	fs := cmd.Flags()
 	fs.StringVarP(&o.ring, "config", "c", "",
-		"take votes and links from this `file` instead of the node's corosync.conf")
+		"read the votes and links from this `file` instead of the node's corosync.conf")
 	fs.StringSliceVarP(&o.require, "require", "r", nil,
-		"exit with 1 unless the resources survive every failure of these `kinds`: node, link, fence-device, disk, arbiter")
+		"exit with status 1 unless the resources survive every failure of these `kinds`: node, link, fence-device, disk, arbiter")
 	fs.BoolVarP(&o.all, "all", "a", false, "also list failures that leave a resource unaffected")
 	fs.BoolVar(&o.json, "json", false, "print every outcome as JSON")
 	return cli.Execute(ctx, io, cmd, args)

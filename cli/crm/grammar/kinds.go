@@ -52,7 +52,7 @@ var kinds = []*Kind{
 		least: 2, tags: []string{"primitive"}, ends: resourceWords, read: readPrimitive, write: writePrimitive,
 	},
 	{
-		Name: "bundle", Section: "resources", Rank: 3, Short: "define containers that run a resource",
+		Name: "bundle", Section: "resources", Rank: 3, Short: "define a set of containers and the resource that runs in them",
 		Usage: "ID {docker|podman} image=IMAGE [NAME=VALUE…] [network …] [storage storage-mapping …] [primitive RESOURCE] [meta …]",
 		least: 2,
 		tags:  []string{"bundle"},
