@@ -86,12 +86,13 @@ func (i Instance) Known() bool { return i.Agent != Agent{} }
 // needed if the service might be using parameters that differ from those of op. If no second run is needed,
 // OtherParams returns nil.
 //
-// The candidates are the Reloaded field, the Probed field and, for a stop, the Params field. A controller normally
-// orders a stop with the Params field, but one of an older release forgets those values in a refresh. OtherParams
-// returns the first candidate that differs from the parameters of op, because an operation is repeated only once.
+// The candidates are the Reloaded field, the Probed field and, for a stop that a controller has ordered, the Params
+// field. A controller normally sends those values itself, but one of an older release forgets them in a refresh. Other
+// clients, which do not set CRM_meta_on_node, may choose the parameters freely. OtherParams returns the first candidate
+// that differs from the parameters of op, because an operation is repeated only once.
 func (i Instance) OtherParams(op Op) map[string]string {
 	candidates := []map[string]string{i.Reloaded, i.Probed}
-	if op.Action == "stop" && !i.Disowned && !i.Failed {
+	if op.Action == "stop" && op.Params["CRM_meta_on_node"] != "" && !i.Disowned && !i.Failed {
 		candidates = append(candidates, i.Params)
 	}
 	for _, params := range candidates {

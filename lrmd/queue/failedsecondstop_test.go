@@ -15,7 +15,7 @@ import (
 func TestStopFailsIfItFailsWithParametersOfStart(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
-	for _, out, _ := c.Submit(0, operation("stop", "new")); len(out) > 0; out = out[1:] {
+	for _, out, _ := c.Submit(0, orderedStop("new")); len(out) > 0; out = out[1:] {
 		switch o := out[0].(type) {
 		case Start:
 			var res lrmd.Result

@@ -180,7 +180,8 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 // If the first run of a stop succeeds and the second run fails, the stop is reported as successful. Only the exit
 // reason mentions the failure. The failure is tolerated because the second run often uses the parameters of a failed
 // reload. Those parameters are usually wrong, so the stop fails with them too. A mistake in a parameter must not cause
-// the node to be fenced. The failure does count if the second run used the parameters of the resource's start.
+// the node to be fenced. The failure does count if the second run used the recorded parameters, which are those
+// of the resource's start or of its last successful reload.
 func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
 	case e.firstRun == nil:
@@ -192,7 +193,7 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	}
 	stop := *e.firstRun
 	stop.Ended, stop.Ran = res.Ended, stop.Ran+res.Ran
-	if i := c.instances[e.op.Resource]; !succeeded(res) && i.Reloaded == nil && i.Probed == nil {
+	if i := c.instances[e.op.Resource]; !succeeded(res) && maps.Equal(i.OtherParams(e.op), i.Params) {
 		stop.ExitCode, stop.Status, stop.ExitReason = res.ExitCode, res.Status, res.ExitReason
 	} else if !succeeded(res) {
 		stop.ExitReason = "the resource has stopped, but a second stop, using the parameters of the last reload or probe, failed: " +

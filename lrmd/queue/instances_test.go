@@ -20,6 +20,13 @@ func operation(action, device string) lrmd.Op {
 	}
 }
 
+// orderedStop returns a stop as a controller sends it.
+func orderedStop(device string) lrmd.Op {
+	op := operation("stop", device)
+	op.Params["CRM_meta_on_node"] = "node1"
+	return op
+}
+
 func submit(t *testing.T, c *Core, op lrmd.Op) {
 	t.Helper()
 	if _, _, err := c.Submit(0, op); err != nil {
@@ -251,7 +258,7 @@ func TestStopIsRepeatedWithParametersOfStart(t *testing.T) {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)
 		var devices []string
-		for _, out, _ := c.Submit(0, operation("stop", device)); len(out) > 0; out = out[1:] {
+		for _, out, _ := c.Submit(0, orderedStop(device)); len(out) > 0; out = out[1:] {
 			if o, ok := out[0].(Start); ok {
 				devices = append(devices, o.Op.Params["device"])
 				out = append(out, c.Finished(0, o.Run, lrmd.Result{})...)
