@@ -112,7 +112,7 @@ func (o *options) defineFlags(fs *pflag.FlagSet) {
 	fs.StringVarP(&o.agent, "external-agent", "E", "", "`program` to run for each operation result and fencing event")
 	fs.StringVarP(&o.recipient, "external-recipient", "e", "",
 		"`text` to pass to the external agent in CRM_notify_recipient")
-	fs.BoolVarP(&o.watchFencing, "watch-fencing", "W", false, "not supported; configure alerts instead")
+	fs.BoolVarP(&o.watchFencing, "watch-fencing", "W", false, "accepted for compatibility; the external agent always gets fencing events")
 	fs.StringVarP(&o.asHTML, "as-html", "h", "", "write the state to an HTML `file`; deprecated")
 	fs.BoolVarP(&o.legacyXML, "as-xml", "X", false, "write the legacy XML format; deprecated")
 	fs.BoolVarP(&o.noCurses, "disable-ncurses", "N", false, "disable the interactive screen; deprecated")
