@@ -74,6 +74,9 @@ func (l *Node) OnManagement(from messaging.MemberID, m *wire.Management) {
 		merged.Unmanaged = slices.DeleteFunc(slices.Clone(merged.Unmanaged), isManaged)
 		l.management = &merged
 		l.findExemptions()
+		if !l.leaving {
+			l.stopNext()
+		}
 	}
 }
 
