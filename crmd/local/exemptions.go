@@ -52,6 +52,21 @@ func (l *Node) findExemptions() {
 	}
 }
 
+// reportedManagement maps each resource in the DC's report to whether it is managed. The map is empty if there is no
+// report.
+func (l *Node) reportedManagement() map[string]bool {
+	managed := map[string]bool{}
+	if m := l.management; m != nil {
+		for _, id := range m.Managed {
+			managed[id] = true
+		}
+		for _, id := range m.Unmanaged {
+			managed[id] = false
+		}
+	}
+	return managed
+}
+
 // HeldResources returns the resources that may be active on this node.
 func (l *Node) HeldResources() []wire.HeldResource {
 	var held []wire.HeldResource

@@ -83,21 +83,6 @@ func (l *Node) OnManagement(from messaging.MemberID, m *wire.Management) {
 // ForgetManagement discards the DC's report. Call it when this node can read the CIB again.
 func (l *Node) ForgetManagement() { l.management = nil }
 
-// reportedManagement maps each resource in the DC's report to whether it is managed. The map is empty if there is no
-// report.
-func (l *Node) reportedManagement() map[string]bool {
-	managed := map[string]bool{}
-	if m := l.management; m != nil {
-		for _, id := range m.Managed {
-			managed[id] = true
-		}
-		for _, id := range m.Unmanaged {
-			managed[id] = false
-		}
-	}
-	return managed
-}
-
 // withdrawalSettings returns the settings that decide how this node withdraws. The DC's report takes precedence over this
 // node's copy of the CIB.
 func (l *Node) withdrawalSettings() *wire.Management {

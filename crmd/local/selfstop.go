@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
@@ -87,6 +88,17 @@ func (l *Node) endStep(key string, ok bool) {
 		s.failed[r.resource], s.outdated = true, true
 	default:
 		s.failedGuests[r.machine.name], s.outdated = true, true
+	}
+}
+
+// failOverdueSteps counts the running steps whose deadline has passed as failed.
+func (l *Node) failOverdueSteps() {
+	running := l.selfStop.running
+	for _, key := range slices.Sorted(maps.Keys(running)) {
+		if r := running[key]; l.Now.Mono >= r.dueBy() {
+			l.Log(step.Error, "timed out waiting for the result of an action", "resource", r.resource, "key", key)
+			l.endStep(key, false)
+		}
 	}
 }
 

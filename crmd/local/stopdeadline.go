@@ -31,17 +31,6 @@ func (l *Node) extendDeadlines(m *machine, op lrmd.Op) {
 	}
 }
 
-// failOverdueSteps counts the running steps whose deadline has passed as failed.
-func (l *Node) failOverdueSteps() {
-	running := l.selfStop.running
-	for _, key := range slices.Sorted(maps.Keys(running)) {
-		if r := running[key]; l.Now.Mono >= r.dueBy() {
-			l.Log(step.Error, "timed out waiting for the result of an action", "resource", r.resource, "key", key)
-			l.endStep(key, false)
-		}
-	}
-}
-
 // resultDeadline returns the time by which an operation must have a result, assuming that the operation is
 // submitted now. The deadline allows for the worst case, in which the executor runs all its other operations
 // first.
