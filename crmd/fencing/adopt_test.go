@@ -25,8 +25,8 @@ func parseLevels(text string) [][]Device {
 func TestNewDCCompletesInterruptedFencingLevel(t *testing.T) {
 	for _, row := range []struct {
 		name, action, levels string
-		// The field seen lists the device runs that are in the new DC's log. A trailing "!" marks a run that
-		// failed. The last run in the list is still in progress.
+		// The field "seen" holds the fence agent executions that the new DC's log contains. A trailing "!" marks an
+		// execution that failed. The last execution in the list is still in progress.
 		seen, want string
 	}{
 		{"level continues", "off", "a,b", "a:off", "b:off"},

@@ -14,7 +14,7 @@ import (
 func TestMergedFencingRequestsSurviveChangeOfDC(t *testing.T) {
 	for _, tc := range []struct {
 		title, level string
-		answered     int    // the number of device runs that succeed under the first DC
+		answered     int    // how many fence agents succeed under the first DC
 		later        Target // what the new DC knows about the target
 	}{
 		{"control", "a,b", 1, Target{BootID: "old"}},

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// succeedAll answers every device run with a success, in the order in which the runs were started. It returns the
-// runs as "DEVICE:ACTION".
+// succeedAll reports success for every device that the coordinator runs, in the order in which the devices were
+// started. It returns the runs as "DEVICE:ACTION".
 func succeedAll(c *Coordinator, runs []Run, runners []Runner) (done []string) {
 	for ; len(runs) > 0; runs = runs[1:] {
 		done = append(done, runs[0].Device.ID+":"+runs[0].Action)

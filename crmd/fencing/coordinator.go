@@ -39,9 +39,9 @@ type Request struct {
 	// Epoch is the value of [Log.Epoch] at the time when the caller checked that the request
 	// was safe. If Epoch is zero, the value at the start of the operation is used.
 	//
-	// If the log's epoch changes later, another partition might have fenced the target. An unfencing then starts no
-	// more devices, so that it does not undo that fencing. A client's "on" request may still use power switches, but
-	// not unfencing devices.
+	// A later change of the log's epoch means that another partition might have fenced the target. To avoid undoing
+	// such a fencing, an unfencing operation starts no more devices after the change. A client's "on" request may still
+	// use power switches, but not unfencing devices.
 	Epoch int
 
 	// The field dropped is "" while the requester is waiting for the result. Otherwise it holds the reason why the
@@ -171,8 +171,8 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 		return out
 	}
 	pending, shared := eventOf(req, StatePending), c.findEquivalent(m, req)
-	// Record that the client's request shares an existing operation. A later DC cannot work out whether the request
-	// arrived early enough for that.
+	// Record that the client's request shares an existing operation. Without this record, a later DC could not tell
+	// whether the request arrived early enough to share the operation.
 	pending.Joined = shared != nil && !req.isFromCluster()
 	c.log.announcing = append(c.log.announcing, pending)
 	m.event(pending)
@@ -202,10 +202,9 @@ func Refuse(req Request, why string, wall time.Time) Output {
 	return Output{Events: []Event{failure(req, why, wall)}}
 }
 
-// unknownEpoch is a value that [Log.Epoch] never returns, so a request with this epoch runs no
-// more unfencing devices. A new DC assigns it to a client's unfencing request that the former
-// DC had already begun. Continuing such an unfencing would be unsafe, because the target might
-// have been fenced after the client made the request.
+// unknownEpoch is a value that [Log.Epoch] never returns, so a request with this epoch runs no more unfencing devices.
+// A new DC uses this epoch when it takes over a client's unfencing request that is already in progress. Continuing such
+// an unfencing would be unsafe, because the target might have been fenced after the client made the request.
 const unknownEpoch = -1
 
 func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
@@ -408,7 +407,7 @@ func (c *Coordinator) answer(m callContext, o *op, a Answer) {
 	c.resumeWaiting(m)
 }
 
-// Tick fails the runs that have not answered in time, and closes the expired operations of a former DC.
+// Tick marks a device run as failed if its result is overdue. Tick also closes the expired operations of a former DC.
 func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) Output {
 	var out Output
 	m := callContext{now, wall, runners, &out}
@@ -425,8 +424,9 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 	return out
 }
 
-// Lost handles the departure of a node. It drops the requests that came from clients on that node. It also marks
-// the node's unanswered device runs as failed, unless the node is expected to return; see [Log.Interrupted].
+// Lost handles the departure of a node. It drops the requests that came from clients on that node. If the node was
+// running fence agents and has not sent their results, Lost marks those runs as failed, unless the node is expected to
+// return; see [Log.Interrupted].
 func (c *Coordinator) Lost(now time.Duration, wall time.Time, node string, runners []Runner) Output {
 	var out Output
 	m := callContext{now, wall, runners, &out}

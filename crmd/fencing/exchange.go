@@ -32,9 +32,9 @@ func (l *Log) Shown(target string) []Event {
 // KnowsMore reports whether this node knows a result that the given history lacks.
 func (l *Log) KnowsMore(than []Event) bool { return len(missingFrom(l.Shown(""), than)) > 0 }
 
-// missingFrom returns the finished operations that the first list has and the second list lacks. An
-// operation also counts as missing if the second list has only a pending or less authoritative
-// record of it.
+// missingFrom returns each finished operation in the first list that is missing from the second list. An operation also
+// counts as missing if its record in the second list is pending, or is less authoritative than its record in the first
+// list.
 func missingFrom(list, other []Event) []Event {
 	has := bestRecords(other)
 	return slices.DeleteFunc(slices.Clone(list), func(e Event) bool {

@@ -14,7 +14,7 @@ import (
 const (
 	// MaxHistory is the number of operations that a log keeps.
 	MaxHistory = 500
-	// maxAttempts is the number of device runs that a log keeps.
+	// maxAttempts is the maximum number of [Attempt] records in a log.
 	maxAttempts = 1024
 )
 
@@ -83,15 +83,16 @@ type attempt struct {
 	answer  *Answer
 	// isLost is set if the run was recorded as failed because its node left without answering.
 	isLost bool
-	// doubtUntil is set when the controller that started this run leaves the process group. The controller's node must
-	// report the run again by this deadline; see [Log.Interrupted]. The field is 0 if no report is awaited.
+	// doubtUntil is a deadline that is set if a controller leaves the process group while it is running this attempt's
+	// fence agent. By the deadline, the controller's node must report the state of the attempt; see [Log.Interrupted].
+	// The field is 0 if no report is awaited.
 	doubtUntil time.Duration
 	// isOutdated is set if the target might have been alive at some time after the device answered.
 	isOutdated bool
 	// predatesGap is set if other nodes might have formed a quorate partition without this node at some time after the
 	// DC ordered the run; see [Log.NoteMissedQuorum].
 	predatesGap bool
-	// isUndone is set if this is an "off", and a later run of the same device may have switched the target on again.
+	// isUndone is set on an "off" action if the same device might later have switched the target on again.
 	isUndone bool
 }
 
@@ -131,13 +132,13 @@ type Log struct {
 	inTransit []Event
 	// announcing is like inTransit, but holds the announcements of new operations.
 	announcing []Event
-	// The field own holds this node's device runs. The field reported holds the device runs that the members have
-	// listed in their election votes.
+	// The field "own" describes the fence agents that this node has started. The field "reported" describes the fence
+	// agents that the members have listed in their election votes.
 	own, reported []reportedRun
-	// openRuns holds the device runs whose agents may still be running.
+	// openRuns has an entry for each fence agent that might still be running.
 	openRuns []openRun
-	// The field results holds the results of the latest operations. If a request is repeated, the DC answers with
-	// the stored result instead of fencing again.
+	// The "results" slice holds the results of the latest operations. If a request is repeated, the DC answers with the
+	// stored result instead of fencing again.
 	results []Event
 	// confirmed holds the lowercase names of the nodes that an administrator has confirmed to be down.
 	confirmed []string
@@ -192,7 +193,8 @@ func (l *Log) Outdate(target string) {
 	l.outdateObserved(target)
 }
 
-// outdateObserved is like [Log.Outdate], but keeps the runs that the members have reported in their votes.
+// outdateObserved is like [Log.Outdate], but does not affect a device run that a member has reported in its election
+// vote.
 func (l *Log) outdateObserved(target string) {
 	l.dropConfirmations(target)
 	if target == "" {
@@ -232,7 +234,8 @@ func (l *Log) SwitchedOffAt(now time.Duration, op string) time.Duration {
 	return now
 }
 
-// Lost fails the unanswered runs on a node whose controller has left.
+// Lost handles the departure of a node's controller. If a device run on that node has no result yet, Lost marks the run
+// as failed.
 func (l *Log) Lost(node string) {
 	l.dropReports(node)
 	for i := range l.attempts {
@@ -334,11 +337,12 @@ func (l *Log) countFailure(now time.Duration, key backoffKey) {
 	l.failures[key] = f
 }
 
-// ResetFailures forgets the failed attempts to fence a target, so that they do not delay a fencing that has another cause.
-// Call it when the target has left the ring or rejoined the cluster.
+// ResetFailures clears a target's count of failed fencing attempts. Otherwise the old failures would delay a new
+// fencing that has a different cause. Call it when the target has left the ring or rejoined the cluster.
 func (l *Log) ResetFailures(target string) { delete(l.failures, backoffKeyOf("off", target)) }
 
-// KeepFailuresOf forgets the failed attempts to fence all targets except the given ones, whose names must be in lower case.
+// KeepFailuresOf clears the count of failed fencing attempts for every node that is not in the given set. The names in
+// the set must be in lower case.
 func (l *Log) KeepFailuresOf(targets map[string]bool) {
 	maps.DeleteFunc(l.failures, func(key backoffKey, _ failureStreak) bool { return !key.on && !targets[key.target] })
 }
@@ -415,7 +419,7 @@ func (l *Log) Merge(wall time.Time, history []Event) {
 
 const abandonedWhy = "the DC that was responsible for the operation has left"
 
-// History returns the operations against a target, newest first. The targets "" and "*" match all nodes.
+// History returns a target's fencing operations, newest first. The targets "" and "*" match all nodes.
 func (l *Log) History(target string) []Event {
 	var list []Event
 	for _, e := range slices.Backward(l.history) {
@@ -432,7 +436,7 @@ func (l *Log) History(target string) []Event {
 // operation, [Log.Merge] would close that operation as abandoned.
 func (l *Log) Announced() []Event { return slices.Concat(l.announcing, l.History("")) }
 
-// Clear deletes the finished operations against a target from the history.
+// Clear deletes a target's finished fencing operations from the history.
 func (l *Log) Clear(target string) {
 	l.heard = slices.DeleteFunc(l.heard, func(e Event) bool { return matchesTarget(e, target) })
 	l.history = slices.DeleteFunc(l.history, func(e Event) bool {

@@ -34,13 +34,13 @@ func (l *Log) PredatesMissedQuorum(e Event) bool { return l.firstRunOf(e).predat
 // with quorum. Call it after [Log.PredatesMissedQuorum].
 func (l *Log) OrderedAsOutsider(e Event) bool { return l.firstRunOf(e).Outsider }
 
-// NoteTargetAlive clears the flag [Attempt.Outsider] of each unanswered device run against the target. Call it
+// NoteTargetAlive clears the flag [Attempt.Outsider] in each of the target's attempts that has no result yet. Call it
 // when a message arrives from the target while the target and this node both belong to a quorate partition.
 //
-// After such a message, this node knows the target's current boot. In addition, no other partition can start
-// resources without first fencing this node. The unanswered runs are therefore as reliable as runs that were
-// ordered while this node had quorum. A separate check detects whether the target has rebooted after a run was
-// ordered; see [Event.Back].
+// After such a message, this node knows the target's current boot. In addition, no other partition can start resources
+// without first fencing this node. Those attempts are therefore as reliable as attempts that were ordered while this
+// node had quorum. A separate check detects whether the target has rebooted after an attempt was ordered; see
+// [Event.Back].
 func (l *Log) NoteTargetAlive(target string) {
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer == nil && strings.EqualFold(a.Target, target) {
@@ -68,7 +68,8 @@ func (l *Log) firstRunOf(e Event) attempt {
 	return l.firstRuns[target]
 }
 
-// isRepeated reports whether one of the later runs has successfully performed the same action with the same device.
+// isRepeated reports whether a later attempt has successfully repeated the given attempt, with the same device and
+// action.
 func isRepeated(run attempt, later []attempt) bool {
 	return slices.ContainsFunc(later, func(a attempt) bool {
 		return a.Device == run.Device && a.Action == run.Action && a.answer != nil && a.answer.OK

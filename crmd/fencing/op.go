@@ -16,8 +16,8 @@ type step struct {
 	action   string
 	lenient  bool // a failure is ignored, as for the "on" that follows an "off"
 	onTarget bool // only the target can run the step
-	// The field node names the node that last ran the step, and the field digest is the [Device.Digest] that was
-	// used on that node. The digest depends on the node, because rules can give each node its own device
+	// The field "node" is the name of the node that last ran the step. The field "digest" is the [Device.Digest] that
+	// was used on that node. The digest depends on the node, because rules can give each node its own device
 	// parameters.
 	node, digest string
 	// delayStart is when the device's delay begins. It is 0 until this DC has ordered a run of the step.
@@ -59,8 +59,8 @@ type op struct {
 	runIfNoQuorum bool
 	// runRecalled is set if the current device run has been recalled.
 	runRecalled bool
-	// wasRefused is set if a node refused to perform the last device run because the DC's command had become
-	// obsolete.
+	// wasRefused is set if the DC's last command to run a device had become obsolete, and the node therefore refused
+	// it.
 	wasRefused bool
 	// delayEnd is the time at which the delay in [Request.Delay] ends. The field is set when the first device run
 	// is ordered.
@@ -68,7 +68,7 @@ type op struct {
 	// The superseded flag is set if this is an unfencing operation that overlaps with a fencing of the same target. Its
 	// remaining steps must not run, because they would undo the fencing.
 	superseded bool
-	// keepsOff is set if a client has asked for the target to be switched off, so a reboot must not restore the power.
+	// keepsOff is set if a client has asked for the target to be switched off. A reboot must then leave the power off.
 	keepsOff  bool
 	req       Request
 	joined    []Request // later requests that share the result
@@ -78,7 +78,7 @@ type op struct {
 	node      string    // the node of the current or the last run
 	waits     bool      // the operation is waiting for a busy device, or for another action on its target
 	deadline  time.Duration
-	recheckAt time.Duration // when an operation that waits for an "on" action is resumed, or 0
+	recheckAt time.Duration // when to resume the operation if it is waiting for an "on" action, or 0
 	// heldUntil is the time at which the operation fails if it is still waiting for an up-to-date configuration.
 	// It is 0 if the operation is not waiting for the configuration.
 	heldUntil time.Duration
@@ -315,9 +315,9 @@ func (o *op) skipStep() {
 	o.levels = o.levels[1:]
 }
 
-// seekStep advances the operation to the step with the given device and action, which a former DC has tried. A step
-// matches only if all required steps before it in the level are done. Those steps cannot be assumed done merely because
-// the former DC ran this device, since the device might also belong to a different level.
+// seekStep advances the operation to a step that a former DC has tried. The device and the action identify the step. A
+// step matches only if all required steps before it in the level are done. The fact that the former DC ran the device
+// does not prove that the earlier steps are done. The former DC might have run the device as part of a different level.
 func (o *op) seekStep(device, action string) {
 	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
 	restores := action == "on" && o.req.Action != "on"

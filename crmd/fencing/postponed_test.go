@@ -17,7 +17,7 @@ type twoSupplies struct {
 	c       *Coordinator
 	now     time.Duration
 	isOff   map[string]bool // keyed by device
-	runs    []Run           // the runs that have not been answered
+	runs    []Run           // the commands to run a device that have no result yet
 	results []Event
 }
 
@@ -37,8 +37,8 @@ func (s *twoSupplies) request(id, action, client, boot string) {
 	s.collect(s.c.Start(s.now, time.Time{}, req, [][]Device{{{ID: "a"}, {ID: "b"}}, {{ID: "ipmi"}}}, threeRunners))
 }
 
-// finish keeps answering the device runs of an operation until no run is left. The function "answer" returns the
-// result of each run.
+// finish supplies a result for each device that an operation runs, until the operation runs no more devices. The
+// function "answer" returns the result of each device.
 func (s *twoSupplies) finish(op string, answer func(Run) Answer) {
 	for s.answerNext(op, answer) {
 	}

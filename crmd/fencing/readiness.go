@@ -75,7 +75,8 @@ func stateOf(c *status.Cluster, n *status.Node) *etree.Element {
 	return document.ChildWith(document.Section(c.Root, "status"), "node_state", "id", string(n.ID))
 }
 
-// Ready returns the readiness of each node that is online and needs a device.
+// Ready reports, for each online node, whether the node could be fenced now. It omits guest nodes, which need no fence
+// device.
 func Ready(c *status.Cluster) []Readiness {
 	if !c.Options.FencingEnabled {
 		return nil
@@ -108,7 +109,7 @@ func (r Readiness) rank() int64 {
 	return max(r.Proven.Unix(), 0)
 }
 
-// levelReadiness returns the readiness of a level, which is that of its worst device.
+// levelReadiness returns the readiness of a fencing level. A level is only as ready as its least ready device.
 func levelReadiness(c *status.Cluster, level []Device, target *status.Node) (worst Readiness) {
 	var by []string
 	for i, d := range level {

@@ -53,7 +53,8 @@ func (c *Coordinator) whyRecall(m callContext, o *op) string {
 	}
 }
 
-// RecallOwn records that the DC has recalled a run. It ignores the runs of other nodes.
+// RecallOwn records that the DC has withdrawn its order to run a fence device. It does nothing if the order was for
+// another node.
 func (l *Log) RecallOwn(id, why string) {
 	for i := range l.own {
 		if l.own[i].ID == id {
@@ -62,7 +63,8 @@ func (l *Log) RecallOwn(id, why string) {
 	}
 }
 
-// WhyRecalled returns why the DC has recalled one of this node's runs, or "" if it has not.
+// WhyRecalled returns the reason why the DC has withdrawn an order for this node to run a fence device. It returns ""
+// if the DC has not withdrawn the order.
 func (l *Log) WhyRecalled(id string) string {
 	for _, r := range l.own {
 		if r.ID == id {

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// A fence agent keeps running when its node loses contact with the DC, so only that node knows the outcome. Each
-// node therefore lists its device runs in its election votes. The DC that wins the election waits for those runs
-// instead of fencing their targets again. A node lists a successful run only until the run's timeout expires. The
-// DC can therefore treat a listed success like an answer that has just arrived from the agent.
+// A fence agent keeps running when its node loses contact with the DC, so only that node knows the outcome. When a node
+// votes in an election, the vote therefore lists each run of a fence agent on that node. The new DC waits for the
+// results of the listed runs instead of fencing their targets again. A node lists a successful run only until the run's
+// timeout expires. The DC can therefore treat a listed success like an answer that has just arrived from the agent.
 
 // A RunReport is a node's statement about one of its own device runs.
 type RunReport struct {
@@ -75,7 +75,8 @@ func (l *Log) OwnRuns(now time.Duration) []RunReport {
 // [Coordinator.adoptReported] may use it as the ID of a new operation.
 func (r RunReport) belongsTo(op string) bool { return op == r.Op || op == r.ID }
 
-// endRun marks a run as successful, or removes it if it has failed.
+// endRun records the result of the run with the given ID. It marks a successful run as such, and removes a failed run
+// from the list.
 func endRun(runs []reportedRun, id string, ok bool) []reportedRun {
 	for i := range runs {
 		runs[i].Succeeded = runs[i].Succeeded || ok && runs[i].ID == id
@@ -89,9 +90,9 @@ func withoutSuccesses(runs []reportedRun, target string) []reportedRun {
 }
 
 // Interrupted records that a node's controller has left the process group while the node is still in the ring. The
-// controller might return, so the node's unanswered device runs are not marked as failed yet. The node has until
-// the given time to answer each run, or to list the run in an election vote. After that time, the remaining runs
-// fail.
+// controller might return, so a device run on that node does not count as failed yet, although its result is missing.
+// By the given deadline, the node must either send the result or list the run in an election vote. Otherwise the run
+// fails.
 func (l *Log) Interrupted(node string, until time.Duration) {
 	l.dropReports(node)
 	for i := range l.attempts {
@@ -105,9 +106,9 @@ func (l *Log) dropReports(node string) {
 	l.reported = slices.DeleteFunc(l.reported, func(r reportedRun) bool { return strings.EqualFold(r.node, node) })
 }
 
-// Reported records the device runs that a node lists in its election vote. If the node's controller has just
-// returned from an absence, the vote also decides the state of the node's unanswered runs. Each such run either
-// counts as valid again or is marked as failed; see [Log.Interrupted].
+// Reported records each [RunReport] in a node's election vote. If the node's controller has just returned from an
+// absence, the vote also decides the state of each run whose result the node has not sent. Each such run either counts
+// as valid again or is marked as failed; see [Log.Interrupted].
 func (l *Log) Reported(now time.Duration, node string, runs []RunReport) {
 	l.dropReports(node)
 	for _, r := range runs {
@@ -134,11 +135,11 @@ func (l *Log) Reported(now time.Duration, node string, runs []RunReport) {
 	}
 }
 
-// isInDoubt reports whether the run is unanswered and its node's controller has left but may return; see
-// [Log.Interrupted].
+// isInDoubt reports whether the attempt has no result yet, and the controller that ran it has left but might return;
+// see [Log.Interrupted].
 func (a attempt) isInDoubt() bool { return a.answer == nil && a.doubtUntil > 0 }
 
-// lose fails a run whose node can no longer answer.
+// The lose method marks an attempt as failed because its node can no longer send the result.
 func (a *attempt) lose() {
 	a.answer, a.isLost = &Answer{ID: a.ID, Op: a.Op, Why: lostWhy(a.Node)}, true
 }
@@ -152,7 +153,8 @@ func (a *attempt) restore(r RunReport) {
 	}
 }
 
-// currentRun returns the log's record of the run that an operation waits for, or the zero value if there is none.
+// currentRun returns the attempt whose result operation o is waiting for. It returns the zero value if the log has no
+// such attempt.
 func (c *Coordinator) currentRun(o *op) attempt {
 	if at := slices.IndexFunc(c.log.attempts, func(a attempt) bool { return a.ID == o.runID }); at >= 0 {
 		return c.log.attempts[at]
@@ -160,7 +162,7 @@ func (c *Coordinator) currentRun(o *op) attempt {
 	return attempt{}
 }
 
-// Reconcile processes the device runs that the nodes reported in an election. Call it instead of [Coordinator.Adopt] if
+// Reconcile processes each [RunReport] that the nodes sent in an election. Call it instead of [Coordinator.Adopt] if
 // this node was already the DC before the election. Both methods take the same arguments.
 func (c *Coordinator) Reconcile(
 	now time.Duration, wall time.Time, levels func(action, target string) [][]Device, timeout time.Duration, runners []Runner,

@@ -110,7 +110,7 @@ func TestDCAcceptsOnlyConclusiveFencingReports(t *testing.T) {
 // is switching the target on.
 func TestDCAcceptsConcurrentFencingByAPeer(t *testing.T) {
 	for _, tt := range []struct {
-		name, id, action string // the ID and the action belong to the DC's operation
+		name, id, action string // id and action describe the DC's own operation
 		boot             string // the target's boot ID in the report
 		want             string // the ID of the operation that succeeds, or "" for none
 	}{
@@ -144,8 +144,8 @@ func TestDCAcceptsConcurrentFencingByAPeer(t *testing.T) {
 	}
 }
 
-// This test checks that a reported device run is retried only if the fencing is still requested. Node n2 reports
-// to the DC that it is running a fence device, and that run then fails.
+// Node n2 tells the DC that n2 is running a fence device, and the device then fails. This test checks that the DC
+// retries the device only if there is still a request for the fencing.
 func TestFenceDeviceIsRetriedOnlyIfStillRequested(t *testing.T) {
 	for _, asked := range []bool{false, true} {
 		r := newReportCase()

@@ -26,8 +26,8 @@ func (c *Coordinator) findEquivalent(m callContext, req Request) (found *op) {
 		switch {
 		case !strings.EqualFold(o.req.Target, req.Target):
 		case req.isClientPowerOff() && o.req.Action == "reboot":
-			// Do not share a power-off that began before this reboot, because the reboot would switch the machine on
-			// again.
+			// Operation o is a reboot that will switch the machine on again. The request therefore must not share a
+			// power-off that began before o.
 			found = nil
 		case found == nil && !c.hasEscaped(m, o) && o.req.satisfies(req) && !c.isTooLateToShare(m, o, req):
 			found = o

@@ -81,7 +81,7 @@ func (c *Coordinator) bootID(m callContext, o *op) string {
 	return c.requestedBoot(m, o)
 }
 
-// requestedBoot returns the ID of the boot that the target was in when the fencing was requested.
+// requestedBoot returns the boot ID that the target had when the fencing was requested.
 func (c *Coordinator) requestedBoot(m callContext, o *op) string {
 	if t := c.target(m, o.req.Target); t.wasUpAt(o.bootIDSetAt) {
 		return t.BootID
@@ -201,7 +201,8 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	return o.whyUnneeded(c.target(m, o.req.Target))
 }
 
-// whyUnneeded returns why none of the operation's requests is needed any longer, or "" if one of them still is.
+// whyUnneeded returns the reason why the operation is no longer needed. It returns "" if any of the operation's
+// requests is still needed.
 func (o *op) whyUnneeded(t Target) string {
 	if slices.ContainsFunc(o.joined, func(r Request) bool { return r.whyUnneeded(t) == "" }) {
 		return ""

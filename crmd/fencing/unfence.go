@@ -17,16 +17,17 @@ import (
 // Likewise, an unfencing waits for any agent that might still be running an "off". A late "off" would revoke the
 // disk access of a node that is a cluster member again.
 
-// recheckInterval is how often an operation that waits for another agent or for a quorum view is checked again.
+// recheckInterval is how often the coordinator checks whether a waiting operation can continue. It applies if the
+// operation is waiting for another agent or for a quorum view.
 const recheckInterval = time.Second
 
-// An openRun is a device run whose agent has not answered. It is kept even after its operation has ended or
-// its node was lost, because the agent may still be running.
+// An openRun describes a fence agent whose result has not arrived. The entry is kept even after the agent's operation
+// has ended or the agent's node was lost, because the agent may still be running.
 type openRun struct {
 	id, device, target string
 	on                 bool          // the action is "on"
 	lasts              time.Duration // the agent's time limit, which starts when its node reads the command
-	overdue            time.Duration // the agent has been killed by this time
+	overdue            time.Duration // the time by which the agent is certain to have been killed
 }
 
 // noteOpenRun records that an agent may be running.
@@ -114,7 +115,7 @@ func (c *Coordinator) supersedeUnfencings(target string) {
 	}
 }
 
-// keepOff prevents the operations in progress against a target from switching the target on again.
+// keepOff prevents a target's pending operations from switching the target on again.
 func (c *Coordinator) keepOff(target string) {
 	for _, o := range c.ops {
 		o.keepsOff = o.keepsOff || strings.EqualFold(o.req.Target, target)
@@ -129,8 +130,8 @@ func (c *Coordinator) followsReboot(o *op) bool {
 	})
 }
 
-// PartlyCutOff returns the nodes whose fencing is still pending, but whose storage or network access one of the devices
-// has already revoked. The names are in lower case.
+// PartlyCutOff returns the nodes that are partly fenced. The fencing of such a node is still pending, but one device
+// has already revoked the node's storage or network access. The names are in lower case.
 func (l *Log) PartlyCutOff() []string {
 	var names []string
 	for _, e := range l.pendingOps() {

@@ -18,8 +18,8 @@ import (
 
 func (r *Resource) failureID() string { return r.ID + "_last_failure_0" }
 
-// displacedBy returns the extra record, if any, that is needed to preserve a monitor failure before the given record
-// overwrites that failure.
+// displacedBy preserves a monitor failure that the given record is about to overwrite. It returns the extra record that
+// is needed for this purpose, if any.
 //
 // A resource has only one last_failure record, so a new failure can overwrite the failure of
 // another monitor. If that monitor is still failing, displacedBy copies the old failure to the

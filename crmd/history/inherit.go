@@ -25,8 +25,8 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 	}
 }
 
-// annotate adds information for the scheduler, such as the sequence number, to the new records
-// for the result res. Call it before the new records replace the old ones.
+// annotate completes the new records of the result res. It adds information that the scheduler needs, such as the
+// sequence number. Call it before the new records replace the old ones.
 //
 // The argument "erased" is normally nil. It holds the resource's old history if that history was erased and res is the
 // first result since the erasure. The argument wasPromoted is the value that [lrmd.Instance.Promoted] had before res

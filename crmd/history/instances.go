@@ -213,8 +213,8 @@ func (n *Node) Disown(id string) {
 	n.instances.Disown(id)
 }
 
-// Unconfirmed returns the resources that are probably still running although they have no history. Each of them was
-// active when its history was deleted, and has had no operation result since.
+// Unconfirmed returns the resources that are probably still running although they have no history. Each such resource
+// was active when its history was deleted, and no operation result has arrived for it afterward.
 func (n *Node) Unconfirmed() []*Resource {
 	var list []*Resource
 	for _, id := range slices.Sorted(maps.Keys(n.unconfirmed)) {

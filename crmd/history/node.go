@@ -52,8 +52,8 @@ type Resource struct {
 	managed bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
-	// overwrittenRecords saves the records that were replaced by pending records, so that they can be restored. It is
-	// keyed by record ID, and each list is oldest first.
+	// overwrittenRecords saves each record that a pending record has replaced, so that the old record can be restored.
+	// The map is keyed by record ID, and each list is oldest first.
 	overwrittenRecords map[string][]*etree.Element
 }
 
@@ -287,8 +287,8 @@ func MayBePromoted(last *etree.Element) bool {
 // Restore rebuilds the history from a snapshot of the executor. Operations that are still
 // running become pending records.
 //
-// If the CIB has a record with the same transition key and call ID, Restore keeps that record. The record's digests
-// cannot be recomputed without the agent's metadata.
+// If the CIB has a record with the same transition key and call ID, Restore keeps that record. The reason is that the
+// record's digests cannot be recomputed without the agent's metadata.
 func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	old := n.recorded(state)
 	for id := range n.resources {

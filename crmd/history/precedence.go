@@ -13,7 +13,7 @@ import (
 // A resource has only one last_failure record. This file decides when a monitor's new result must not overwrite
 // that record. Such a result is written to the monitor's regular record instead.
 
-// A PolicyFunc returns the configured on-fail policy of the operation that a resource's record describes.
+// A PolicyFunc looks up the operation that a record describes, and returns the operation's configured on-fail policy.
 type PolicyFunc func(resource string, record *etree.Element) status.OnFail
 
 // keepWorseFailure prevents a monitor's new result from overwriting the last_failure record in two cases: the new

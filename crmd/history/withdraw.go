@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// store saves an operation record. If the record is pending, store also keeps the record
-// that it replaces, for [Resource.Withdraw].
+// store saves an operation record. If the record is pending, store also keeps the previous record, so that
+// [Resource.Withdraw] can restore it.
 func (r *Resource) store(record *etree.Element) {
 	id := document.ID(record)
 	if old := r.Records[id]; old != nil && IsPending(record) {

@@ -50,7 +50,7 @@ type accessCheck struct {
 	round       step.Token
 	awaited     int // the number of answers and CIB writes that have not arrived
 	holdsStarts bool
-	joinAt      time.Duration // when the first join stops waiting
+	joinAt      time.Duration // the deadline after which the first join proceeds without the check's result
 }
 
 // DoubtAccess makes this node ask the fence devices that provide unfencing whether the node still has access to
@@ -113,7 +113,7 @@ func (l *Node) checkAccess() {
 	}
 }
 
-// AccessChecked handles a device's answer to the question whether this node has its disks.
+// AccessChecked handles the result of asking a fence device whether this node can still access its disks.
 func (l *Node) AccessChecked(ev step.AccessChecked) {
 	a := &l.access
 	if ev.Token != a.round {

@@ -27,10 +27,10 @@ func (l *machine) unconfigured(ids []string) []string {
 	}
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
 		if base := status.StripInstance(id); base != id {
-			id = base + ":0" // An instance beyond clone-max counts as configured if its clone is.
+			id = base + ":0" // An instance beyond clone-max counts as configured if the clone is configured.
 		}
 		if owner, _, isAddress := strings.Cut(id, "-ip-"); isAddress && isBundle(config.FindResource(owner, status.MatchExact)) {
-			return true // The IP address of a removed replica counts as configured if its bundle is.
+			return true // The IP address of a removed replica counts as configured if the bundle still exists.
 		}
 		return config.IsConfigured(id, true) // A resource that has moved into a bundle is still configured.
 	})

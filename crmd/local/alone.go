@@ -14,7 +14,7 @@ import (
 // Timeouts of a node that stops its resources without a DC.
 const (
 	dcWaitTimeout  = 5 * time.Second // how long a shutdown waits for a DC
-	minStopTimeout = time.Minute     // the minimum timeout of a stop that the scheduler did not plan
+	minStopTimeout = time.Minute     // the minimum timeout for a stop that is not in a transition graph
 	// messagingTimeout is how long the node waits for its messaging daemon to restart before it stops its resources. It
 	// must be shorter than link.RestartGrace (1.1 s). If the other nodes find the daemon's port closed, they wait for
 	// link.RestartGrace and then assume that this node is stopping its resources.

@@ -46,8 +46,9 @@ func (l *Node) whyTargetEscaped(d delayedRun) string {
 	if n == nil || run.BootID != "" || run.Action == "on" || d.action.Device.Unfences || l.Fences.ClientAsksForPowerOff(run.Target) {
 		return ""
 	}
-	// The boot ID from the time of the order may have been outdated already. That is likely if a client asks for the
-	// fencing, because the cluster itself does not fence a node that has rebooted.
+	// This node saved the target's boot ID when the order arrived, but that ID might already have been outdated. An
+	// outdated ID is likely if a client requested the fencing, because the cluster itself does not fence a node that
+	// has rebooted.
 	r, anywhere := l.Record(n), func(string) bool { return true }
 	if r.Working() && (r.BootedAfter(d.orderedAt) || r.Outlived(d.boot) && !l.Fences.ClientAsks(run.Target, anywhere)) {
 		return run.Target + " has rebooted since the request"

@@ -37,7 +37,7 @@ const (
 type cibCheck struct {
 	token   step.Token       // the request in flight, or 0
 	ring    messaging.RingID // the ring in which the latest request was sent
-	settled bool             // a request was answered in that ring, and the CIB has not been replaced since
+	settled bool             // a request was answered in the ring above, and the CIB has not been replaced since
 	delay   time.Duration    // the delay after the latest negative answer
 	retryAt time.Duration
 	passed  bool        // the latest request succeeded, and the node has had quorum since it was sent

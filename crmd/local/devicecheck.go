@@ -83,8 +83,8 @@ func (l *Node) isGuest(name string) bool {
 	return len(holders) > 0 && document.Get(l.HistoryOf(holders[0].UUID(), name), "container") != ""
 }
 
-// checkNext starts the next check. It abandons the round if a fencing operation is in progress, because that operation
-// needs the devices.
+// checkNext starts the next fence device check. It skips the remaining checks of the current round if a fencing
+// operation is in progress, because that operation needs the devices.
 func (l *Node) checkNext() {
 	p := &l.prover
 	if slices.ContainsFunc(l.Fences.History(""), func(e fencing.Event) bool { return e.State == fencing.StatePending }) {

@@ -21,7 +21,7 @@ import (
 const (
 	shutdownCheckInterval = time.Second
 	shutdownLogInterval   = 10 * time.Second
-	maxShutdowns          = 64 // the limit of API calls that wait for the shutdown
+	maxShutdowns          = 64 // the maximum number of API calls that can wait for the shutdown
 )
 
 // Shutdown stops this node's resources and leaves the cluster. The reply is sent once the node has left.

@@ -31,9 +31,9 @@ func (l *machine) noteErasure(r *history.Resource) {
 }
 
 // withErasureNotices returns the callback for a CIB write that replaces the histories of the given resources. The
-// callback sends the DC a notice for each erased result of those resources. Afterward it calls the function "then",
-// unless that is nil. Each notice carries the CIB version of the write, so that the DC's next plan does not rely on the
-// old histories.
+// callback sends the DC a notice for each erased result of those resources. Afterward the callback calls the argument
+// named "then", which may be nil. Each notice carries the CIB version of the write, so that the DC's next plan does not
+// rely on the old histories.
 func (l *machine) withErasureNotices(then func(cib.Version, error), resources ...string) func(cib.Version, error) {
 	var keys []string
 	for _, rsc := range resources {

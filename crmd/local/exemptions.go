@@ -79,7 +79,8 @@ func (l *Node) HeldResources() []wire.HeldResource {
 	return held
 }
 
-// findUnmanaged returns the set of a node's resources that the scheduler would leave alone, including deleted ones.
+// findUnmanaged returns the set of a node's resources that the scheduler would not manage. The set can include
+// resources that have been deleted from the configuration.
 func (l *Node) findUnmanaged(c *status.Cluster, uuid, name string, held []wire.HeldResource) map[string]bool {
 	maintenance := l.hasMaintenanceAttr(c, uuid, name)
 	unmanaged := map[string]bool{}
@@ -106,7 +107,8 @@ func (l *machine) hasMaintenanceAttr(c *status.Cluster, uuid, name string) bool 
 	return value.True(l.Seen.Attr(uuid, "maintenance")) || node != nil && value.True(node.Attrs["maintenance"])
 }
 
-// findConfigured returns the configured resource of which id is an instance, or nil.
+// findConfigured returns the configured resource for an ID, or nil. The ID may have a clone instance suffix, such as
+// ":0".
 func findConfigured(c *status.Cluster, id string) *status.Resource {
 	base, _, _ := strings.Cut(id, ":")
 	return c.FindResource(base, status.MatchBasename)

@@ -77,7 +77,8 @@ func (l *Node) FenceTargetRejected(ev step.FenceTargetRejected) {
 	}
 }
 
-// OnFenceRecall handles the DC's request not to start the agent of a device run.
+// OnFenceRecall handles the DC's withdrawal of an order to run a fence device. The fence agent must not start after
+// that.
 func (l *Node) OnFenceRecall(from messaging.MemberID, r *wire.FenceRecall) {
 	if from == l.DC {
 		l.Fences.RecallOwn(r.ID, r.Why)
@@ -108,7 +109,7 @@ type delayedRun struct {
 	orderedAt  time.Duration // when the order arrived
 	due        time.Duration
 	wasDue     bool                 // [delayedRun.postponeIfLate] has seen the end of the delay
-	hasExpired bool                 // a pause of this controller has used up the order's timeout
+	hasExpired bool                 // the order timed out while this controller was paused
 	boot       string               // the target's boot ID when the order arrived
 	witnesses  []messaging.MemberID // the controllers that have yet to acknowledge an unfencing
 	// mayUndoFencing is set for an "on" action that could undo a concurrent fencing of the same node. That node would
@@ -160,7 +161,7 @@ func (l *Node) runDelayed() {
 		if why == "" && run.Delay > 0 && l.Now.Mono >= d.due && !l.isConnected() {
 			why = l.name + " has lost its messaging daemon, and cannot tell whether fencing is still needed"
 		}
-		if why == "" && l.Now.Mono >= d.due { // Until then, the change may still arrive.
+		if why == "" && l.Now.Mono >= d.due { // The changed configuration might still arrive before the delay ends.
 			why = l.whyMissedChange(run)
 		}
 		switch keyErr := l.checkKeyOfRun(d.action); {
@@ -271,9 +272,9 @@ func (l *Node) mayRunResources(name string) bool {
 	})
 }
 
-// whyMissedChange returns a reason to distrust a fencing order, or "". There is such a reason if the fence devices or
-// levels changed after the DC sent the order, and this node knows of the change but has not received it. This node then
-// cannot tell whether the change affects the device in the order.
+// whyMissedChange returns a reason to distrust a fencing order, or "". The order is distrusted if the fence devices or
+// levels changed after the DC sent the order. This applies only if the change has been announced to this node, but is
+// not in this node's CIB yet. This node then cannot tell whether the change affects the device in the order.
 func (l *Node) whyMissedChange(run *wire.FenceRun) string {
 	isFencing := run.ID != "" && run.Action != "on"
 	if !isFencing || !l.FenceConfig.ChangedAfter(cib.Version{AdminEpoch: run.AdminEpoch, Epoch: run.Epoch}) {

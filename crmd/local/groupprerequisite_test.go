@@ -19,8 +19,8 @@ func groupAfterFS(managed string) string {
 		`</group></resources><constraints><rsc_order id="below" first="fs" then="all"/></constraints></configuration></cib>`
 }
 
-// Fencing is disabled, so the node has to stop "log" and "fs" even if "app" is unmanaged. Both are managed, so their
-// order must hold.
+// Fencing is disabled, so the node has to stop "log" and "fs" even if "app" is unmanaged. The resources "log" and "fs"
+// are both managed, so "log" must stop before "fs".
 func TestPrerequisiteOfPartlyUnmanagedGroupStopsLast(t *testing.T) {
 	for managed, want := range map[string][]string{"true": {"stop app", "stop log", "stop fs"}, "false": {"stop log", "stop fs"}} {
 		l := nodeWithoutMessaging(t, groupAfterFS(managed), "fs", "log", "app")
@@ -30,8 +30,8 @@ func TestPrerequisiteOfPartlyUnmanagedGroupStopsLast(t *testing.T) {
 	}
 }
 
-// With fencing, a node that stops its resources without a DC leaves "log" running under the unmanaged "app". It must
-// then leave "fs" running too.
+// In this test, fencing is enabled and a node stops its resources without a DC. The node leaves "log" running, because
+// the unmanaged resource "app" depends on "log". The node must therefore leave "fs" running too.
 func TestPrerequisiteOfPartlyUnmanagedGroupKeepsRunningWithFencing(t *testing.T) {
 	config := strings.Replace(groupAfterFS("false"), `"stonith-enabled" value="false"`, `"stonith-enabled" value="true"`, 1)
 	l := nodeRunning(t, config, "fs", "log", "app")

@@ -300,7 +300,7 @@ func (l *machine) prepareExecute(op lrmd.Op) step.Execute {
 
 // resourcesWithHistory returns the resources that have a history on this machine or are listed as active there. The
 // value in the map is true if the resource has a failure. The method reads the CIB as well as the local history,
-// because the failures of actions that the DC timed out are recorded only in the CIB.
+// because only the CIB has the failure that the DC records when an action times out.
 func (l *machine) resourcesWithHistory() map[string]bool {
 	list := map[string]bool{}
 	for id := range l.shownAsActive() {

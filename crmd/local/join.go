@@ -84,7 +84,7 @@ func (l *Node) Proceed() {
 	}
 	l.SyncRecords()
 	if l.writesFor == id {
-		return // The history is already being written, and the confirmation is sent when that is done.
+		return // The history is already being written. The join is confirmed when that write finishes.
 	}
 	if l.toWrite && l.Stale {
 		// Do not write the history while the CIB is unavailable; the DC will ask for the history again. A queued write

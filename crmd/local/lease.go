@@ -132,7 +132,7 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	e.echoed = true
 	e.echoedAt, e.echoedLimit = e.sentAt, e.sentLimit
 	if first || stale || awaited {
-		l.requestEcho() // The lease is missing or old, or a pill needs proof, so do not wait for the next tick.
+		l.requestEcho() // Do not wait for a tick: the lease is missing or old, or a poison pill needs an echo.
 	}
 	return l.hasValidLease() && !wasHeard
 }

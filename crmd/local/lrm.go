@@ -145,7 +145,8 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil)
 		}
 	}
-	l.history.DropClearedFailures(l.NodeState(l.uuid)) // last, because a pending record can show that a failure was cleared
+	// Do this last, because a pending record can show that a failure was cleared.
+	l.history.DropClearedFailures(l.NodeState(l.uuid))
 	l.pushHistory()
 	for _, r := range kept.Results {
 		delete(l.accepted, r.Op.UserData)

@@ -32,11 +32,11 @@ type machine struct {
 	// map is true if the operation's result has already arrived.
 	accepted       map[string]lrmd.Op // by transition key
 	unacknowledged map[string]bool
-	lastRequested  map[string]string                   // by resource, the key of the last one-shot operation except notify
+	lastRequested  map[string]string                   // the key of each resource's last one-shot op other than notify
 	repeated       map[string]repeatedOp               // repeated operations, by their new transition key
 	unfinishedOps  map[string]lrmd.Op                  // one-shot operations without a result, sent or not, by transition key
 	lastResults    map[string]map[string]resultSummary // the last results, by resource and operation
-	erasedKeys     map[string]string                   // by resource, the key of an erased result that the DC has not been told about
+	erasedKeys     map[string]string                   // each resource's erased transition key, until the DC is told
 	// The unanswered map holds the transition keys of the operations whose requests the executor never answered.
 	// These operations are also in the accepted map, although the executor might never have received them.
 	unanswered map[string]bool

@@ -50,8 +50,9 @@ func (l *machine) needsRestart(op lrmd.Op) bool {
 	return !meta.Reloads || known && slices.ContainsFunc(meta.Restart, isChanged)
 }
 
-// requestMetadataOfRestored requests the metadata of the agents whose resources are active in a restored history.
-// Results are recorded without waiting for the metadata, because [machine.completeDigests] can add the digests later.
+// requestMetadataOfRestored is called after the history has been restored. It requests the agent metadata for each
+// active resource. Results are recorded without waiting for the metadata, because [machine.completeDigests] can add the
+// digests later.
 func (l *machine) requestMetadataOfRestored() {
 	requested := map[lrmd.Agent]bool{}
 	for _, r := range l.history.Resources() {

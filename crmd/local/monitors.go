@@ -26,7 +26,8 @@ func (l *machine) unansweredMonitors(resources ...*history.Resource) (ops []lrmd
 	})
 }
 
-// trackMonitors notes recurring operations, so that a later stop cancels them even if they have no result yet.
+// trackMonitors records the given recurring operations. A later stop of the resource can then cancel these operations,
+// even if they have no result yet.
 func (l *machine) trackMonitors(ops ...lrmd.Op) {
 	for _, op := range ops {
 		l.history.Know(op.Resource, op.Agent).Recurring[history.OpKey(op.Resource, op.Action, op.Interval)] = op

@@ -31,7 +31,7 @@ type Node struct {
 
 	early    []deferredRun
 	delayed  []delayedRun
-	running  map[string]delayedRun // the fence agents that are switching or cutting a node off, by run ID
+	running  map[string]delayedRun // the running fence agents that power off a node or revoke its access, by run ID
 	access   accessCheck
 	keys     diskKeys
 	prover   deviceChecker
@@ -110,7 +110,7 @@ func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 // Answered handles an executor's answer to a request.
 func (l *Node) Answered(t step.Token, callID int, err error) {
 	l.onAnswer(t, callID, err)
-	for _, r := range l.remotes { // at most one of them is waiting for this token
+	for _, r := range l.remotes { // at most one remote node is waiting for this token
 		r.onAnswer(t, callID, err)
 	}
 }

@@ -35,7 +35,7 @@ func (l *machine) onSubmitError(op lrmd.Op, err error, finished bool) {
 	case errors.Is(err, lrmd.ErrNoAgent), errors.Is(err, lrmd.ErrInvalid):
 		l.LRMResult(refusedResult(op, err, l.Now.Wall))
 	case errors.Is(err, errNotConnected):
-		l.accepted[op.UserData] = op // [Node.detach] ends it together with the acknowledged operations
+		l.accepted[op.UserData] = op // [Node.detach] will end this operation like an acknowledged one.
 	case errors.Is(err, lrmd.ErrBusy), errors.Is(err, errNotSent):
 		if len(l.refusals) == 0 {
 			l.Emit(step.SetTimer{Name: timerRefused + l.name, At: l.Now.Mono + refusalDelay})

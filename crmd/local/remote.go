@@ -35,7 +35,7 @@ import (
 // Limits on how long a remote node may be silent.
 const (
 	defaultSilenceLimit = 30 * time.Second // the default; the timeout of the connection's monitor overrides it
-	minSilenceLimit     = 3 * time.Second  // the minimum wait after a session ends, as this node may have been paused
+	minSilenceLimit     = 3 * time.Second  // the minimum wait after a session ends, in case this node was paused
 )
 
 // reattachAfter is how long this node waits before it tries again to reach a remote node. The node retries only if
@@ -160,7 +160,8 @@ func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 	return true
 }
 
-// OfRemote handles an event from a remote node. It ignores events from former attachments.
+// OfRemote handles an event from a remote node. It ignores events from an earlier connection that has since been
+// closed.
 func (l *Node) OfRemote(on step.Machine, ev step.Event) {
 	var r *remote
 	for _, o := range l.remotes {
@@ -225,9 +226,9 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	r.waiting = nil
 }
 
-// hasRebooted reports whether a remote node has lost its state, judging by its first snapshot after the connection
-// was started or migrated. After a start, an empty snapshot is sufficient evidence. After a migration, an empty
-// snapshot counts only if the CIB has operation records for the remote node.
+// hasRebooted reports whether a remote node has lost its state. It examines the first snapshot that the remote node
+// sends after a start or migration of the connection resource. After a start, an empty snapshot is sufficient evidence.
+// After a migration, an empty snapshot counts only if the CIB has operation records for the remote node.
 func (l *Node) hasRebooted(r *remote, snap lrmd.Snapshot) bool {
 	if len(r.held) == 0 || len(snap.Results)+len(snap.Strays) > 0 {
 		return false

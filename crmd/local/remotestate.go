@@ -28,7 +28,7 @@ import (
 // connection resource as running.
 func (l *Node) writeRemoteState(r *remote) {
 	if r.erasures > 0 {
-		return // The last answer calls this method again.
+		return // This method is called again once the remote executor has confirmed all erasures.
 	}
 	if !r.guest {
 		l.ensureNodeEntry(r)

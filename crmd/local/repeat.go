@@ -99,7 +99,7 @@ func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 		_, r := l.findManaged(op.Resource)
 		return r != nil
 	case op.Agent.IsConnection() && op.Action == "reload-agent":
-		return true // It changes nothing, and a failure would get the remote node fenced.
+		return true // This operation changes nothing, and its failure would get the remote node fenced.
 	}
 	return slices.Contains([]string{"start", "stop", "monitor", "demote"}, op.Action)
 }
@@ -149,9 +149,8 @@ func (l *machine) isRunningAgain(snap lrmd.Snapshot, op lrmd.Op) bool {
 	})
 }
 
-// isSupersededIn reports whether a snapshot has a one-shot operation of the same resource that
-// is later than res. The check is needed because res can be very old: an executor keeps the
-// last result of each action indefinitely.
+// isSupersededIn reports whether the snapshot shows that the resource ran another one-shot operation after the result
+// res. The check is needed because res can be very old: an executor keeps the last result of each action indefinitely.
 func isSupersededIn(snap lrmd.Snapshot, res lrmd.Result) bool {
 	follows := func(op lrmd.Op) bool { return op.Resource == res.Op.Resource && op.ShowsState() }
 	return slices.ContainsFunc(snap.InFlight, follows) ||

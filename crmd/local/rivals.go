@@ -31,8 +31,8 @@ func (l *Node) receivesWrites(p *peer.Node) bool { return !l.Record(p).VitalOuta
 // A retractionWitness tracks which other controllers have seen the retraction of one of this node's self-fencing
 // records.
 type retractionWitness struct {
-	version cib.Version // the configuration that has the retraction
-	askID   string      // the ID of the questions, or "" before the first one
+	version cib.Version // the CIB version that contains the retraction
+	askID   string      // the ID of the requests for the peers' CIB versions, or "" if none was sent
 	askAt   time.Duration
 	seenBy  []messaging.MemberID
 }
@@ -61,7 +61,8 @@ func (l *Node) askWhoHasSeen(w *retractionWitness) {
 	}
 }
 
-// noteAnswer records a controller's answer, and reports whether it is a new confirmation.
+// noteAnswer records a peer's reply to a request for its CIB version. It returns true if this is the peer's first reply
+// that confirms the retraction.
 func (w *retractionWitness) noteAnswer(from messaging.MemberID, a *wire.Answer) bool {
 	hasRetraction := cib.Version{AdminEpoch: a.AdminEpoch, Epoch: a.Epoch}.Compare(w.version) >= 0
 	if w.askID == "" || a.ID != w.askID || !hasRetraction || slices.Contains(w.seenBy, from) {

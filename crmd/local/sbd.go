@@ -49,8 +49,8 @@ type sbdState struct {
 	slot              string        // the slot to which fence devices send this node's poison pills
 	addressed         bool          // some fence device can send a poison pill to this node
 	fencingUntil      time.Duration // the time until which a device may be fencing this node
-	lastPartitionRisk time.Duration // the last time at which this node could have missed a fencing order against it
-	lastOutOfRisk     time.Duration // the last time at which all such orders were known to have ended
+	lastPartitionRisk time.Duration // the last time at which this node could have missed an order to fence it
+	lastOutOfRisk     time.Duration // the last time at which all missed fencing orders were known to have ended
 	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
 	pills             []sentPill
 	// peersIgnoreQuorum is set if the absent nodes can be assumed to use no-quorum-policy=ignore too. The assumption is
@@ -165,8 +165,8 @@ func (l *Node) isSafeFromFencing() bool {
 		l.Now.Mono > l.mailbox.fencingUntil && l.haveMissedOrdersEnded()
 }
 
-// haveMissedOrdersEnded reports whether enough time has passed for any missed order to fence this node to have timed
-// out.
+// haveMissedOrdersEnded concerns the orders to fence this node that this node might have missed. It reports whether all
+// such orders must have timed out by now.
 func (l *Node) haveMissedOrdersEnded() bool {
 	m := &l.mailbox
 	return m.lastOutOfRisk > m.lastPartitionRisk || l.Now.Mono > m.lastPartitionRisk+m.longest

@@ -44,7 +44,7 @@ type selfFencing struct {
 	// hasRetracted holds the methods whose records this controller has retracted completely at least once.
 	hasRetracted map[method]bool
 	writes       map[recordKey]*recordWrite // the latest write of each record
-	inUse        bool                       // some node has a record, or may get one
+	inUse        bool                       // some node has a self-fencing record, or might get one
 }
 
 type recordKey struct {
@@ -99,7 +99,7 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 		// Keep the watchdog armed or the SBD disks watched. Another partition may not have seen the retraction, and may
 		// still rely on this node to fence itself.
 	case l.mayHaveUninformedRival(func(p *peer.Node) bool { return l.hasSeen(&last.witness, p) }):
-		l.askWhoHasSeen(&last.witness) // The outage of a peer's CIB daemon is reported only after several seconds.
+		l.askWhoHasSeen(&last.witness) // Ask directly, because a peer takes several seconds to report a CIB outage.
 	case l.lease.from <= last.endedAt:
 		// The self-fencing record has been retracted in this node's CIB, but the other nodes might not have seen
 		// the retraction. The CIB accepts writes without quorum, and this node might not know yet that it has lost
@@ -137,7 +137,8 @@ func (l *Node) endPromise(m method) {
 	}
 }
 
-// OnRetractionSeen handles a controller's answer, which may confirm that it has seen this node's retractions.
+// OnRetractionSeen handles a peer's reply to a request for its CIB version. The reply can confirm that the peer has
+// seen the retraction of this node's self-fencing records.
 func (l *Node) OnRetractionSeen(from messaging.MemberID, a *wire.Answer) {
 	for _, m := range methods {
 		if w := l.records.writes[recordKey{m, l.uuid}]; w != nil && w.witness.noteAnswer(from, a) {

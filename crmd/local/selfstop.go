@@ -91,7 +91,7 @@ func (l *Node) endStep(key string, ok bool) {
 	}
 }
 
-// failOverdueSteps counts the running steps whose deadline has passed as failed.
+// failOverdueSteps marks a running operation as failed if its deadline has passed.
 func (l *Node) failOverdueSteps() {
 	running := l.selfStop.running
 	for _, key := range slices.Sorted(maps.Keys(running)) {
@@ -183,8 +183,9 @@ func (l *Node) replanAndFire() {
 	}
 }
 
-// dropResolvedFailures forgets the failed stops of resources that have stopped after all, for example because a result
-// arrived after its deadline. The stops that such a failure has blocked are then planned again.
+// dropResolvedFailures forgets a resource's failed stop if the resource has stopped after all. For example, the stop's
+// result might have arrived after the deadline. If the failure has blocked other stops, those stops are then planned
+// again.
 func (l *Node) dropResolvedFailures() {
 	s := &l.selfStop
 	for id := range s.failed { // any order: the resources are independent
@@ -264,8 +265,9 @@ func (l *Node) machineFor(a *graph.Action) *machine {
 	return m
 }
 
-// nextUnplanned returns the most recently started resource among those that must stop and that no graph has stopped or
-// blocked, or nil. The second result is true if some active resource cannot be stopped.
+// nextUnplanned returns the next resource to stop without a transition graph, or nil. A resource qualifies if it must
+// stop and no graph has stopped or blocked it. Of those resources, the method picks the one that started last. The
+// second result is true if some active resource cannot be stopped.
 func (l *Node) nextUnplanned() (last *history.Resource, failed bool) {
 	l.findExemptions() // The configuration may have changed since the stops began.
 
@@ -287,8 +289,8 @@ func (l *Node) nextUnplanned() (last *history.Resource, failed bool) {
 	return last, failed
 }
 
-// stopRemaining stops the next resource that no graph has stopped. It returns true if some active resource cannot be
-// stopped.
+// stopRemaining stops the next resource that the transition graphs have left running. It returns true if some active
+// resource cannot be stopped.
 func (l *Node) stopRemaining() (failed bool) {
 	last, failed := l.nextUnplanned()
 	if last == nil {

@@ -134,8 +134,8 @@ func (l *Node) describeUnprobed() []selfstop.Resource {
 	return list
 }
 
-// stoppingMachine returns the machine of this node, or that of a guest whose resources must be stopped. It returns nil
-// for any other name.
+// stoppingMachine returns the machine with the given name. The name must be that of this node, or of a guest node whose
+// resources have to be stopped. Otherwise the result is nil.
 func (l *Node) stoppingMachine(name string) *machine {
 	if name == l.name {
 		return l.machine

@@ -24,8 +24,9 @@ func nodeWithoutMessaging(t *testing.T, config string, resources ...string) *Nod
 	return l
 }
 
-// The executor does not run operations in the order of their submission. The stop of "app" has a timeout of 9
-// seconds, but can be overtaken by a stop that is submitted later and may take ten minutes.
+// The executor does not run operations in the order of their submission. In this test, the stop of "app" is submitted
+// first and has a timeout of 9 seconds. The stop of "log" is submitted second and may take ten minutes. The deadline
+// for "app" must allow for the stop of "log" to run first.
 func TestDeadlineOfStopAllowsForLaterStops(t *testing.T) {
 	l := nodeWithoutMessaging(t, orderedConfig, "fs", "app")
 	takeRequests(l)
@@ -55,7 +56,7 @@ func TestPrerequisiteStopsAfterOverdueStopSucceeds(t *testing.T) {
 }
 
 // The resources "fs", "log" and "app" form a group, and "app" is unmanaged. Fencing is disabled, so the node has to
-// stop "log" and "fs" anyway. Their order must not depend on which of them had the latest operation.
+// stop "log" and "fs" anyway. The node must stop "log" first, no matter which resource had the most recent operation.
 func TestPrerequisitesOfUnmanagedResourceStopInOrder(t *testing.T) {
 	resources, _, _ := strings.Cut(withMeta(orderedConfig, "is-managed", "false"), "</resources>")
 	config := strings.Replace(resources, `<primitive id="fs"`, `<group id="all"><primitive id="fs"`, 1) +

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// configuredUnits returns the sorted agent types of the resources that can be systemd units.
+// configuredUnits returns the sorted agent types of all resources that might be systemd units.
 func configuredUnits(root *etree.Element) []string {
 	var types []string
 	resources := document.At(root, "configuration", "resources")
@@ -30,7 +30,8 @@ func configuredUnits(root *etree.Element) []string {
 	return slices.Compact(types)
 }
 
-// sendUnitsToAll brings the lists of units up to date in this node's executor and in those of its remote nodes.
+// sendUnitsToAll updates the list of systemd units in this node's executor, and in the executor of each attached remote
+// node.
 func (l *Node) sendUnitsToAll() {
 	types := configuredUnits(l.Root)
 	l.sendUnits(types)

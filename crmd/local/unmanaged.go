@@ -23,7 +23,7 @@ import (
 // unmanagedState records whether the cluster has unmanaged resources.
 type unmanagedState struct {
 	configured bool // some setting in the configuration can make a resource unmanaged
-	recent     bool // resources have been unmanaged since the DC was last idle
+	recent     bool // some resource was unmanaged at some time after the DC was last idle
 	unguarded  bool // resources are active although the watchdog is not armed, and that has been logged
 	// The field "unseen" holds the IDs of the nodes that have been absent ever since a cold start. A node is
 	// included only if maintenance mode was on at some point during its absence.

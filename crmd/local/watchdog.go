@@ -65,7 +65,7 @@ type watchdog struct {
 	// can be longer than the timeout of one attempt. The map holds the time at which this node began to wait for each
 	// target whose attempt has timed out. An entry is removed when its target returns.
 	timedOutWaits map[string]time.Duration
-	lastView      messaging.QuorumView // the quorum view at the last check of the waits
+	lastView      messaging.QuorumView // the quorum view that [Node.restartWaitsInNewRing] saw last
 	published     *watchdogReport      // what this controller last wrote to the CIB, or nil
 	notice        refusalNotice
 }
@@ -404,10 +404,10 @@ func (l *Node) dropUnneededOrders() {
 	})
 }
 
-// restartWaitsInNewRing restarts each wait for another node's watchdog if the ring has changed. There is one
-// exception: the waits continue if the new ring has the same members and its sequence number is higher by exactly
-// one. If the numbers are further apart, another ring might have existed in between. In that ring, the fencing
-// target could have had quorum together with one of the current members.
+// restartWaitsInNewRing handles a ring change while this node is waiting for the watchdogs of other nodes. Each waiting
+// period starts again from the beginning. There is one exception: the periods continue if the new ring has the same
+// members and its sequence number is higher by exactly one. If the numbers are further apart, another ring might have
+// existed in between. In that ring, the fencing target could have had quorum together with one of the current members.
 func (l *Node) restartWaitsInNewRing() {
 	w := &l.watchdog
 	last := w.lastView
@@ -423,8 +423,9 @@ func (l *Node) restartWaitsInNewRing() {
 	}
 }
 
-// AwaitWatchdogs ends the waits that have succeeded or failed. It must be called for every view of the ring
-// or the group, because a node that returns even briefly feeds its watchdog again.
+// AwaitWatchdogs checks each watchdog fencing for which this node is waiting, and completes the fencing if it has
+// succeeded or failed. Call it after every membership change of the ring or the process group. No change may be missed,
+// because a target that returns even briefly feeds its watchdog again.
 func (l *Node) AwaitWatchdogs() {
 	l.notePartitionRisk()
 	l.restartWaitsInNewRing()

@@ -38,7 +38,7 @@ type Node struct {
 	// Deprecated: The controller no longer sets this field.
 	Entered time.Duration
 
-	listedName   string // the name in the nodelist; Name differs if the node has reported another one since
+	listedName   string // the name in the nodelist; Name differs if the node later reported another name
 	nameIsStored bool   // Name comes from [Cache.NameAbsentNodes], and the ring has not confirmed it
 
 	// The following fields serve only the deprecated methods.
@@ -113,8 +113,8 @@ func (c *Cache) All() []*Node {
 	return list
 }
 
-// dropDuplicateNames removes stale nodes whose name now belongs to another node ID. This happens when a machine is
-// replaced or renumbered.
+// dropDuplicateNames removes a stale node if a node with another ID now has the same name. This happens when a machine
+// is replaced or renumbered.
 func (c *Cache) dropDuplicateNames(listed map[messaging.NodeID]bool) {
 	for id := range listed {
 		for old, n := range c.nodes {

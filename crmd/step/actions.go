@@ -171,8 +171,8 @@ type (
 		// If IfQuorate is set, the watchdog is fed only after the messaging daemon has confirmed that the node has
 		// quorum. An explicit query is needed because a hung messaging daemon would never report a loss of quorum.
 		IfQuorate bool
-		// DecidedAt is when the controller's state machine decided to feed the watchdog. The code that executes
-		// the action must drop the action if this time is too long ago.
+		// DecidedAt is when the controller's state machine decided to feed the watchdog. The code that executes the
+		// action must drop the action if too much time has passed since DecidedAt.
 		DecidedAt time.Duration
 		// Lease is the period in which this node may feed its watchdog. The controller's I/O code stores the lease
 		// until the next reboot, so that a restarted controller process can use the rest of the lease.

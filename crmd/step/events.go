@@ -143,7 +143,8 @@ type (
 		Timeout time.Duration
 		Name    string // the name of the watchdog device
 		Err     error
-		// Unanswered is set if Err means that the executor did not answer. It may have run the request anyway.
+		// Unanswered is set if Err means that the executor did not answer. The executor might have run the request
+		// anyway.
 		Unanswered bool
 	}
 	// FenceTargetRejected is the negative answer to a [QueryFenceTarget] action.

@@ -11,8 +11,8 @@ type Vouch struct {
 	// The Sound field is set if this node is certainly not being fenced. The controller's I/O code passes a true value
 	// on to the executor only if the messaging daemon confirms that the node has quorum.
 	Sound bool
-	// DecidedAt is when the controller's state machine created this action. The code that executes the action must
-	// drop the action if this time is too long ago.
+	// DecidedAt is when the controller's state machine created this action. The code that executes the action must drop
+	// the action if too much time has passed since DecidedAt.
 	DecidedAt time.Duration
 	// Slot is the SBD slot to which fence devices send this node's poison pills.
 	Slot string

@@ -260,7 +260,8 @@ func (c *Cluster) MissesNode() bool {
 	return slices.ContainsFunc(c.Peers.All(), func(n *peer.Node) bool { return !n.Ring && !c.Record(n).ExpectedDown() })
 }
 
-// MayRunAsMember reports whether the CIB expects a cluster node to be a member, or shows resources on it.
+// MayRunAsMember reports whether a cluster node might be running. That is the case if the CIB expects the node to be a
+// member, or shows active resources on the node.
 func (c *Cluster) MayRunAsMember(uuid string) bool {
 	return document.Get(c.NodeState(uuid), "expected") == "member" || c.Runs(uuid)
 }

@@ -29,13 +29,13 @@ const killGrace = 5 * time.Second
 type migrationAgent struct {
 	source, resource, key string
 	isRecorded            bool          // the entry comes from a record in the CIB, not from the DC's order
-	until                 time.Duration // the source has ended the agent by this time
+	until                 time.Duration // the time by which the source node must have killed the agent
 }
 
 // noteMigrationAgent starts to track a migrate_to as soon as the DC orders it. The CIB alone
 // is not enough, because the source node might be lost before it can record the operation.
 func (c *Cluster) noteMigrationAgent(a *graph.Action, key string) {
-	if !a.OfConnection() { // Only the target can establish a connection.
+	if !a.OfConnection() { // The source node's agent cannot establish a remote connection on the target.
 		until := c.Now.Mono + history.Millis(a.Attr("CRM_meta_start_delay")) + history.Millis(a.Attr("CRM_meta_timeout")) + killGrace
 		c.migrationAgents = append(c.migrationAgents, migrationAgent{source: a.OnNodeUUID, resource: a.Primitive.ID, key: key, until: until})
 	}

@@ -20,7 +20,7 @@ type MigrationOrder struct {
 	Source   string // node UUID
 	Target   string // node name
 	Key      string // transition key
-	Arrived  bool   // the CIB has shown the success of the migrate_from, which a refresh may have erased since
+	Arrived  bool   // the CIB has shown a successful migrate_from; stays set if a refresh erases that record
 }
 
 // NoteMigrationOrder adds an action to [Cluster.MigrationOrders] if it begins a live migration. The new entry

@@ -55,7 +55,7 @@ func isConnection(resources, primitive *etree.Element) bool {
 		document.Get(agent, "type") == "remote"
 }
 
-// Holders returns the members on which the connection to a remote node is or may be active.
+// Holders returns the members that are running, or might be running, the connection resource of a remote node.
 func (c *Cluster) Holders(remote string) []*peer.Node {
 	return slices.DeleteFunc(c.Peers.All(), func(n *peer.Node) bool {
 		return !n.Online() || !history.MayRun(c.HistoryOf(n.UUID(), remote))

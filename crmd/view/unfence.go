@@ -135,7 +135,7 @@ func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
 	return c.usedReservation(r.Report().Event) && !slices.ContainsFunc(c.Peers.All(), cameLater)
 }
 
-// usedReservation reports whether the level that produced a fencing result has revoked a disk reservation.
+// usedReservation reports whether the fencing with the result e has certainly revoked a disk reservation.
 func (c *Cluster) usedReservation(e fencing.Event) bool {
 	levels := c.cuttingLevels(e)
 	lacksReservation := func(l []fencing.Device) bool {

@@ -139,8 +139,7 @@ type FenceRunReport struct {
 // A NewRound starts a new round of the election among the current members.
 type NewRound struct{ Round string }
 
-// A Force message makes the members decide an election round from the votes received so
-// far.
+// A Force message ends a round of the election early. The members choose the winner from the votes that have arrived.
 type Force struct{ Round string }
 
 // An Offer invites members to join.

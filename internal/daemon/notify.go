@@ -89,7 +89,7 @@ func (e *Env) KillIfHung() {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.onHealthy = func() { _ = timer.reset(interval) } // The same call has already succeeded.
+	e.onHealthy = func() { _ = timer.reset(interval) } // The first call of reset succeeded, so ignore the error.
 }
 
 // pingWatchdog pings systemd three times per watchdog interval while the daemon is healthy.

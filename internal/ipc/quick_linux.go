@@ -53,7 +53,7 @@ func newQuickConn(c net.Conn) (*quickConn, error) {
 	return q, nil
 }
 
-// move reads or writes as much of the remaining buffer as one system call can.
+// The move method reads or writes as much of the remaining buffer as possible in one system call.
 func (t *transfer) move(trap, fd, flags uintptr) {
 	b := t.buf[t.n:]
 	start, size := unsafe.Pointer(unsafe.SliceData(b)), uintptr(len(b)) //nolint:gosec // the system call takes a pointer

@@ -22,7 +22,7 @@ type Tunnel struct {
 	served chan struct{}
 }
 
-// ServeTunnel returns a Tunnel that serves srv until it is closed.
+// ServeTunnel returns a Tunnel that serves srv until [Tunnel.Close] is called.
 func ServeTunnel(srv *Server) *Tunnel {
 	closed := make(chan struct{})
 	t := &Tunnel{

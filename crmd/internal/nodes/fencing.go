@@ -46,7 +46,7 @@ type Report struct {
 	// resources or reset itself.
 	Deadline time.Duration
 
-	controller messaging.MemberID // the controller that received the report
+	controller messaging.MemberID // the node's controller at the time of the report
 	exited     bool               // a controller has exited since the report, so the machine has survived
 	announced  bool               // the DC has announced its Verdict on this report
 }

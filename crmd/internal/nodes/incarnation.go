@@ -163,8 +163,8 @@ func (r *Record) BootedAfter(at time.Duration) bool {
 // EnteredAt returns when the node last entered the ring, or 0 if this controller has never seen it there.
 func (r *Record) EnteredAt() time.Duration { return r.identity.enteredAt }
 
-// UpSince returns the earliest time at which the machine is known to have been up in its last known boot. That is the
-// boot in which the node's most recent controller ran. The returned mark is unset if no such time is known.
+// UpSince returns an upper bound on the time at which the machine booted. The result refers to the boot in which the
+// node's most recent controller ran. The result is unset if no bound is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to have rebooted since the boot with the given ID.

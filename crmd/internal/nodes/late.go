@@ -25,7 +25,7 @@ const lateAnswerLimit = 5 * time.Second
 type lateReport struct {
 	Report
 	orderedAt time.Duration // when the operation's first device was told to act
-	answered  Mark          // when its last device reported that the node was off; not set if there is no such result
+	answered  Mark          // when the last device reported that the node was off; unset if no device has
 }
 
 // MayGetResources records that the DC has told the node to run a resource operation other than a probe.
@@ -35,19 +35,18 @@ func (r *Record) MayGetResources(now time.Duration) { r.usedAt, r.usedBoot = now
 // own operations, the migration can continue after this node has rebooted.
 func (r *Record) MayGetMigration(now time.Duration) { r.migrationAt = now }
 
-// BeginProbe records that the DC has told the node to run a probe. The node may have rebooted and rejoined since the
-// last call of [Record.MayGetResources]. In that case BeginProbe undoes that call, and the node again counts as having
-// no resources. This is safe for two reasons. The reboot has stopped all resources on the node, and the probe shows
-// that the DC no longer relies on the old operation history.
+// BeginProbe records that the DC has told the node to run a probe. If the node has rebooted and rejoined since the last
+// call of [Record.MayGetResources], the node again counts as having no resources. This is safe for two reasons. The
+// reboot has stopped all resources on the node, and the probe shows that the DC no longer relies on the old operation
+// history.
 func (r *Record) BeginProbe() {
 	if r.Outlived(r.usedBoot) && !r.Away() {
 		r.usedAt = 0
 	}
 }
 
-// MayHaveMissedOrders notes that another DC may have given the node resources without this
-// controller's knowledge. The node's next join ends the uncertainty, because the node then
-// reports what it runs.
+// MayHaveMissedOrders records that another DC might have started resources on the node without this controller's
+// knowledge. The node's next join ends the uncertainty, because the node then reports what it runs.
 func (r *Record) MayHaveMissedOrders(now time.Duration) { r.missedAt = now }
 
 // FenceLate records a successful fencing result that arrived after the node had rebooted. See

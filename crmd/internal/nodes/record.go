@@ -18,14 +18,14 @@ type Mark struct {
 	Set bool
 }
 
-// MarkAt returns a mark that is set to now.
+// MarkAt returns a [Mark] that holds the given time.
 func MarkAt(now time.Duration) Mark { return Mark{At: now, Set: true} }
 
 // A Record holds everything that one controller knows about the lifecycle of one node.
 type Record struct {
 	// ID is the node's ID in the CIB. The ID of a remote node is its name.
 	ID string
-	// Missing is the time since which the node has been in the ring without a working controller.
+	// Missing is the time at which the node began to be a ring member without a working controller.
 	Missing Mark
 	// Isolated is the time at which the node might have become isolated. An isolated node loses quorum and begins to
 	// stop its own resources.
@@ -59,7 +59,7 @@ type Record struct {
 	// isOutdated is set if other nodes may have formed a quorum without this controller after the record's state last
 	// changed. Such a record is also unverified.
 	isOutdated bool
-	// goneAt is when the node's last controller left the group, or 0 if this controller has not seen that.
+	// goneAt is when the node's last controller left the group, or 0 if the local controller has not seen it leave.
 	goneAt time.Duration
 	// recordedAsDown is set if the CIB has shown the node as down since the last
 	// change of state.

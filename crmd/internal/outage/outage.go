@@ -21,7 +21,7 @@ const (
 	Failing
 )
 
-// A Tracker follows one daemon. The zero value is a daemon that has never failed.
+// A Tracker records the outages of one daemon. The zero value describes a daemon that has never failed.
 type Tracker struct {
 	signs   Sign
 	started bool          // there has been an outage

@@ -35,7 +35,8 @@ func overrideManagement(conf, node, transient *etree.Element, managed map[string
 	}
 }
 
-// setManaged sets the meta-attributes that decide whether a resource is managed. It leaves those of its members alone.
+// setManaged sets the meta-attributes that decide whether a resource is managed. If the resource is a group or clone,
+// the meta-attributes of its members stay unchanged.
 func setManaged(resource *etree.Element, managed bool) {
 	for set := range document.Children(resource, "meta_attributes") {
 		for _, pair := range slices.Collect(document.Children(set, "nvpair")) {

@@ -37,7 +37,8 @@ type Resource struct {
 type Node struct {
 	UUID, Name string
 	Active     []Resource
-	// Managed says which resources are managed, if the CIB may be outdated in that respect. It may be nil.
+	// Managed says which resources are managed, and overrides the settings in the CIB. Set it if the CIB might be
+	// outdated. It may be nil.
 	Managed map[string]bool
 }
 
@@ -62,8 +63,8 @@ func Plan(cib *etree.Element, host Node, guests []Node, now time.Time) (*graph.G
 	return g, nil
 }
 
-// dropBlocked removes the synapses that wait for an action that is not in the graph, which is how the scheduler
-// expresses that they must not run. It reports whether it removed any.
+// dropBlocked removes each synapse that must not run, and reports whether it removed any. The scheduler blocks a
+// synapse by making the synapse wait for an action that is not in the graph.
 func dropBlocked(g *graph.Graph) bool {
 	planned := map[int]bool{}
 	for _, s := range g.Synapses {
@@ -105,7 +106,8 @@ func buildInput(cib *etree.Element, host Node, guests []Node) *etree.Element {
 	uuid, name := host.UUID, host.Name
 	root := document.Clone(schema.Current(cib))
 	conf, status := child(root, "configuration"), child(root, "status")
-	document.ResolveReferences(conf, conf) // The overrides must also replace the values that are set by reference.
+	// Otherwise the overrides would miss the options that are set through an id-ref.
+	document.ResolveReferences(conf, conf)
 	for _, o := range optionOverrides {
 		overrideOption(child(conf, "crm_config"), "cluster_property_set", o[0], o[1])
 	}

@@ -39,8 +39,8 @@ func UnmanagedOrphans(cib *etree.Element, host Node, now time.Time) []string {
 const controlID = "self-stop-control"
 
 // NeverProbed returns the subset of ids that the scheduler would not probe on a node, even if the node had no operation
-// history. The node in question is "host", unless "remote" names a remote node. In that case, the remote node's
-// connection resource must be running on "host".
+// history. If the argument "remote" is empty, the query is about the cluster node "host". Otherwise the query is about
+// the named remote node, whose connection resource must be running on "host".
 //
 // The result is nil if the scheduler fails, or if it cannot probe anything on the node.
 func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now time.Time) []string {
