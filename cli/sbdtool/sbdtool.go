@@ -145,8 +145,8 @@ func (t *tool) create(ctx context.Context, path string) error {
 	return nil
 }
 
-// isUsedWithOtherTimeouts reports whether a disk is already in use with different timeouts
-// than the given ones. A disk is in use if it has at least one allocated slot.
+// isUsedWithOtherTimeouts reports whether a disk is already in use and its timeouts differ from the given ones. A disk
+// is in use if it has at least one allocated slot.
 func isUsedWithOtherTimeouts(ctx context.Context, path string, timeouts sbd.Timeouts) bool {
 	tables, faults := disks.Tables(ctx, clock.Runtime(), []string{path})
 	return faults[0] == nil && tables[0].Header.Timeouts != timeouts &&

@@ -169,7 +169,7 @@ func (f *flags) execute(ctx context.Context, stdio *cli.IO) error {
 	return f.profileOrSimulate(ctx, stdio)
 }
 
-// setImpliedOptions sets the options that other options imply.
+// setImpliedOptions turns on each option that is implied by another option on the command line.
 func (f *flags) setImpliedOptions() {
 	f.o.Clock = time.Now()
 	f.o.Now, f.o.Date = f.o.Clock, f.date

@@ -245,8 +245,8 @@ type Ban struct {
 	Promoted     bool // the ban applies only to the promoted role
 }
 
-// Bans returns the location constraints that give a node a negative score. A constraint with a rule is
-// included only while the rule is true, and is listed under the rule's ID.
+// Bans returns the location constraints that give a node a negative score. If a constraint has a rule, the constraint
+// is included only while the rule is true. It is then listed under the rule's ID.
 func Bans(c *status.Cluster) []Ban {
 	var out []Ban
 	for _, l := range sched.ReadRelations(c).Locations(nil) {

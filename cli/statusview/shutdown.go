@@ -30,8 +30,8 @@ func (v *View) writeNodesShuttingDown(s sink) {
 	s.End()
 }
 
-// shutdownDurationText returns a text with two durations: the time that a node has spent shutting down so far, and
-// the shutdown timeout.
+// shutdownDurationText returns a text with two durations: how long the node has been shutting down, and the shutdown
+// timeout.
 func (v *View) shutdownDurationText(n *status.Node) string {
 	asked, ok := parseUnixTime(n.Attrs["shutdown"])
 	if !ok {

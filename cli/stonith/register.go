@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// registeredDescription is stored in the description attribute of each fence device that stonith_admin --register
-// creates. The tool replaces or deletes a device only if the device has this description. Like Pacemaker's
+// registeredDescription is stored in the description attribute of each fence device that was created by "stonith_admin
+// --register". The tool replaces or deletes a device only if the device has this description. Like Pacemaker's
 // stonith_admin, the tool never changes a device that an administrator has configured.
 const registeredDescription = "registered by stonith_admin"
 

@@ -26,9 +26,9 @@ func TestToleranceOptionIgnoresFutureTimestamps(t *testing.T) {
 	}
 }
 
-// This test checks that "--fence" with --tolerance powers a node off again if the node was
-// rebooted after the last power-off. The reboot switched the machine back on, so the earlier
-// power-off must not count, however recent it is.
+// This test checks that --tolerance does not skip a power-off that is needed. A node is powered off and is then
+// rebooted, which switches the machine back on. A later "--fence" must power the node off again, no matter how recent
+// the first power-off was.
 func TestToleranceOptionDoesNotSkipFencingOfARebootedNode(t *testing.T) {
 	for title, action := range map[string]string{"control": "on", "fault": "reboot"} {
 		t.Run(title, func(t *testing.T) {

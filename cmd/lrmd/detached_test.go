@@ -181,7 +181,7 @@ func TestHarmlessDetachedProcessesAreNotKilled(t *testing.T) {
 				Resource: "db", Action: "reload", Timeout: time.Minute,
 				Params: map[string]string{"dir": n.root, "fifo": path, "in": "reload", "then": "exit 2"},
 			}))
-			n.expect("stop", 0, "stop alive", "stop gone") // the stop must kill the process that the failed reload left
+			n.expect("stop", 0, "stop alive", "stop gone") // the stop must kill the reload's leftover process
 			if died(n.detached, 0) {
 				t.Error("the process of an earlier operation was killed")
 			}

@@ -81,8 +81,8 @@ func writeOptions(src, man, operations string) error {
 	)
 }
 
-// generatedPage returns the part of a man page that a tool generates from its options, or nil if
-// the tool does not support that.
+// generatedPage returns the generated part of a tool's man page. The tool itself generates this part from its options.
+// The result is nil if the tool cannot generate a page.
 func generatedPage(ctx context.Context, t cli.Tool) []byte {
 	var out bytes.Buffer
 	io := &cli.IO{

@@ -31,8 +31,8 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// tools returns all tools in the program. Some packages under cli are not named here, because
-// quick.Tools includes their tools.
+// tools returns all tools in the program. The list below omits some packages under cli, because their tools are already
+// part of quick.Tools.
 func tools() []cli.Tool {
 	return slices.Concat(
 		run.Tools(),

@@ -27,8 +27,8 @@ func newSnapshot(root *etree.Element) *cibSnapshot {
 
 func emptySnapshot() *cibSnapshot { return newSnapshot(document.Empty(document.DefaultSchema)) }
 
-// A Shelf is a cache of CIB documents that the feeds of all users share. It saves memory, because
-// CIB documents are the console's largest data.
+// A Shelf is a cache of CIB documents. The feeds of all users share this cache. It saves memory, because CIB documents
+// are the console's largest data.
 //
 // Sharing never reveals data that ACLs hide. Each feed reads the CIB with its own user's
 // permissions, and uses a cached document only if it equals what the feed has read.

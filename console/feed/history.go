@@ -124,11 +124,10 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 	return list, wanted
 }
 
-// loadInputsInBackground loads the saved scheduler inputs that the console's pages ask for. A
-// page asks for a batch of inputs, which are loaded newest first. Each batch has a short time
-// limit, after which its remaining inputs are skipped. A page that is still open asks for the
-// skipped inputs again. A closed page does not, so loading stops soon after the user leaves
-// the page.
+// loadInputsInBackground loads saved scheduler inputs on behalf of the console's pages. A page asks for a batch of
+// inputs, which are loaded newest first. Each batch has a short time limit, after which its remaining inputs are
+// skipped. A page that is still open asks for the skipped inputs again. A closed page does not, so loading stops soon
+// after the user leaves the page.
 func (f *Feed) loadInputsInBackground(ctx context.Context) {
 	for {
 		select {

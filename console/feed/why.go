@@ -31,7 +31,7 @@ type answer struct {
 	*explain.Answer
 	err     error
 	version cib.Version   // the CIB version that was explained
-	pending chan struct{} // closed when the running computation of a new answer has finished
+	pending chan struct{} // closed when the new answer has been computed
 }
 
 type explainRequest struct {

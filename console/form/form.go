@@ -161,7 +161,7 @@ func (f *Form) bindPair(field *Field, owner *etree.Element, tag string, names ..
 			nv = cmp.Or(nv, document.ChildWith(set, "nvpair", "name", name))
 		}
 	}
-	if nv != nil { // if several sets have the name, edit the one that takes precedence
+	if nv != nil { // if several attribute sets define this name, edit the nvpair that takes precedence
 		set, deciding := rule.PrecedenceOf(f.root, owner, tag).Unconditional().Source(document.Get(nv, "name"))
 		if slices.Contains(plainSets(owner, tag), set) && deciding.Parent() == set {
 			nv = deciding

@@ -49,7 +49,7 @@ type Job struct {
 
 	feed   *feed.Feed
 	before *view.Scene // the cluster's state when the current step began
-	epoch  uint64      // the CIB epoch that the job's next write expects to find
+	epoch  uint64      // the job's next write requires the CIB to have this epoch
 	// fenced is true once the job has fenced a node. The fenced node might change the
 	// configuration when it rejoins, so the job's later writes no longer require the CIB epoch
 	// to be unchanged.

@@ -25,8 +25,8 @@ type Session struct {
 	conn *net.UnixConn
 }
 
-// Open logs a user in. If the login is rejected, Open returns [ErrRefused], whatever the reason. Any other error
-// means that the login helper itself is not working.
+// Open logs a user in. It returns [ErrRefused] if the login is rejected for any reason. Any other error means that the
+// login helper itself is not working.
 func Open(socket, name, password string) (*Session, error) {
 	if len(name)+len(password) > maxPacket/16 {
 		return nil, ErrRefused

@@ -5,8 +5,8 @@
 //
 // For each connection, a helper process starts as root. The helper checks one user's password and then permanently
 // switches to that user. After that, it connects to the daemons on request and passes the connected sockets to
-// consoled. The daemons therefore see the real user, and consoled has only the permissions of the users who are
-// logged in.
+// consoled. The daemons therefore see the real user, and consoled has no permissions beyond those of the logged-in
+// users.
 //
 // Each logged-in user has a separate helper process. To keep these processes small, this package avoids importing
 // large packages.

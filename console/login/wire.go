@@ -21,7 +21,7 @@ var ErrRefused = errors.New("login: refused")
 
 const (
 	maxPacket    = 64 << 10
-	replyTimeout = 20 * time.Second // the time limit for one reply, which a directory server may delay
+	replyTimeout = 20 * time.Second // the time limit for one reply; allows for a slow directory server
 )
 
 // These are the requests that the login helper accepts. The first request on a connection must be opLogin or

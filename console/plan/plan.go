@@ -85,8 +85,8 @@ type Input struct {
 	Scene    *view.Scene
 	Now      time.Time
 	Describe func(agent string) (metadata.Agent, error)
-	// The Undo callback handles a request with do=undo. It looks up the change that the user wants
-	// to undo, and returns that change's title and the edit that reverses it.
+	// The Undo callback handles a request with do=undo. It looks up the change that the user wants to undo, and returns
+	// two things: the title of that change, and an edit that reverses the change.
 	Undo func(url.Values) (string, merge.Change, error)
 	// The optional callbacks Canceled and Hurried limit the planning time. If Canceled returns an
 	// error, planning fails with that error. If Hurried returns an error, planning continues but
@@ -234,8 +234,8 @@ func (b *builder) timer() {
 	b.Timer = 0
 }
 
-// MayTry reports whether a user may use automatic rollback, which reverts a change that is not
-// confirmed in time. This feature requires unrestricted access to the CIB.
+// MayTry reports whether a user is allowed to use automatic rollback. Automatic rollback reverts a change unless the
+// user confirms the change in time. This feature requires unrestricted access to the CIB.
 func MayTry(a records.Access) bool { return !a.Hides && len(a.ReadOnly) == 0 }
 
 // describeDiff shows the change of the configuration, without secrets.

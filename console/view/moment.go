@@ -134,8 +134,8 @@ type Chapter struct {
 	Undoable bool
 }
 
-// Story converts summaries of scheduler runs into entries for the History page. The runs must be
-// sorted oldest first. The entries are returned newest first.
+// Story builds the entries of the History page. Its input is one summary per scheduler run, sorted oldest first. The
+// entries are returned newest first.
 //
 // A scheduler run is omitted if it has nothing new to report, unless the user has selected that run. If a
 // configuration change caused no action, the change gets an entry of its own. If the argument toNow is true, the

@@ -52,7 +52,7 @@ type Node struct {
 	Attrs                                             map[string]string
 }
 
-// Is reports whether n is the same node as m, which comes from the messaging layer. The nodes are
+// The method Is reports whether n and m are the same node. The argument m comes from the messaging layer. The nodes are
 // compared by name, or by ID if m has no name.
 func (n *Node) Is(m messaging.Node) bool {
 	return m.Name == n.Name || m.Name == "" && fmt.Sprint(m.ID) == n.ID

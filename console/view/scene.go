@@ -38,7 +38,7 @@ type Facts struct {
 // These keys of [Facts.Seen] stand for conditions that have no name or ID of their own.
 const (
 	NoDC   = "#no-dc"   // there is no DC
-	Joined = "#joined " // a node has joined; the node's name follows this prefix
+	Joined = "#joined " // a node has joined; the key is this prefix plus the node's name
 )
 
 // A Scene is the state of the cluster as one user sees it on one node. It extends a
@@ -178,9 +178,9 @@ func (s *Scene) Trial() *trial.Trial {
 	return nil
 }
 
-// Author returns the configuration change that most recently set the named attribute, or nil if
-// none is known. The id argument selects the object that has the attribute. An empty id selects the
-// cluster properties.
+// Author finds out which configuration change most recently set the named attribute. It returns that change, or nil if
+// the change is unknown. The argument id selects the object that has the attribute. An empty id selects the cluster
+// properties.
 func (s *Scene) Author(id, name string) *records.Change {
 	prefix := strings.TrimPrefix(id+": "+name+"=", ": ")
 	for i, c := range s.Changes {

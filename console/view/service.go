@@ -113,7 +113,7 @@ func (d pictureBuilder) service(r *status.Resource) *Service {
 		m.deriveState(d.p.Nodes)
 	}
 	if id := document.ID(r.ChildXML); id != "" && d.p.byID[id] == nil {
-		d.p.byID[id] = s // Let a lookup of the cloned resource's ID find the clone.
+		d.p.byID[id] = s // Register the clone under the ID of the cloned resource too.
 	}
 	for _, name := range s.On {
 		n := d.p.Node(name)

@@ -63,9 +63,9 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 		case c.Kind == explain.KindAction:
 			w.Waits = cmp.Or(w.Waits, status.StripInstance(c.With))
 		}
-		// The page shows the first few causes, and puts the rest in a collapsed list. One cause says that a clone
-		// already has all its instances. That cause applies to nearly every clone and is rarely useful, so it goes into
-		// the collapsed list unless it is the very first cause.
+		// The page shows the first few causes, and puts the rest in a collapsed list. The cause sched.CauseInstances
+		// ("the clone already has all its instances") applies to nearly every clone and is rarely useful. It therefore
+		// goes into the collapsed list unless it is the very first cause.
 		if len(w.Causes) == 0 || len(w.Causes) < leadingCauses && c.Kind != string(sched.CauseInstances) ||
 			c.Kind == string(sched.CauseTargetRole) {
 			w.Causes = append(w.Causes, cause)

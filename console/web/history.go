@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/crmd/records"
 )
 
-// inputsPerHistoryPage is the number of scheduler runs that one History page lists. The page's
-// slider still covers all runs.
+// inputsPerHistoryPage is the number of scheduler runs that are listed on one History page. The slider on the page is
+// not limited, and covers every run.
 const inputsPerHistoryPage = 60
 
 type historyView struct {

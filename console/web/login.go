@@ -28,7 +28,7 @@ const (
 )
 
 type attempt struct {
-	user [sha256.Size]byte // the hash of the user name, which limits the memory for long names
+	user [sha256.Size]byte // the user name, hashed so that a long name takes no extra memory
 	from netip.Addr
 }
 

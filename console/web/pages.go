@@ -184,7 +184,7 @@ func (c *call) beginReport() error {
 		if err != nil {
 			return nil, err
 		}
-		_ = os.Remove(file.Name()) // on an error, the file is removed later with the systemd unit's private /tmp
+		_ = os.Remove(file.Name()) // if this fails, systemd deletes the file along with the unit's private /tmp
 		r := &report{Mark: view.Mark{Tone: view.Busy, Word: "Running.", Since: time.Now()}, file: file}
 		c.report.discard()
 		c.report = r

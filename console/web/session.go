@@ -130,8 +130,8 @@ func (c *call) createSession(name string, b feed.Backend) (string, error) {
 	if old := c.sessionLocked(); old != nil {
 		c.endLocked(old)
 	}
-	// If the session limit has been reached, end one session to make room. Choose the account with the highest
-	// combined number of sessions and background tasks, and end its least recently used session.
+	// If the session limit has been reached, end one session to make room. Count each account's sessions and background
+	// tasks together, and choose the account with the highest count. End that account's least recently used session.
 	if len(c.sessions) >= maxSessions {
 		c.endLocked(slices.MaxFunc(slices.Collect(maps.Values(c.sessions)), func(x, y *session) int {
 			return cmp.Or(x.holds-y.holds, y.active.Compare(x.active))

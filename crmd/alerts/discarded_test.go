@@ -10,10 +10,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that an alert that selects only node events is also triggered when the
-// cluster discards a configuration. When partitions merge, the cluster can discard one
-// partition's configuration, and reports the loss as an attribute event. No other attribute
-// event may trigger the alert.
+// This test uses an alert that selects only node events. The alert must also be triggered when the cluster discards a
+// configuration. When partitions merge, the cluster can discard one partition's configuration, and reports the loss as
+// an attribute event. No other attribute event may trigger the alert.
 func TestDiscardedConfigurationTriggersAlerts(t *testing.T) {
 	c := Config{{id: "a", kinds: map[Kind]bool{Node: true}}}
 	for name, want := range map[string]int{cib.AttrDiscarded: 1, "other": 0} {

@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// A Rights value describes which controller calls the ACLs allow a user to make. For a call to be allowed, the
-// user needs write permission on every CIB element that the call changes, and on all descendants of those
-// elements. The zero value allows everything.
+// A Rights value describes what a user may do through the controller's API, according to the ACLs. To make an API call,
+// the user needs write permission on every CIB element that would be changed, and on all descendants of those elements.
+// The zero value allows everything.
 type Rights struct {
 	root       *etree.Element
 	access     acl.Access
@@ -162,9 +162,9 @@ func (r Rights) Devices(ids []string) []string {
 	return slices.DeleteFunc(ids, func(id string) bool { return !r.canRead("resources", "primitive", "id", id) })
 }
 
-// History filters the fencing history for the user. It returns only the operations whose target node the user is
-// allowed to read. If the user is not allowed to read the fence device of an operation, History omits the device
-// and the failure reason from that operation.
+// History filters the fencing history for the user. It returns an operation only if the user is allowed to read the
+// operation's target node. If the user is not allowed to read the fence device of an operation, History omits the
+// device and the failure reason from that operation.
 func (r Rights) History(events []crmd.FenceEvent) []crmd.FenceEvent {
 	if !r.restricted {
 		return events

@@ -27,14 +27,14 @@ type reportedFencing struct {
 	at     time.Duration // when the result arrived
 }
 
-// awaitDeparture postpones the reply to a call until its target has left the ring.
+// awaitDeparture postpones the reply to a fencing call until the fencing target has left the ring.
 func (b *Book) awaitDeparture(call fenceCall, result fencing.Event) {
 	b.reported = append(b.reported, reportedFencing{call, result, b.Now.Mono})
 	b.CheckDepartures()
 }
 
-// CheckDepartures replies to the fencing calls whose targets have left the ring, or have failed to do so in time. Call it
-// after each event.
+// CheckDepartures replies to each pending fencing call if the target has left the ring, or if the time limit for
+// leaving has expired. Call CheckDepartures after each event.
 func (b *Book) CheckDepartures() {
 	b.observeRing()
 	b.reported = slices.DeleteFunc(b.reported, func(r reportedFencing) bool {

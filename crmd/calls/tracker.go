@@ -27,7 +27,7 @@ type Book struct {
 	manuals  map[string][]step.Token // keyed by target node
 	clears   map[string]step.Token   // keyed by message ID
 	forgets  map[string]*forgetCall
-	byID     map[string]string // maps a Forget or Fail message's ID to its key in forgets
+	byID     map[string]string // maps the ID of a Forget or Fail message to a key of the map "forgets"
 	asks     map[string]askCall
 
 	removals map[step.Token]removal

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// abandonFencing sets up a cluster in which a fence agent completes its work after the cluster has abandoned the
-// fencing operation. It returns the cluster and the fencing target.
+// abandonFencing sets up a cluster that abandons a fencing operation while the fence agent is still running. The agent
+// then completes its work anyway. It returns the cluster and the fencing target.
 //
 // The target is the DC. A network partition isolates the target, and the other nodes start to fence it. The
 // partition heals while the fence agent is running. The target becomes the DC again, and the fencing operation is

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// This test checks how often a node is fenced if it joins and then crashes during its startup fencing. The cluster
-// starts without node3, and therefore fences node3. Before the fence device reports its result, node3 joins the
-// cluster. Then node3 crashes before its probes have finished.
+// This test covers a node that joins and then crashes while its startup fencing is in progress. It checks how many
+// times the node is fenced. The cluster starts without node3, and therefore fences node3. Before the fence device
+// reports its result, node3 joins the cluster. Then node3 crashes before its probes have finished.
 //
 // If node3 is known to have booted before the fence agent started, the first fencing is sufficient. If node3
 // booted later, or if its boot time is unknown, it must be fenced a second time.

@@ -44,10 +44,10 @@ func TestDisablingOneMonitorDoesNotClearOtherFailures(t *testing.T) {
 	}
 }
 
-// This test checks that a "degraded" monitor result does not make the cluster recover a resource from an old
-// failure. While r0 is unmanaged, monitor A fails once and then succeeds again. When r0 becomes managed again, it
-// therefore needs no recovery. Later, monitor A reports "degraded", and an administrator turns maintenance mode on
-// and off. The cluster must not restart r0.
+// This test checks that a "degraded" monitor result does not trigger a recovery for an old failure. While r0 is
+// unmanaged, monitor A fails once and then succeeds again. When r0 becomes managed again, it therefore needs no
+// recovery. Later, monitor A reports "degraded", and an administrator turns maintenance mode on and off. The cluster
+// must not restart r0.
 func TestDegradedMonitorResultDoesNotReviveAnOldFailure(t *testing.T) {
 	for name, rc := range map[string]int{"control": 0, "degraded": 190} {
 		withTwoMonitors(t, name, "restart", "restart", func(t *testing.T, c *twoMonitors) {

@@ -45,8 +45,8 @@ func (c *Core) hasOldMemberWithoutController(entered []*peer.Node) bool {
 	})
 }
 
-// noteMissedQuorum records that the other nodes might have formed a quorate partition without this node, up to the
-// present moment.
+// noteMissedQuorum records that the other nodes might have had quorum without this node. That quorum might have lasted
+// until now.
 func (c *Core) noteMissedQuorum() {
 	v := c.view
 	c.distrustRecords()

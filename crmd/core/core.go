@@ -39,7 +39,7 @@ type Core struct {
 	//
 	// The time of this controller's latest vote limits the age of later messages. All nodes receive messages in the
 	// same order. If a message is delivered after the vote, no node can have received the message before the vote was
-	// sent. The time at which this controller reads a message gives no such limit, because the message might have
+	// sent. A message's age cannot be judged by when this controller reads the message, because the message might have
 	// waited in a backlog.
 	votedAfter time.Duration
 	// replacesDCUntil is the time until which this node tries to replace a DC that runs an older release.

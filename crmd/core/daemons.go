@@ -33,8 +33,8 @@ const (
 	// reportAfter is how long an outage is allowed to last before the node reports the outage in the cluster
 	// status and gives up the DC role. An ordinary restart of a daemon takes less time.
 	reportAfter = 5 * time.Second
-	// withdrawAfter is how long an outage is allowed to last before the node withdraws from the cluster. This
-	// period is long enough for the supervisor to restart a hung daemon first.
+	// withdrawAfter is how long an outage is allowed to last before the node withdraws from the cluster. The period is
+	// long enough that the supervisor can restart a hung daemon before the node withdraws.
 	withdrawAfter = 18 * time.Second
 	// avoidDCFor is how long a node avoids the DC role after an outage. Without this delay, two nodes with failing
 	// schedulers could pass the role back and forth, and a healthy third node would never become the DC.
@@ -167,8 +167,8 @@ func (d *daemons) observeRun(now time.Duration, err error) {
 	}
 }
 
-// setDaemonTimer sets the timer for the next check while a daemon has an outage or the cluster
-// status still shows an outage.
+// setDaemonTimer schedules the next check of the daemons. A check is needed if a daemon has an outage, or if the
+// cluster status still shows an outage.
 func (c *Core) setDaemonTimer() {
 	v, d := c.view, c.daemons
 	ongoing := slices.ContainsFunc(step.Daemons(), func(name step.Daemon) bool {
@@ -185,7 +185,7 @@ func (c *Core) daemonsInStatus() string {
 	return c.view.Seen.Attr(c.view.UUID(), crmd.AttrUnusableDaemons)
 }
 
-// checkDaemons takes the next step in escalating a daemon outage, if that step is due.
+// checkDaemons escalates a daemon outage by one step, if the time for the next step has come.
 func (c *Core) checkDaemons() {
 	v, d := c.view, c.daemons
 	d.ticking = false

@@ -101,7 +101,7 @@ func (c *Core) onVote(from messaging.MemberID, n *peer.Node, vote *wire.Vote) {
 	c.decide()
 }
 
-// onElectionTimeout asks the group to decide from the votes received so far.
+// onElectionTimeout asks all controllers to choose a DC, using only the votes that have arrived so far.
 func (c *Core) onElectionTimeout() {
 	v := c.view
 	missing := v.Election.Missing()
@@ -261,9 +261,9 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 // release. The takeover happens during a rolling upgrade, if fencing is enabled and
 // no-quorum-policy is "freeze".
 //
-// The takeover avoids a problem in older schedulers. With these settings, a node without
-// quorum refuses to start resources. An older scheduler would still try to move a resource to
-// such a node: the resource would stop on its old node and then not start on the new one.
+// The takeover avoids a problem in older schedulers. With fencing enabled and the policy "freeze", a node without
+// quorum refuses to start resources. An older scheduler would still try to move a resource to such a node: the resource
+// would stop on its old node and then not start on the new one.
 //
 // To win the election, the upgraded node casts a vote that nodes of every release rank first.
 
@@ -290,8 +290,8 @@ func (c *Core) followsOlderDC() bool {
 // run older releases. It does so only if the cluster options require an upgraded DC (see
 // outranksOlderReleases).
 //
-// The vote is changed even in an election that the current DC is going to win. When that DC
-// leaves, its successor is chosen from the same votes.
+// The method changes the vote even if the current DC is going to win this election. The reason is that the same votes
+// decide the successor when that DC leaves.
 func (c *Core) preferOverOlderReleases(vote *wire.Vote) {
 	// A node that has just booted is often alone in its ring, and is therefore its own DC. When such a node joins
 	// the cluster, it must not displace the cluster's DC.

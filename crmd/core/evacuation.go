@@ -23,8 +23,8 @@ import (
 // call of this method. Operations on other nodes count too, because the stop actions on the evacuated node might
 // have to wait for them.
 //
-// The operations of the evacuated node are read from its join report, not from the CIB. The CIB would show an
-// operation as pending forever if the node's controller always crashed before it could write the result.
+// The operations of the evacuated node are read from its join report, not from the CIB. The CIB is unreliable here: if
+// the node's controller always crashes before writing a result, the operation stays pending in the CIB forever.
 func (c *Core) noteEvacuationProgress(n *peer.Node, report *wire.JoinConfirm) {
 	v := c.view
 	if !v.Record(n).Evacuating() || !c.mayRun(n.UUID()) {

@@ -35,8 +35,8 @@ func fabricConfig(level string) string {
 	).Replace(withStorageFencing(fencedConfig()))
 }
 
-// isDevice reports whether a resource is a fence device. Unlike other resources, a fence device is allowed to
-// start on another node before the node on which it last ran has been fenced.
+// isDevice reports whether a resource is a fence device. Unlike other resources, a fence device may start on a new node
+// even if its previous node has not been fenced yet.
 func isDevice(rsc string) bool { return rsc == "fence" || rsc == "port" }
 
 func deviceParameter(name, value string) string {

@@ -54,14 +54,14 @@ func TestMinorityCancelsDelayedFencingAfterFailedStop(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-// This test checks that a minority partition does not repeat a fencing that the majority has completed. A stop
-// fails on one node, the fence device hangs, and the cluster splits with the DC in the minority. The majority
-// fences the node on which the stop failed, and that node reboots and returns to service.
+// This test checks that a minority partition does not repeat a fencing that the majority has completed. A stop fails on
+// one node, the fence device hangs, and the cluster splits with the DC in the minority. The node on which the stop
+// failed is the fencing target. The majority fences the target, which reboots and returns to service.
 //
-// With some seeds, the node that is being fenced is also the DC of the majority, and goes down before it has
-// handed over the DC role. The other nodes of the majority then lose quorum before they have recorded the fencing.
-// They regain quorum when the fenced node has rebooted. The new DC must then wait for the controller of the
-// rebooted node to join. It must not fence that node again for the old stop failure.
+// With some seeds, the target is also the DC of the majority, and goes down before it has handed over the DC role. The
+// other nodes of the majority then lose quorum before they have recorded the fencing. They regain quorum when the
+// fenced node has rebooted. The new DC must then wait for the controller of the rebooted node to join. It must not
+// fence that node again for the old stop failure.
 func TestMinorityDoesNotRepeatFencingAfterFailedStop(t *testing.T) {
 	for seed := uint64(1); seed <= 10; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { fenceForFailedStopAcrossSplit(t, seed) })

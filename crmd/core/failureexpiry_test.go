@@ -48,9 +48,9 @@ func TestFailureExpiryDoesNotEraseNewFailure(t *testing.T) {
 	}
 }
 
-// This test checks that the recovery of r1 is not delayed while the cluster clears an expired failure of r0. A
-// transition requests the clearing, and ends without waiting for it. The test is timed so that this transition ends
-// during the next scheduler run.
+// This test checks that the recovery of r1 is not delayed while the cluster clears an expired failure of r0. One
+// transition asks to clear the failure, but does not wait until the failure has been cleared. The test is timed so that
+// this transition ends while the scheduler is computing the next transition.
 func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
 	c := withExpiringFailure(t, 1500*time.Millisecond)
 	c.crashResource("r1")

@@ -54,9 +54,9 @@ func (c *cluster) fakeFencingSuccess(int) {
 	c.after(c.jitter(20*time.Second), func() { c.devicesLie = false })
 }
 
-// hasRecentFalseSuccess reports whether a fence device has just reported success without
-// fencing its target. In that situation, the cluster would mistake any departure of the target
-// from the ring for proof that the fencing had worked.
+// hasRecentFalseSuccess reports whether a fence device has just reported success without fencing its target. In that
+// situation, if the target left the ring for any reason, the cluster would wrongly conclude that the fencing had
+// worked.
 func (c *cluster) hasRecentFalseSuccess() bool {
 	return c.falseSuccessAt > 0 && c.now < c.falseSuccessAt+c.fenceAnswerDelay+view.MinLossDetection
 }
@@ -151,7 +151,8 @@ func (c *cluster) fenceAsOperator(i int) {
 	if d := c.dc(); d != nil {
 		c.tracef("an operator has %s fenced", c.nodes[i].name)
 		c.noteFencingCause(c.nodes[i].name)
-		// Count the cause as logged, because the log names the fencing operation and the client that requested it.
+		// Tell the checker that the cause of this fencing has been logged. The log message names the fencing operation
+		// and the requesting client.
 		c.causeLoggedAt[c.nodes[i].name] = c.now
 		d.handleEvent(step.Fence{Token: step.Token(1<<41 + c.seq), Node: c.nodes[i].name, Action: "reboot"})
 	}

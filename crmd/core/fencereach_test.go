@@ -10,10 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that a node cancels a delayed fencing if the node loses quorum while it is waiting to run the
-// fence device. The target has asked to be fenced because the target's executor is down. During the fencing delay,
-// the node with the fence device is isolated. From then on, the isolated node cannot see whether the target has
-// recovered.
+// This test checks that a node cancels a delayed fencing when the node loses quorum. The target asks to be fenced
+// because its executor is down. A second node is chosen to run the fence device, and is isolated during the fencing
+// delay. From then on, the second node cannot see whether the target has recovered.
 func TestMinorityCancelsDelayedFencingAfterDaemonOutage(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	n := c.nodeRunning("r1")

@@ -83,8 +83,8 @@ func TestUnrelatedChangesDoNotRestartFencingDelay(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-// This test checks that scheduler runs neither cancel nor delay a client's fencing request in a partition without
-// quorum. The scheduler never plans a fencing in such a partition, but a client is allowed to request one.
+// This test checks that a client's fencing request in a partition without quorum is neither canceled nor delayed when
+// the scheduler runs. The scheduler never plans a fencing in such a partition, but a client is allowed to request one.
 func TestSchedulerDoesNotDelayManualFencingInAMinorityPartition(t *testing.T) {
 	withControl(t, "new plans", func(t *testing.T, replans bool) {
 		c, n := withDelayedFencing(t)

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// RecheckFence returns an error if the DC's command to run a fence device is no longer valid. One run of a device
-// can execute the fence agent several times, for queries and retries, and the target can rejoin the cluster
-// between two executions. Call RecheckFence before each execution that could fence or unfence the target.
+// RecheckFence returns an error if the DC's command to run a fence device is no longer valid. A single command can
+// execute the fence agent several times, for queries and retries. The target can rejoin the cluster between two
+// executions. Call RecheckFence before each execution that could fence or unfence the target.
 func (c *Core) RecheckFence(a step.RunFence) error { return c.node.RecheckFence(a) }
 
 // ownRuns returns a report of the fence device executions ("runs") on this node, for inclusion in this node's election
@@ -44,7 +44,7 @@ func (c *Core) ownRuns() *wire.FenceRuns {
 	return &list
 }
 
-// recordReportedRuns records the device runs that a node has listed in its vote.
+// recordReportedRuns records the executions of fence devices that a node has reported in its election vote.
 func (c *Core) recordReportedRuns(sender *peer.Node, list *wire.FenceRuns) {
 	v := c.view
 	var runs []fencing.RunReport

@@ -33,9 +33,9 @@ func formedUnderNode1(t *testing.T, seed uint64) *cluster {
 // is too short for the node to withdraw from the cluster.
 const hangTime = 14 * time.Second
 
-// fenceNode3WhileTheCIBOfTheDCHangs makes the DC fence node3 while the DC's CIB daemon hangs. When the function
-// returns, another node has become the DC, and node3 has rebooted and runs r0 again. The former DC's record of the
-// fencing has not reached the CIB yet.
+// fenceNode3WhileTheCIBOfTheDCHangs lets the DC's CIB daemon hang, and then causes the DC to fence node3. When the
+// function returns, another node has become the DC, and node3 has rebooted and runs r0 again. The former DC's record of
+// the fencing has not reached the CIB yet.
 func fenceNode3WhileTheCIBOfTheDCHangs(t *testing.T) *cluster {
 	c := formedUnderNode1(t, 2)
 	former, n := c.dc(), c.nodes[2]

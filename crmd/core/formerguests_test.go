@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// replaceContainer replaces the container resource of the guest node r. In a single CIB write, it deletes the
-// resource that the argument xpath selects, and creates the resource that the argument xml defines. The new guest
-// machine boots only after the old machine has stopped.
+// replaceContainer replaces the container resource of the guest node r. In a single CIB write, it deletes the old
+// container and creates the new one. The argument "xpath" selects the old container, and the argument "xml" defines the
+// new one. The new guest machine boots only after the old machine has stopped.
 func (c *cluster) replaceContainer(r *simNode, container, xpath, xml string) {
 	c.slow[r.far.container+" stop"] = 10 * time.Second
 	c.dc().write(0, func(o *simNode) (cib.Version, error) {

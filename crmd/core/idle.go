@@ -9,8 +9,9 @@ import (
 )
 
 // noteIdleNodes marks a node as stopped if its controller has exited cleanly and the CIB now shows no active resource
-// on the node. It checks only nodes that still seemed to have active resources when their controller exited. The result
-// of such a node's last stop operation can reach the CIB after the exit.
+// on the node. It checks a node only if the node still seemed to have active resources when its controller exited.
+// Those resources might already have stopped, because the result of the last stop operation can reach the CIB after the
+// exit.
 func (c *Core) noteIdleNodes() {
 	v := c.view
 	for _, r := range v.Nodes.All() {

@@ -10,9 +10,9 @@ import (
 )
 
 // This test checks that a new DC honors the original timeout of an operation that is already running. When the DC
-// changes, a slow start is in progress, and a stop is queued behind it. The new DC must wait for as long as the
-// original timeout of the start allows. This applies even if an administrator has lowered the timeout or deleted
-// the resource in the meantime.
+// changes, a slow start is in progress, and a stop is queued behind it. The new DC must keep waiting until the start's
+// original timeout expires. This applies even if an administrator has lowered the timeout or deleted the resource in
+// the meantime.
 func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 	for name, edit := range map[string]func(c *cluster){
 		"resource deleted": func(c *cluster) {

@@ -10,11 +10,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// This test checks that the DC recovers the resources of a crashed node even if a second DC
-// declares the node's fencing abandoned. The fencing cannot begin at once, because the fence
-// agent is still running an earlier "on" action. During that wait, a third node is briefly
-// isolated and becomes the DC of its own partition. This second DC announces that the fencing
-// is abandoned, and the announcement is delivered after the partitions have merged.
+// This test checks that the DC recovers the resources of a crashed node even if a second DC declares the node's fencing
+// abandoned. The fencing cannot begin at once, because the fence agent is still running an earlier "on" action. During
+// that wait, a third node is briefly isolated and becomes the DC of its own partition. This second DC announces that
+// the fencing is abandoned. The announcement is delivered after the partitions have merged.
 func TestFencingCompletesEvenIfAnIsolatedDCDeclaresItAbandoned(t *testing.T) {
 	for early := time.Duration(0); early <= 4*time.Millisecond; early += time.Millisecond {
 		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()

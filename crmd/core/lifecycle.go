@@ -93,8 +93,8 @@ func (c *Core) updateCrashLoop(n *peer.Node) (next nodes.Mark) {
 	return next
 }
 
-// noteRemoteContact stops treating a remote node as down once the DC sends an action to that node or starts the
-// node's connection resource.
+// noteRemoteContact records that the cluster has contacted a remote node, so that the node no longer counts as down.
+// The cluster contacts the node when the DC sends an action to it or starts its connection resource.
 func (c *Core) noteRemoteContact(a *graph.Action) {
 	v := c.view
 	switch {
@@ -105,9 +105,10 @@ func (c *Core) noteRemoteContact(a *graph.Action) {
 	}
 }
 
-// noteMissedJoins marks members as joined if they joined while this controller was in another partition. Otherwise this
-// controller might later become the DC, treat these members as absent, and delete their transient attributes. The
-// method acts only while the DC is idle, because the members have then completed their joins.
+// noteMissedJoins catches up on joins that happened while this controller was in another partition. It marks the
+// affected members as joined. Otherwise this controller might later become the DC, treat these members as absent, and
+// delete their transient attributes. The method acts only while the DC is idle, because the members have then completed
+// their joins.
 func (c *Core) noteMissedJoins() {
 	if !c.dcState.Idle {
 		return

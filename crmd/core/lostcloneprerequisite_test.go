@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// This test checks that a group stops completely after the loss of its prerequisite, before the prerequisite
-// becomes active again. Node3 runs the prerequisite and is fenced. Node3 then rejoins while the group is still
-// stopping on node2. Depending on the subtest, the prerequisite is a promoted instance, the only instance of a
+// This test checks the recovery of a group that has lost its prerequisite. The group must stop completely before the
+// prerequisite becomes active again. Node3 runs the prerequisite and is fenced. Node3 then rejoins while the group is
+// still stopping on node2. Depending on the subtest, the prerequisite is a promoted instance, the only instance of a
 // clone, or a resource set with require-all=false.
 func TestDependentsRestartAfterLossOfOnlyCloneInstance(t *testing.T) {
 	const order = `<rsc_order id="after" first="r0" then="g"/>`
@@ -52,9 +52,9 @@ func TestDependentsRestartAfterLossOfOnlyCloneInstance(t *testing.T) {
 	}
 }
 
-// This test checks that db is demoted after the loss of its prerequisite r0, before r0 starts again. The order
-// constraints are "start r0, then promote db" and "promote db, then start the group g". Node3 runs r0 and is
-// fenced. Node3 then rejoins while the group is still stopping.
+// This test checks the recovery of db after its prerequisite r0 has been lost. The cluster must demote db before it
+// starts r0 again. The order constraints are "start r0, then promote db" and "promote db, then start the group g".
+// Node3 runs r0 and is fenced. Node3 then rejoins while the group is still stopping.
 func TestInstanceIsDemotedAfterLossOfPrerequisite(t *testing.T) {
 	withControl(t, "the node rejoins", func(t *testing.T, rejoins bool) {
 		c := newCluster(t, 1, 3, strings.Replace(withDependentGroup(withPromotable(fencedConfig(), "")),

@@ -183,7 +183,8 @@ func (c *Core) setGraceTimer() {
 	}
 }
 
-// onGraceExpired stops waiting for controllers that were not restarted within the grace period.
+// onGraceExpired handles the end of a grace period. If a node's controller has not restarted by then, this node stops
+// waiting for that controller.
 func (c *Core) onGraceExpired() {
 	v := c.view
 	for _, n := range v.Peers.All() {

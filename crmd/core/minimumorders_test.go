@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// forEachOrderForm runs a test for each form of order constraint: with a resource set, and
-// with a plain pair of resources. The constraint orders the resource that the argument "then"
-// names after the clone "stores".
+// forEachOrderForm runs a test for each form of order constraint: with a resource set, and with a plain pair of
+// resources. In the constraint, the clone "stores" comes first. The argument "then" names the resource that comes
+// second.
 func forEachOrderForm(t *testing.T, then, attributes string, test func(t *testing.T, order string, meta []string)) {
 	for _, form := range [][2]string{
 		{"set", `<rsc_order id="order" %s><resource_set id="both">

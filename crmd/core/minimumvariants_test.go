@@ -62,9 +62,9 @@ func TestAsymmetricalResourceSetDoesNotStopDependent(t *testing.T) {
 	}
 }
 
-// This test checks a plain order constraint (without resource sets) that starts a resource after the promotion of
-// a clone with clone-min=2. Three instances of the clone run, and one is promoted. Either the resource must start,
-// or the scheduler must issue a warning.
+// This test checks a plain order constraint, that is, one without resource sets. The constraint says "promote the
+// clone, then start the resource", and the clone has clone-min=2. Three instances of the clone run, and one is
+// promoted. Either the resource must start, or the scheduler must issue a warning.
 func TestOrderAfterPromotionWithCloneMinIsHonoredOrWarnedAbout(t *testing.T) {
 	for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
 		t.Run(kind, func(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 
 // This file tracks changes in the mapping from node IDs to node names.
 
-// setRingView passes a quorum view to the peer cache. It returns the nodes that have left the ring and the nodes
-// that have entered the ring. If the view changes the name that belongs to an absent node's ID, the ID might now
-// refer to a different machine. In that case, setRingView deletes the lifecycle record for the ID.
+// setRingView passes a quorum view to the peer cache. It returns the nodes that have left the ring and the nodes that
+// have entered the ring. The view might assign a new name to the ID of an absent node. The ID might then refer to a
+// different machine. In that case, setRingView deletes the lifecycle record for the ID.
 func (c *Core) setRingView(q messaging.QuorumView) (left, entered []*peer.Node) {
 	v := c.view
 	before := c.nodeNames()

@@ -80,10 +80,9 @@ func TestFailedStopBlocksOrderedMigration(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster never runs a stop or demotion that an order constraint
-// blocks. The constraint is asymmetrical, and allows the action only after the resource
-// "spare" has started. Because "spare" is disabled, it never starts. Each subtest uses a
-// different event to make the blocked action necessary.
+// This test checks that the cluster never stops or demotes a resource while an order constraint blocks that action. The
+// constraint is asymmetrical, and allows the action only after the resource "spare" has started. Because "spare" is
+// disabled, it never starts. Each subtest uses a different event to make the blocked action necessary.
 //
 // As long as the action is blocked, the cluster must also leave the resource's prerequisite
 // running, and must not start or promote the resource on another node.

@@ -103,8 +103,8 @@ func orderXML(first, then string) string {
 	return fmt.Sprintf(`<rsc_order id="o-%s-%s" first="%[1]s" then="%[2]s" first-action="%s" then-action="%s"/>`, f, t, fa, ta)
 }
 
-// stackedXML returns two constraints, which order the second resource after the first resource and colocate the
-// second resource with the first.
+// stackedXML returns two constraints for a pair of resources: an order and a colocation. The second resource starts
+// after the first one, and runs on the same node.
 func stackedXML(first, then string) string {
 	f, fr := sideOf(first, "Started", "Promoted")
 	t, tr := sideOf(then, "Started", "Promoted")

@@ -30,7 +30,7 @@ func withoutPendingRecords(config string) string {
 		<nvpair id="ops-pending" name="record-pending" value="false"/></meta_attributes></op_defaults></configuration>`, 1)
 }
 
-// banPromoted bans the promoted role from the node that currently runs the promoted instance, and returns that
+// banPromoted finds the node on which the clone is promoted, and bans the promoted role from that node. It returns the
 // node.
 func (c *cluster) banPromoted() *simNode {
 	n := c.nodeRunning(promotedOf(cloned))

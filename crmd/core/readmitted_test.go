@@ -12,11 +12,8 @@ import (
 
 // readmitUnderAnotherDC returns a cluster in which node5 was fenced from storage, has been unfenced, and runs r0 again.
 // It also returns node1, called the witness, because no other running controller has seen the fencing. Node5 had no
-// controller at that time, and the controllers of node2, node3 and node4 have restarted since. One of these three nodes
-// is the DC when node5 rejoins.
-//
-// Node5 has no controller at the time of the fencing, and the controllers of node2, node3 and node4 restart
-// afterward. One of these three nodes is the DC when node5 rejoins.
+// controller when it was fenced, and the controllers of node2, node3 and node4 have restarted since. One of these three
+// nodes is the DC when node5 rejoins.
 func readmitUnderAnotherDC(t *testing.T) (c *cluster, witness *simNode) {
 	t.Helper()
 	c = diskCluster(t, 5, "stop")

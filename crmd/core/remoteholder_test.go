@@ -171,9 +171,9 @@ func TestUnmanagedRemoteNodeSurvivesLossOfConnectionHost(t *testing.T) {
 	})
 }
 
-// This test checks that a remote connection moves to another cluster node if its host crashes while the host is in
-// maintenance. The connection must start elsewhere once the host has been fenced, and the remote node must not be
-// disturbed.
+// This test checks that a remote connection fails over if the cluster node that hosts the connection crashes during
+// maintenance of that cluster node. The connection must start elsewhere once the crashed node has been fenced. The
+// remote node must not be disturbed.
 func TestRemoteConnectionMovesOffFencedNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	far := c.remote("far")

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// This test checks that r2 does not start until its prerequisite r0 is really running. The resource r0 runs on a
-// remote node. The cluster node that hosts the remote connection is isolated and loses quorum, so it stops r2 and
-// then r0. The majority partition does not see these stops, and its CIB still shows r0 as running. The majority
-// must not rely on that outdated record.
+// This test checks that r2 does not start until its prerequisite r0 is really running. The resource r0 runs on a remote
+// node. The cluster node that hosts the remote connection is isolated and loses quorum, so that node stops r2 and then
+// r0. The majority partition does not learn that the resources have stopped, and its CIB still shows r0 as running. The
+// majority must not rely on that outdated record.
 func TestDependentWaitsWhileRemoteStateIsUnknown(t *testing.T) {
 	for name, config := range map[string][]string{
 		"the holder has released the node":  nil,

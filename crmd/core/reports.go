@@ -38,8 +38,9 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
 	case !succeeded:
 		// A failed fencing normally does not cancel an earlier success against the same node. The exception is the
-		// failure that the DC announces when it rejects a device's report of success (see announceVerdict). Such a
-		// failure names a device, and is neither a manual confirmation nor a withdrawn request.
+		// failure that the DC announces when it rejects a device's report of success (see announceVerdict). That kind
+		// of failure can be recognized by its event: the event contains a device name, and is neither a manual
+		// confirmation nor a withdrawn request.
 		if e.Device != "" && !e.Manual() && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}
@@ -113,9 +114,9 @@ func (c *Core) notifyIfDown(n *peer.Node) {
 	}
 }
 
-// confirmIdleTargets confirms the fencing of each target that survived its fencing but has since stopped its
-// resources and its controller. The check has to be repeated after the controller's exit, because the result of
-// the target's last stop operation can reach the CIB later.
+// confirmIdleTargets handles fencing targets that kept running after they were fenced. Once such a target has stopped
+// its resources and its controller, the method confirms the fencing. The check has to be repeated after the
+// controller's exit, because the result of the target's last stop operation can reach the CIB later.
 func (c *Core) confirmIdleTargets() {
 	v := c.view
 	for _, n := range v.Peers.All() {

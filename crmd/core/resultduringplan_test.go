@@ -19,7 +19,7 @@ func TestFailedStopDuringSchedulerRunCausesFencing(t *testing.T) {
 		c.modify("constraints", `<rsc_location id="move1" rsc="r1" node="node3" score="1000"/>
 <rsc_location id="move0" rsc="r0" node="node2" score="1000"/>`)
 		c.awaitAgent(c.nodes[0], "r0", "stop", time.Second)
-		clear(c.failures) // Only the running stop fails.
+		clear(c.failures) // Only the stop that is already in progress fails.
 		c.schedulerDelay = 300 * time.Millisecond
 		c.runFor(4 * time.Second)
 		if during {

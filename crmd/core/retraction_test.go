@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// This test checks that the last node of a cluster-wide shutdown in maintenance mode stops its SBD watcher, which
-// avoids a reset. The node must stop the watcher even if it cannot record this step in the CIB. The node still has
-// quorum, because the messaging daemons of the other nodes keep voting. However, the CIB daemons of the other
-// nodes have stopped, so the node's CIB write can be refused.
+// This test checks a cluster-wide shutdown in maintenance mode. The last node must stop its SBD watcher, so that the
+// node is not reset. The node must stop the watcher even if it cannot record this step in the CIB. The node still has
+// quorum, because the messaging daemons of the other nodes keep voting. However, the CIB daemons of the other nodes
+// have stopped, so the node's CIB write can be refused.
 func TestSBDWatcherStopsDespiteFailedCIBWrite(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size    int

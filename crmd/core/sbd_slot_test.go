@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// This test checks that the cluster does not rely on a poison pill unless the target watches the slot to which the
-// pill is written. The SBD agent reports success even if it has written to a slot that the target does not read.
+// This test checks that a poison pill counts only if it was written to the SBD slot that the target reads. The SBD
+// agent cannot be trusted here, because it reports success even if it has written to another slot.
 func TestPoisonPillFailsIfTargetWatchesDifferentSlot(t *testing.T) {
 	const other = "node3.example.org"
 	device := func(id, name, value string) string {

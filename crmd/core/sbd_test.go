@@ -19,7 +19,7 @@ type simMailbox struct {
 	slot     string        // the SBD slot that the watcher reads; "" means the slot that gets the pills
 	released bool          // the controller has left and allowed the watcher to stop
 	vacated  bool          // the node left with active resources, so the watcher frees its slot on exit
-	sound    time.Duration // when the controller last told the executor that no device is fencing the node
+	sound    time.Duration // when the controller last told the executor that this node is not being fenced
 }
 
 func (n *simNode) vouch(e step.Vouch) {

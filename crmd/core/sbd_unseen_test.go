@@ -94,10 +94,11 @@ func sbdClusterWithIdleNode2(t *testing.T, size int, allowMigrate string) *clust
 	return c
 }
 
-// This test checks that the target of a delayed fencing is not allowed to run without its SBD disks at any time
-// during the delay. A client requests the fencing of node3, with a longer delay than the configuration specifies.
-// The controller of node3 restarts during the delay, so the new controller has not seen the command to run the
-// fence device. Even so, the new controller must not tell the executor that the disks are unnecessary.
+// This test checks that a fencing target depends on its SBD disks throughout the fencing delay. That is, the target is
+// not allowed to keep running if it loses the disks. A client requests the fencing of node3, with a longer delay than
+// the configuration specifies. The controller of node3 restarts during the delay, so the new controller has not seen
+// the command to run the fence device. Even so, the new controller must not tell the executor that the disks are
+// unnecessary.
 func TestNodeNeedsSBDDisksWhileItsFencingIsPending(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.

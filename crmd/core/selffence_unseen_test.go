@@ -56,12 +56,11 @@ func TestFencingTargetNeedsSBDDisksDespiteOutdatedCIB(t *testing.T) {
 	c.wantSafeFromFencing(true, true, false)
 }
 
-// This test checks that a new controller keeps the watchdog armed if only its local CIB says
-// that the node has stopped fencing itself. Node3 is isolated just as it shuts down in
-// maintenance mode. Node3 records that it will not fence itself, but the record does not reach
-// the other nodes. The cluster stack of node3 is then started and stopped again. The watchdog
-// must stay armed, because the other nodes still rely on it. The simulation fails the test if
-// r0 runs on two nodes.
+// This test checks that a node keeps its watchdog armed as long as the other nodes do not know that it has turned off
+// self-fencing. This must hold even after the node's controller has restarted. Node3 is isolated just as it shuts down
+// in maintenance mode. Node3 records that it will not fence itself, but the record does not reach the other nodes. The
+// cluster stack of node3 is then started and stopped again. The watchdog must stay armed, because the other nodes still
+// rely on it. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogStaysArmedIfPeersMissedTheRequestToDisarmIt(t *testing.T) {
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }
@@ -104,13 +103,12 @@ func TestIsolatedNodeKeepsSBDWatcherAfterControllerRestart(t *testing.T) {
 	}
 }
 
-// This test checks that node3 starts no resources if it boots in isolation and without an SBD
-// watcher, even with no-quorum-policy=ignore. The reason is that node3 cannot tell the other
-// nodes that a poison pill would not reset it.
+// In this test, node3 boots in isolation and without an SBD watcher. Node3 must start no resources, even with
+// no-quorum-policy=ignore. The reason is that node3 cannot tell the other nodes that a poison pill would not reset it.
 //
-// In this test, node3 is not allowed to fence the other nodes, and that alone would block the start. An administrator
-// therefore switches those nodes off and confirms that they are down, which leaves the missing watcher as the only
-// obstacle. In the control case, node3 has a watcher and starts the resource.
+// Node3 is also not allowed to fence the other nodes, and that alone would block the start. An administrator therefore
+// switches those nodes off and confirms that they are down, which leaves the missing watcher as the only obstacle. In
+// the control case, node3 has a watcher and starts the resource.
 func TestIsolatedNodeStartsNothingWithoutSBDWatcher(t *testing.T) {
 	for _, tc := range []struct{ watcher, host string }{{"", ""}, {"lrmd", "node3"}} {
 		c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")

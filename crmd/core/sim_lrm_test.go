@@ -34,8 +34,8 @@ type simLRM struct {
 	active   map[string]bool
 	promoted map[string]bool
 	diskless map[string]bool // resources whose disks a fence device has cut off
-	// last maps each resource to the action that most recently finished during the current boot of the machine. A
-	// probe is recorded only if it is the resource's first action.
+	// The field "last" holds each resource's most recently finished action. It covers only the current boot of the
+	// machine. A probe is recorded only if it is the resource's first action.
 	last map[string]string
 	// intercept, if set, is called for each request before the executor sees it. If intercept returns true, the
 	// executor does not process the request.

@@ -62,12 +62,12 @@ type cluster struct {
 	// fenceOK reports whether fencing a target succeeds.
 	fenceOK func(target string) bool
 	fenced  map[string]int
-	// fenceRuns lists all requests to run a fence device.
+	// The field fenceRuns holds every request to run a fence device.
 	fenceRuns []step.RunFence
 	// fenceAnswerDelay is the delay between a fence device's action and its answer.
 	fenceAnswerDelay time.Duration
 	reboots          bool // fenced machines reboot soon
-	bootIDs          bool // nodes report boot IDs; older releases and nodes that share a kernel do not
+	bootIDs          bool // nodes report boot IDs; false imitates older releases or a shared kernel
 	resets           int  // the number of machines that have reset themselves
 	// If devicesLie is set, the fence devices report success without acting. The device named by
 	// deadDevice always times out.
@@ -79,8 +79,8 @@ type cluster struct {
 	schedule       func(root *etree.Element, now time.Time) (*graph.Graph, pengine.Reply)
 	failures       map[string]int           // "RSC ACTION NODE" → exit code
 	slow           map[string]time.Duration // "RSC ACTION" → how long it takes
-	// writeTakes maps the name of a node to the time that its CIB writes take. It lists only the nodes whose
-	// writes are slower than usual.
+	// writeTakes maps the name of a node to the duration of each CIB write on that node. It lists only the nodes that
+	// write more slowly than usual.
 	writeTakes map[string]time.Duration
 	// dropMessage reports whether to drop a message on its way to a node.
 	dropMessage func(from, to *simNode, m *wire.Message) bool
@@ -89,7 +89,7 @@ type cluster struct {
 	// dropReply decides whether to apply a CIB write but drop its reply.
 	dropReply   func() bool
 	graphs      int
-	faultyPlans bool               // plans are wrong on purpose, so executors may refuse starts
+	faultyPlans bool               // the test corrupts the graphs, so executors may refuse to start resources
 	grounds     []certificate.Kind // the kinds of evidence in the certificate of the last start
 	sentAlerts  []string           // the alerts that were sent, each with its sender
 	change      change             // the last CIB change, cached
@@ -158,14 +158,14 @@ type simNode struct {
 	last         map[string]time.Duration
 	ids          int
 	exited       error
-	waits        string // what the node's shutdown last reported waiting for
+	waits        string // what the node's shutdown is waiting for, as last reported
 	replies      map[step.Token]error
 	far          *remoteState // set for a remote node
 	lease        step.Lease   // the watchdog lease, saved for the node's next controller
 	leaseGen     int          // the boot during which the lease was saved
-	feeds        int          // counts the feeds of the watchdog
+	feeds        int          // how many times the watchdog was fed
 	noWatchdog   bool
-	slowWatchdog bool // feeds work, but are not answered in time
+	slowWatchdog bool // feeding the watchdog succeeds, but the answer comes too late
 	sbd          simMailbox
 	sessions     map[step.Machine]*session
 }
@@ -398,9 +398,8 @@ func (c *cluster) killCRM(i int, back time.Duration) {
 	})
 }
 
-// causeLifetime is how long after an event, such as a failed stop, the simulation accepts a
-// fencing as justified by that event. The period is long enough for failed attempts and busy
-// devices.
+// causeLifetime is how long an event, such as a failed stop, remains a valid reason to fence a node in the simulation.
+// The period is long enough for failed attempts and busy devices.
 const causeLifetime = 3 * time.Minute
 
 // noteFencingCause records a cause for fencing a node.

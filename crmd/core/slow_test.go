@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// formedWithServices returns an idle cluster that runs the resources that the method withServices configures.
+// formedWithServices returns an idle cluster whose configuration includes the resources from withServices.
 func formedWithServices(t *testing.T, seed uint64, edit func(string) string) *cluster {
 	t.Helper()
 	c := newCluster(t, seed, 3, "")

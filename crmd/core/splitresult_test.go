@@ -64,10 +64,9 @@ func TestRejoinedDCIgnoresAStaleFencingResultForAClusterNode(t *testing.T) {
 	}
 }
 
-// This test checks that a fencing result that is sent a second time does not mark a rebooted target as down. A
-// client requests a fencing, and the client's node is isolated before the result arrives. The target reboots and
-// runs r0 again. When the client's node returns, it repeats the request, and the DC sends the old result once
-// more.
+// This test checks that a resent fencing result does not mark a rebooted target as down. A client requests a fencing,
+// and the client's node is isolated before the result arrives. The target reboots and runs r0 again. When the client's
+// node returns, it repeats the request, and the DC sends the old result once more.
 func TestRetransmittedFencingResultDoesNotApplyToRebootedNode(t *testing.T) {
 	for name, clears := range map[string]bool{"history is kept": false, "history is cleared": true} {
 		t.Run(name, func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The simulation fails any test in this file if a node regains access to its disks while running a resource that
-// is also active on another node.
+// The simulation fails any test in this file if a node regains access to its disks too early. That is the case if the
+// node runs a resource that is also active on another node.
 
 // isolatedHolder returns a cluster with storage fencing, and a node that has just been isolated from the other
 // nodes. The isolated node keeps running r0.

@@ -22,8 +22,7 @@ const (
 	// After this delay, they roll back the commit themselves, because the DC might run an older release that does
 	// not support rollbacks.
 	rollbackTakeoverDelay = 3 * time.Second
-	// minRollbackRetry and maxRollbackRetry are the first and the longest delay between attempts
-	// to roll back.
+	// minRollbackRetry is the initial delay between two attempts to roll back. maxRollbackRetry is the longest delay.
 	minRollbackRetry = time.Second
 	maxRollbackRetry = time.Minute
 )

@@ -26,8 +26,8 @@ type twoMonitors struct {
 	runs      map[time.Duration]int // the number of runs of each monitor, by interval
 }
 
-// withTwoMonitors runs a test with the given on-fail policies, once for each order of the monitors in the configuration.
-// That order decides which monitor gets the higher call ID.
+// withTwoMonitors runs a test with the given on-fail policies. It runs the test twice, with the two monitors swapped in
+// the configuration. Their position decides which monitor gets the higher call ID.
 func withTwoMonitors(t *testing.T, name, policyA, policyB string, test func(*testing.T, *twoMonitors)) {
 	const op = `<op id="%s" name="monitor" interval="%s" on-fail="%s"/>`
 	a, b := fmt.Sprintf(op, "r0a", monitorA, policyA), fmt.Sprintf(op, "r0b", monitorB, policyB)

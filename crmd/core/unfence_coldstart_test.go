@@ -64,8 +64,8 @@ func TestUnfencingProceedsOnceAllNodesHaveJoined(t *testing.T) {
 	c.wantRuns(n, "fence on by itself")
 }
 
-// This test checks that node3, which runs an unmanaged resource, is unfenced after a cold start once the absent
-// node2 has been fenced.
+// This test checks that node3 is eventually unfenced after a cold start, although it runs an unmanaged resource. The
+// unfencing happens once the absent node2 has been fenced.
 func TestUnfencingProceedsAfterAbsentNodeIsFenced(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[2]

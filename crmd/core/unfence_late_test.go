@@ -12,10 +12,10 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// This test checks that an unfencing that starts late does not undo a later fencing. A node's controller stalls
-// before it reads the command to unfence the node, so the fence agent starts late. The node is then isolated, and
-// the agent restores the node's disk access just before the agent times out. The other nodes must wait for that
-// agent before they fence the node.
+// This test checks that an unfencing that starts late does not undo a later fencing. A node's controller stalls before
+// it reads the command to unfence the node, so the fence agent starts late. The node is then isolated, and the agent
+// restores the node's disk access shortly before its timeout. The other nodes must wait for the agent to finish before
+// they fence the node.
 func TestDelayedUnfencingCommandDoesNotUndoLaterFencing(t *testing.T) {
 	for name, stall := range map[string]time.Duration{"control": 0, "stall": 9 * time.Second} {
 		t.Run(name, func(t *testing.T) {

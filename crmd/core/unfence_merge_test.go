@@ -35,8 +35,8 @@ func mergeAfterRace(t *testing.T, loser, chosen int, managed bool) (*cluster, *s
 	return c, n
 }
 
-// This test checks that the node that loses a storage fencing race is unfenced after the partitions merge. The
-// node must be unfenced even if its own CIB wins the merge, although that CIB does not show the fencing.
+// This test checks that the loser of a storage fencing race is unfenced after the partitions merge. The loser's own CIB
+// does not show the fencing. The loser must be unfenced even if that CIB wins the merge.
 func TestFencingRaceLoserIsUnfencedAfterMerge(t *testing.T) {
 	for i := range 4 {
 		loser, chosen := i/2, i%2

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// These tests cover monitors that the executor has accepted but that have no result yet.
+// These tests cover monitors that have no result yet, although the executor has accepted them.
 
 func TestDelayedMonitorRunsDespiteFrequentTransitions(t *testing.T) {
 	withAndWithout(t, "record-pending=false", func(t *testing.T, unrecorded bool) {

@@ -48,7 +48,7 @@ func TestMinorityStartsNothingWithWatchdogFencing(t *testing.T) {
 	c.runFor(5 * time.Second)
 	c.split(map[int]int{3: 1, 4: 1})
 	c.runFor(22 * time.Second)
-	c.crashResource("r0") // If starts were allowed, r0 would move to node5 and back when the failure expires.
+	c.crashResource("r0") // If starts were allowed, r0 would move to node5, and move back once its failure expired.
 	c.runFor(2 * time.Minute)
 }
 

@@ -43,9 +43,9 @@ func TestWatchdogDoesNotResetNodeThatNeverHadQuorum(t *testing.T) {
 	}
 }
 
-// This test checks that watchdog fencing succeeds against a node that fails early in a cold start. The CIB records
-// from an earlier boot that node2 has a watchdog. Node2 crashes before it has had quorum or armed its watchdog.
-// The other nodes may still rely on the old record, because node2 has started no resources.
+// This test checks that watchdog fencing succeeds against a node that fails early in a cold start. A CIB record from an
+// earlier boot says that node2 has a watchdog. Node2 crashes before it has had quorum or armed its watchdog. The other
+// nodes may still rely on the old record, because node2 has started no resources.
 func TestWatchdogFencingOfNodeThatCrashedDuringStartup(t *testing.T) {
 	const record = `<nodes><node id="2" uname="node2"><instance_attributes id="a">
 <nvpair id="a1" name="self-fence-watchdog" value="10s"/></instance_attributes></node></nodes>`

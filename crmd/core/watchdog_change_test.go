@@ -29,8 +29,8 @@ func changeTimeoutWithoutNode3(t *testing.T) *cluster {
 	return c
 }
 
-// This test checks that watchdog fencing keeps working while a change of the watchdog timeout is postponed until
-// an absent node returns.
+// This test checks that watchdog fencing keeps working while a change of the watchdog timeout is pending. The change
+// cannot take effect until an absent node returns.
 func TestWatchdogFencingWorksWhileATimeoutChangeIsPending(t *testing.T) {
 	c := changeTimeoutWithoutNode3(t)
 	c.prefer(c.nodes[1])

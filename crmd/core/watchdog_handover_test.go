@@ -137,9 +137,9 @@ func TestIsolatedNodeKeepsWatchdogArmedAfterManualMove(t *testing.T) {
 	}
 }
 
-// This test checks that the idle node3 is not reset when it loses quorum through a clean shutdown after a cold
-// start. All nodes shut down cleanly in maintenance mode. Node2 and node3 boot again, and node2 then shuts down a
-// second time.
+// This test checks that the idle node3 is not reset if it loses quorum because node2 shuts down cleanly. The shutdown
+// follows a cold start. All nodes shut down cleanly in maintenance mode. Node2 and node3 boot again, and node2 then
+// shuts down a second time.
 func TestIdleNodeSurvivesPeerShutdownAfterColdStart(t *testing.T) {
 	for name, startsNode1 := range map[string]bool{"control in which node1 starts too": true, "node1 stays off": false} {
 		t.Run(name, func(t *testing.T) {
@@ -164,8 +164,8 @@ func TestIdleNodeSurvivesPeerShutdownAfterColdStart(t *testing.T) {
 	}
 }
 
-// This test checks that an isolated, idle node is not reset because of a maintenance window that has ended. The
-// configuration sets maintenance-mode only under a date rule that expired long ago, so all resources are managed.
+// This test checks that an isolated, idle node is not reset after a maintenance window has ended. The configuration
+// sets maintenance-mode only under a date rule that expired long ago, so all resources are managed.
 func TestIdleNodeSurvivesIsolationAfterAMaintenanceWindow(t *testing.T) {
 	c := clusterWithResourcesOnNode1(t, watchdogConfig())
 	c.modify("crm_config", `<cluster_property_set id="window" score="10">

@@ -15,7 +15,7 @@ func TestRestartedControllerDisarmsUnneededWatchdog(t *testing.T) {
 		"control":            func(*cluster, *simNode) {},
 		"the status is lost": func(c *cluster, _ *simNode) { c.dc().eraseStatus() },
 		"the executor restarts too": func(c *cluster, n *simNode) {
-			n.noWatchdog = true // Every feed fails.
+			n.noWatchdog = true // Every attempt to feed the watchdog fails.
 			c.after(2*time.Second, func() { n.noWatchdog = false })
 		},
 	} {
@@ -37,8 +37,8 @@ func TestRestartedControllerDisarmsUnneededWatchdog(t *testing.T) {
 	}
 }
 
-// This test checks that a node disarms a watchdog that it has armed without knowing. Each feed reaches the device, but
-// its answer comes too late.
+// This test checks that a node disarms its watchdog even if the node does not know that the watchdog is armed. Each
+// request to feed the watchdog reaches the device, but the answer comes too late.
 func TestWatchdogIsDisarmedAfterUnansweredFeeds(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.dc().changeOption("stonith-watchdog-timeout", "0")

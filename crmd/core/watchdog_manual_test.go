@@ -115,9 +115,9 @@ func (c *cluster) showsActive(rsc, node string) bool {
 	return slices.Contains(now.FindResource(rsc, status.MatchExact).ActiveOn, now.FindNode(node))
 }
 
-// This test checks that the watchdog resets an isolated node whose service was started by hand after a reboot.
-// Node3 reboots in maintenance mode, and an administrator starts r0 there again. Node3 is isolated before the
-// administrator refreshes r0. The simulation fails the test if r0 runs on two nodes.
+// This test checks that the watchdog resets an isolated node if an administrator has started a service on that node
+// after a reboot. Node3 reboots in maintenance mode, and an administrator starts r0 there again. Node3 is isolated
+// before the administrator refreshes r0. The simulation fails the test if r0 runs on two nodes.
 func TestWatchdogResetsAnIsolatedNodeThatRunsAManuallyStartedService(t *testing.T) {
 	for name, config := range map[string]string{"control with a power switch": fencedConfig(), "watchdog": watchdogConfig()} {
 		t.Run(name, func(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// This test checks that watchdog fencing fails against a node with Quorate's second release, even if the node
-// seems to have no controller. In that release, a controller feeds the watchdog as soon as it has read the CIB.
-// The controller might crash repeatedly before it joins the process group. The other nodes then never see the
+// This test checks that watchdog fencing fails if the target runs Quorate's second release. The fencing must fail even
+// if the target seems to have no controller. In that release, a controller feeds the watchdog as soon as it has read
+// the CIB. The controller might crash repeatedly before it joins the process group. The other nodes then never see the
 // controller, and yet the watchdog never fires.
 func TestWatchdogFencingFailsIfTargetRunsAnOldRelease(t *testing.T) {
 	c := newCluster(t, 31, 3, watchdogConfig())

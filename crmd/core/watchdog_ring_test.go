@@ -63,7 +63,7 @@ func TestWatchdogFencingStartsOverIfTargetRegainsQuorum(t *testing.T) {
 	}
 }
 
-// mergeCIBs copies the newer of two nodes' CIBs to both nodes.
+// mergeCIBs compares the CIBs of two nodes, and gives the newer CIB to both nodes.
 func (c *cluster) mergeCIBs(a, b *simNode) {
 	if operation.VersionOf(a.root).Compare(operation.VersionOf(b.root)) < 0 {
 		a, b = b, a
@@ -72,10 +72,10 @@ func (c *cluster) mergeCIBs(a, b *simNode) {
 	b.deliverLater("cib", 0, step.CIBSnapshot{Root: b.root, Version: operation.VersionOf(b.root)})
 }
 
-// This test checks that a node extends its watchdog lease only after the CIB shows the new length. The lease is the
-// time for which a node may keep feeding its watchdog without contact with the cluster. The test raises the token
-// timeout, which makes the lease longer. The other nodes read the lease's length from the CIB. If the node used the
-// longer lease before the CIB showed it, the other nodes would not wait long enough for the node's reset.
+// This test checks that a node extends its watchdog lease only after the longer lease has been recorded in the CIB. The
+// lease is the time for which a node may keep feeding its watchdog without contact with the cluster. The test raises
+// the token timeout, which makes the lease longer. The other nodes read the lease's length from the CIB. If the node
+// used the longer lease before the CIB showed it, the other nodes would not wait long enough for the node's reset.
 func TestWatchdogLeaseGrowsOnlyAfterCIBIsUpdated(t *testing.T) {
 	for name, writeTakes := range map[string]time.Duration{"control": 0, "slow write": 3 * time.Second} {
 		t.Run(name, func(t *testing.T) {

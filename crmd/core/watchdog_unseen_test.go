@@ -76,8 +76,8 @@ func TestResourcesStartAfterAbsentNodeIsConfirmedDown(t *testing.T) {
 	c.waitFor("the start", time.Minute, c.allRunning)
 }
 
-// This test checks that watchdog fencing succeeds against node3 if node3 was absent at a cold start in maintenance
-// mode, but joined the cluster before it crashed.
+// This test checks that watchdog fencing works against a node that joined late. Node3 is absent during a cold start in
+// maintenance mode. It joins the cluster later, and then crashes. The fencing of node3 must succeed.
 func TestWatchdogCanFenceNodeThatJoinedDuringMaintenance(t *testing.T) {
 	c := loseAllNodesInMaintenance(t)
 	c.boot(0)

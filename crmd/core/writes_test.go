@@ -15,7 +15,7 @@ import (
 )
 
 // The DC needs several CIB writes to record the loss of a node. This test checks that the node's resources are
-// recovered no matter which of those writes fails.
+// recovered even if any one of those writes fails.
 func TestFailoverToleratesAnyFailedCIBWrite(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		for nth := 1; nth <= 6; nth++ {

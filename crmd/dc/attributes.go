@@ -22,9 +22,9 @@ import (
 // A partition without quorum keeps most attributes beyond the grace period, because such a partition cannot tell a
 // dead node from a network outage.
 
-// hasAttributesOfEarlierBoot reports whether a node's transient attributes were set before the node's latest
-// reboot. Such attributes remain in the CIB if no DC noticed the reboot and the status section survived on another
-// node.
+// hasAttributesOfEarlierBoot reports whether a node's transient attributes were set before the node's latest reboot.
+// Such attributes remain in the CIB if two things are true: no DC has noticed the reboot, and another node has kept the
+// status section.
 func hasAttributesOfEarlierBoot(v *view.Cluster, n *peer.Node) bool {
 	return v.Record(n).Outlived(v.Seen.Attr(n.UUID(), nodes.BootIDAttr))
 }
@@ -110,8 +110,8 @@ func (s *nodeStates) hasUnmarkedTerminate(n *peer.Node) bool {
 
 // markTerminatePending changes a lost node's attribute "terminate" to [status.TerminatePending], which still requests
 // fencing. The change is needed in case a node with an older release becomes the DC. Such a DC assumes that a lost node
-// with terminate=true has already been fenced. The write never creates the attribute, because a fencing may just have
-// deleted it.
+// with terminate=true has already been fenced. The method only changes an existing attribute. A completed fencing might
+// have just deleted the attribute, and the method must not create it again.
 func (s *nodeStates) markTerminatePending(n *peer.Node) {
 	for nv := range document.All(document.Child(s.NodeState(n.UUID()), "transient_attributes"), "nvpair") {
 		if document.Get(nv, "name") == status.TerminateAttr {

@@ -134,9 +134,9 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 // has been made. That plan does not know of the monitor and cannot cancel it, for example at the beginning of
 // maintenance. The record counts as late if the transition that ordered the monitor is outdated.
 //
-// The scheduler run that onPendingMonitor requests does not mark any transition as outdated. That run may order the
-// same monitor again, for example if the node's clock is far behind. If the new pending record counted as late too, the
-// DC would run the scheduler in an endless loop.
+// When onPendingMonitor requests a scheduler run, it does not mark any transition as outdated. The scheduler may order
+// the same monitor again, for example if the node's clock is far behind. If the new pending record counted as late too,
+// the DC would run the scheduler in an endless loop.
 func (t *transitions) onPendingMonitor(key graph.Key, record string) {
 	r, id := t.findAction(key)
 	isAwaited := r != nil && r.ledger.State(id) < replan.Done
@@ -235,9 +235,9 @@ func (t *transitions) onUnexpectedResult(what string, e event) {
 	}
 	// A recurring monitor fails at most once per interval, so backoff is needed only if the interval is short.
 	repeatedFailure := e.failed() && !e.isActiveProbe() && history.Millis(e.interval) < time.Second
-	// If one cluster node takes over the connection to a remote node, the previous holder stops its own connection
-	// without a command from the DC. Such stops need backoff. Otherwise, with fencing disabled, the two sides of a
-	// network split would take the connection from each other in a tight loop.
+	// If node A takes over a remote node's connection from node B, node B stops its connection resource without a
+	// command from the DC. The DC must react to such a stop with backoff. Otherwise, with fencing disabled, the two
+	// sides of a network split would take the connection from each other in a tight loop.
 	ownStop := e.op == "stop" && e.key.TransitionID == -1
 	if repeatedFailure || ownStop {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, what+e.opKey)
@@ -246,9 +246,8 @@ func (t *transitions) onUnexpectedResult(what string, e event) {
 	t.abort(what + e.opKey)
 }
 
-// onRepeatedResult handles a further operation result for an action that is already confirmed. It
-// ignores the result unless a recurring operation's outcome has changed. A changed outcome is
-// treated as an unexpected result.
+// onRepeatedResult handles another result for an action whose first result has already been confirmed. It ignores the
+// result unless a recurring operation's outcome has changed. A changed outcome is treated as an unexpected result.
 func (t *transitions) onRepeatedResult(r *run, id int, e event) {
 	if e.interval != "0" && !e.sameAs(r.results[id]) {
 		r.results[id] = e

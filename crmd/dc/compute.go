@@ -28,11 +28,11 @@ const (
 	computeLimit    = 2 * time.Minute        // timeout of one scheduler run
 	quorumTimeout   = time.Second            // time for the quorum view to catch up with the ring
 	minRecheckDelay = time.Second            // minimum delay of a recheck
-	// maxStaleRuns is the maximum number of scheduler runs in a row that are canceled because of configuration
-	// changes. Without a limit, a configuration that keeps changing would prevent all recovery.
+	// maxStaleRuns limits how many times in a row a configuration change may cancel the scheduler run. Without a limit,
+	// a configuration that keeps changing would prevent all recovery.
 	maxStaleRuns = 2
-	// replanAfter is how long a requested scheduler run waits for the current transition to end. Most transitions
-	// end within this time, so the next plan rarely has to account for unfinished actions.
+	// replanAfter is how long the DC waits for the current transition to end before it starts a requested scheduler
+	// run. Most transitions end within this time, so the next plan rarely has to account for unfinished actions.
 	replanAfter = 200 * time.Millisecond
 )
 
@@ -125,9 +125,9 @@ func (t *transitions) blockedBy() string {
 	return ""
 }
 
-// startupWaitLeft returns how much longer the cluster's first scheduler run waits for configured nodes that have
-// not joined. The wait prevents the fencing of nodes that are still booting. The DC does not wait for an absent
-// node that the CIB shows as down, because such a node would not be fenced.
+// startupWaitLeft returns the remaining time of the startup wait. Before the DC runs the scheduler for the first time
+// in a cluster, it waits for the configured nodes to join. This wait prevents the fencing of nodes that are still
+// booting. The DC does not wait for an absent node that the CIB shows as down, because such a node would not be fenced.
 func (t *transitions) startupWaitLeft() time.Duration {
 	if t.settled {
 		return 0
@@ -188,7 +188,7 @@ func (t *transitions) onComputed(ev step.Computed) {
 	}
 }
 
-// setHoldTimer sets the timer for the time at which a delayed scheduler run may begin.
+// setHoldTimer sets a timer that expires when the DC may start a delayed scheduler run.
 func (t *transitions) setHoldTimer() {
 	if !t.pending {
 		at := t.deferred

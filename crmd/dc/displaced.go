@@ -62,9 +62,9 @@ func describes(v *view.Cluster, state *etree.Element, n *peer.Node) bool {
 	return n.Name == "" || hasStayed || hasName(state, n) || hasName(v.NodeEntry(n.UUID()), n)
 }
 
-// hasOtherState reports whether the status section has a node_state with the name of node n. It is called when the
-// node_state with n's ID belongs to a different machine. A result of true then means that n's own state is stored under
-// an old ID. The other machine's state must get another ID, so that n's state can take its place.
+// hasOtherState reports whether the status section has a node_state with the name of node n. It is called when n's ID
+// is already used by the node_state of a different machine. A result of true then means that n's own state is stored
+// under an old ID. In that case, the other machine's state must be renumbered, to free the ID for n's state.
 func hasOtherState(v *view.Cluster, n *peer.Node) bool {
 	return document.ChildWith(document.Section(v.Root, "status"), "node_state", "uname", n.Name) != nil
 }

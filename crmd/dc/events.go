@@ -31,7 +31,8 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.states.syncNodeStates()
 	d.states.restoreRemoteStates()
 	d.joins.rejoinAll()
-	// rejoinAll handles the admitted members. This call handles the members that are still joining.
+	// The method rejoinAll covers only members that have been admitted. The call below covers members that are still
+	// joining.
 	d.joins.recoverErasedHistories(diffs)
 }
 

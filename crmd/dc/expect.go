@@ -14,11 +14,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This file tracks the CIB changes that the DC causes itself, which must not trigger a scheduler
-// run.
+// This file tracks the CIB changes that are caused by the DC itself. Such changes must not trigger a scheduler run.
 
-// A removal identifies the operation records that an action of this DC deletes. If the field "record" is empty,
-// the removal covers all records of the resource.
+// A removal identifies operation records that will be deleted by one of this DC's actions. If the field "record" is
+// empty, the removal covers all records of the resource.
 type removal struct {
 	uuid, resource, record string
 	at                     time.Duration
@@ -47,8 +46,8 @@ func (t *transitions) expectRemoval(a *graph.Action, key string) {
 	t.removals[key] = r
 }
 
-// endRemoval discards an entry that expectRemoval has added, as soon as the CIB shows the expected deletion. If
-// the same operation record is deleted again later, the second deletion must have another cause.
+// endRemoval stops expecting the deletion of an operation record (see expectRemoval). It is called as soon as the CIB
+// shows the deletion. If the same record is deleted again later, the DC treats the second deletion as unexpected.
 func (t *transitions) endRemoval(key string, v cib.Version) {
 	if _, known := t.removals[key]; known {
 		t.writer.whenSeen(v, func() { delete(t.removals, key) })

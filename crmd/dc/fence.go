@@ -71,8 +71,8 @@ func (f *fencer) reconcile() {
 	f.sendOutput(f.coordinator.Reconcile(f.Now.Mono, f.Now.Wall, f.levelsFor, f.Options.Duration("stonith-timeout"), f.eligibleRunners()))
 }
 
-// notePlan records which nodes a new transition graph fences. It also tells the nodes not to start fence agents that
-// are no longer needed.
+// notePlan records the fencing targets of a new transition graph. It also tells the nodes not to start fence agents
+// that are no longer needed.
 func (f *fencer) notePlan(g *graph.Graph) {
 	isFirst := f.planned == nil
 	f.planned = map[string]bool{}
@@ -91,7 +91,8 @@ func (f *fencer) notePlan(g *graph.Graph) {
 		}
 	}
 	if isFirst {
-		// Fencings that were taken over from a former DC have waited for this first plan. Resume or withdraw them now.
+		// This is the DC's first transition graph. Any fencing operations that were inherited from a former DC have
+		// been waiting for this graph. Resume or withdraw those operations now.
 		f.sendOutput(f.coordinator.Tick(f.Now.Mono, f.Now.Wall, f.eligibleRunners()))
 	}
 }
@@ -346,9 +347,9 @@ func (f *fencer) onFenced(e fencing.Event) {
 	f.checkUnfencingNeeded(e)
 	f.overtaken.noteResult(e, f.Now.Mono)
 	if e.Abandoned || e.Withdrawn() {
-		// Even a request from this DC can be marked as abandoned, by the DC of another partition while the two
-		// partitions merge. The fencing log accepts only one result for each request, so this request can no longer
-		// succeed. The graph must therefore stop waiting for it.
+		// While two partitions merge, the DC of the other partition can mark even this DC's request as abandoned. The
+		// fencing log accepts only one result for each request, so this request can no longer succeed. The graph must
+		// therefore stop waiting for it.
 		f.onInconclusiveFencing(e)
 		return
 	}

@@ -101,9 +101,9 @@ func (t *transitions) noteUnfenced(e fencing.Event) {
 // second node.
 func (t *transitions) mustAwaitFencing(r *run, a *graph.Action) bool {
 	if a.Operation == "migrate_to" {
-		// Do not begin a migration from a node that is being fenced. A storage fencing waits only for the migrations
-		// that began before the fence device started, so it would not wait for this one. For a migration from a guest,
-		// also check RouterNode, which is the guest's host.
+		// Do not begin a migration from a node that is being fenced. A storage fencing waits for migrations to end, but
+		// only if they began before the fence device started. It would therefore not wait for a new migration. For a
+		// migration from a guest, also check RouterNode, which is the guest's host.
 		return t.fencer.mayTakeDown(a.Attr("CRM_meta_migrate_target")) || t.fencer.takesDown(a.OnNode) || t.fencer.takesDown(a.RouterNode)
 	}
 	if a.Operation != "start" && a.Operation != "promote" && a.Operation != "migrate_from" {

@@ -30,8 +30,8 @@ type fencer struct {
 	coordinator   *fencing.Coordinator
 	unfencings    []fencing.Request // requests that wait for the metadata of fence agents
 	unfenceIDs    map[string]string // the request ID of each target's latest unfencing, by lowercase name
-	cutOffTargets []string          // nodes whose storage access an unfinished fencing has already revoked
-	planned       map[string]bool   // the lowercase names of the nodes that the latest plan fences; nil before the first plan
+	cutOffTargets []string          // nodes that have already lost storage access in an unfinished fencing
+	planned       map[string]bool   // lowercase names of the latest plan's fencing targets; nil before the first plan
 	retries       []time.Duration   // the times at which the backoffs of failed fencings end
 	overtaken     overtakenFencings
 	held          []heldRequest

@@ -83,7 +83,7 @@ func (t *transitions) invoke(a *graph.Action, key string) {
 		return
 	}
 	order := &wire.Invoke{To: n.ID, Key: key, Action: certified}
-	t.NoteMigrationOrder(order) // A storage fencing that begins before the order is delivered must wait for it too.
+	t.NoteMigrationOrder(order) // Any storage fencing must wait for this migration from now on.
 	t.Send(&wire.Message{Invoke: order})
 }
 
@@ -113,8 +113,8 @@ func checkCertificate(a *graph.Action, key string) error {
 	return certificate.Check(op)
 }
 
-// fireShutdown tells a node to leave after its resources have stopped. The action is confirmed when
-// the node has left.
+// fireShutdown tells a node to leave the cluster. The node's resources have already stopped at this point. The action
+// is confirmed when the node has left.
 func (t *transitions) fireShutdown(a *graph.Action) {
 	n := nodeOf(t.Cluster, a)
 	if n == nil || !n.Online() {
@@ -173,9 +173,8 @@ func (t *transitions) deleteLastFailure(uuid, rsc string) {
 	t.writer.deleteStatus(uuid, path, nil)
 }
 
-// onActionTimeout handles an action that has no result in time. The transition engine has
-// already failed the action and aborted the graph. The timeout is also written to the CIB, so
-// that the scheduler sees it.
+// onActionTimeout handles an action that has no result in time. The transition engine has already failed the action and
+// aborted the graph. This method writes the timeout to the CIB, so that the scheduler sees it.
 func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 	f := r.flights[a.ID]
 	if f != nil && t.mayBeQueued(r, f) {

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The run type represents the execution of one transition. A new transition can begin while actions of the
+// A value of type run represents the execution of one transition. A new transition can begin while actions of the
 // previous transition are still in flight. The new transition then takes over those actions; see package replan.
 type run struct {
 	id      int
@@ -105,7 +105,8 @@ func (t *transitions) confirmByKey(key graph.Key, err error) {
 	}
 }
 
-// noteProgress restarts the timeouts of a node's actions, usually because its executor has finished an operation.
+// noteProgress restarts the timeouts of all actions on a node. It is usually called because the node's executor has
+// finished an operation.
 func (t *transitions) noteProgress(node string) {
 	if t.progress == nil {
 		t.progress = map[string]time.Duration{}

@@ -190,9 +190,9 @@ func (w *writer) eraseHistory(uuid string, then func(error)) {
 	})
 }
 
-// unplannedErasure returns the time of the oldest history erasure that the scheduler has not seen yet. That is the
-// first call of [writer.eraseHistory] since the latest scheduler run began. The result is unset if there has been no
-// such call.
+// unplannedErasure returns the time of the oldest history erasure that the scheduler has not seen yet. The scheduler
+// has not seen an erasure if [writer.eraseHistory] was called after the latest scheduler run began. The result is unset
+// if there is no such erasure.
 func (w *writer) unplannedErasure() nodes.Mark { return w.unplanned }
 
 // noteErasuresPlanned records that the scheduler's input includes all history erasures so far. Call it when a

@@ -20,8 +20,8 @@ import (
 // fencing could report success while the target kept running. If the DC role moves to another node during the
 // delay, the client's node repeats the request.
 //
-// The DC could make a test write to find out whether its CIB is current. It avoids that method, because the
-// fencing target might be blocking all CIB writes.
+// The DC does not use a test write to find out whether its CIB is current. Such a write could hang, because the fencing
+// target might be blocking all CIB writes.
 
 const (
 	// maxRequestHold is the maximum delay of a request. The delay is long enough for a hung CIB daemon to be
@@ -34,7 +34,7 @@ const (
 type heldRequest struct {
 	fencing.Request
 	needs cib.Version // the configuration that the client's node has seen
-	boot  string      // the target's boot ID according to the client's node or, if unknown, the DC
+	boot  string      // the target's boot ID, from the client's node or else from the DC's records
 	until time.Duration
 }
 

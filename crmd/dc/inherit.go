@@ -139,8 +139,8 @@ func (t *transitions) stillPending(f *runningAction) bool {
 	})
 }
 
-// mayBeQueued reports whether an unanswered action may still be queued in the executor, or may still be running
-// within its timeout. The timeout begins only when the action's agent starts.
+// mayBeQueued reports whether an action that has no result yet may still be queued in the executor, or may still be
+// running within its timeout. The timeout begins only when the action's agent starts.
 //
 // Each operation ends within its timeout, so a busy executor reports results regularly. An action is overdue only if
 // the executor has been silent for longer than the longest timeout among its operations. No action waits forever,
@@ -167,7 +167,7 @@ func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 	return t.Now.Mono < since+longest+queueSlack
 }
 
-// longestSilence returns how long the executor may work on the action without reporting a result.
+// longestSilence returns the longest time that can pass before the executor reports a result for the action.
 func (f *runningAction) longestSilence() time.Duration {
 	return lrmd.Op{Action: f.action.Operation, Timeout: f.timeout()}.LongestRun()
 }

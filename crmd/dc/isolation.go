@@ -88,10 +88,10 @@ func graceLeft(v *view.Cluster) time.Duration {
 	return left
 }
 
-// mergeWait returns how long a partition that has gained quorum through a merge waits for the
-// remaining nodes. The wait is at least two seconds, which gives separate rings several
-// chances to discover each other. It also covers the time that a ring needs to form again,
-// because a ring can lose its commit token and time out if several rings try to merge at once.
+// mergeWait returns how long a partition that has gained quorum through a merge waits for the remaining nodes. The wait
+// is at least two seconds, which gives separate rings several chances to discover each other. The wait is also long
+// enough for a ring to form again. If several rings try to merge at once, a ring can lose its commit token, time out
+// and have to form again.
 func mergeWait(v *view.Cluster) time.Duration { return max(2*time.Second, v.Timeouts.Reform()) }
 
 // mergeWaitLeft returns how much longer the DC waits for absent nodes that it would otherwise fence. After an
@@ -105,8 +105,8 @@ func mergeWaitLeft(v *view.Cluster) time.Duration {
 	return left
 }
 
-// isQuorumBehind reports whether the DC is still waiting for quorum information about a new ring. The wait ends
-// when the information arrives, or at the latest when the ring is quorumTimeout old.
+// isQuorumBehind reports whether the DC is still waiting for quorum information about a new ring. The wait ends when
+// the information arrives, or when quorumTimeout has passed since the ring formed.
 func isQuorumBehind(c *view.Cluster) bool {
 	return c.Quorum.Ring.Seq < c.Ring.Seq && c.Now.Mono < c.RingSince+quorumTimeout
 }

@@ -22,7 +22,7 @@ func TestIsolatedNodeGetsTimeToStopResources(t *testing.T) {
 	guest := strings.Replace(op("guest", "start", 0, 300), ">", ` class="ocf" provider="pacemaker" type="remote" container="vm">`, 1)
 	for _, tc := range []struct {
 		ops        string
-		old, sheds time.Duration // the expected waits for a first-release node and for a node that begins its stops at once
+		old, sheds time.Duration // the expected waits, for a node whose Sheds flag is false and true
 	}{
 		{"", 500 * time.Millisecond, 120 * time.Millisecond},
 		{op("ip", "start", 0, 100), 500 * time.Millisecond, 240 * time.Millisecond},

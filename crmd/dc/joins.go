@@ -30,9 +30,9 @@ type joins struct {
 	late        map[messaging.MemberID]lateMember        // members that have not joined in time
 	features    map[messaging.MemberID]string            // the feature set of each member
 	speaks      map[messaging.MemberID]wire.Speaks       // the wire versions of each member
-	recorded    map[messaging.MemberID]int               // the ID of each member's last join that saved its history
-	registering map[messaging.MemberID]int               // the join IDs of members that are being written to the CIB
-	unwritten   map[messaging.MemberID]*wire.JoinConfirm // the reported histories that members still have to write
+	recorded    map[messaging.MemberID]int               // the ID of the last join that saved each member's history
+	registering map[messaging.MemberID]int               // the join ID of each member whose CIB entry is being written
+	unwritten   map[messaging.MemberID]*wire.JoinConfirm // histories that were reported, but are not in the CIB yet
 	onOffer     func()                                   // called after new members were invited
 }
 

@@ -28,8 +28,8 @@ import (
 )
 
 // This file handles live migrations whose source node is lost. Until the source is fenced, the resource can still
-// arrive on the target at any time, even after a stop on the target. The fencing then erases the source's history,
-// which holds the only record of the migration. The DC therefore deletes the resource's history on the target as
+// arrive on the target at any time, even after a stop on the target. When the source is fenced, its history is erased.
+// That history holds the only record of the migration. The DC therefore deletes the resource's history on the target as
 // well. The deletion makes the scheduler probe the resource on the target before starting the resource anywhere.
 //
 // If fencing is disabled, the scheduler ignores the history of an absent source. In that case, the DC triggers the
@@ -47,15 +47,15 @@ type migration struct {
 	target   string // node name
 	fenced   bool   // the source was fenced, needs no fencing (see isWrittenOff), or lost its migrate_to record
 	listed   bool   // the migration is listed in the source's unprobedAttr
-	// needsProbe is set if the target must be probed when migrate_to has ended. That is the case if the source was lost,
-	// or if a stop or probe may have run on the target, while migrate_to was running.
+	// needsProbe is set if the target must be probed after migrate_to has ended. Two events during the migrate_to make
+	// a probe necessary: the loss of the source, and a stop or probe that may have run on the target.
 	needsProbe bool
 
 	request  string             // the ID of the unanswered message that tells the target to forget its history, or ""
 	askedOf  messaging.MemberID // the controller to which that message was sent
 	answered bool               // the target has forgotten its history
 
-	retryAt    time.Duration // when to ask again after the target has answered with an error, or 0
+	retryAt    time.Duration // when to resend the message after an error, or 0
 	retryDelay time.Duration // the delay that was used to compute retryAt
 }
 
@@ -208,8 +208,8 @@ func (s *nodeStates) findErasedMigrations() {
 	isFirstScan := !s.scanned
 	if isFirstScan {
 		s.scanned = true
-		// Another DC may have handled a migration in this DC's absence. If that DC has let the target shut down, any work
-		// that remains is listed in the CIB, so forget what this DC remembers.
+		// Another DC may have handled a migration while this DC was absent. If the migration's target has shut down
+		// cleanly, the other DC has listed any remaining work in the CIB. Drop such migrations from memory.
 		isHandled := func(m migration) bool { return s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target)) }
 		s.migrations, s.unfinished = slices.DeleteFunc(s.migrations, isHandled), slices.DeleteFunc(s.unfinished, isHandled)
 		for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
@@ -251,10 +251,10 @@ func (s *nodeStates) findErasedMigrations() {
 			m.fenced = true
 			s.migrations = append(s.migrations, m)
 		case s.isOver(m, records) && (!joining || s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target))):
-			// The migration is over, so stop tracking it. If the source node is still joining, the next case normally
-			// keeps tracking the migration instead. The reason is that the join might erase the migrate_to record, and
-			// the target would then need a probe. This does not apply if the target has shut down. Such a target cannot
-			// be probed, so requiring a probe would get it fenced.
+			// The migration is over, so stop tracking it. If the source node is still joining, the migration normally
+			// stays tracked (see the next case). The join might erase the migrate_to record, and the target would then
+			// need a probe. However, the migration is dropped even during a join if the target has shut down. Such a
+			// target cannot be probed, so requiring a probe would get it fenced.
 		case joining:
 			unfinished = append(unfinished, m)
 		case record == nil, s.isWrittenOff(m.source), !s.isOpenOnSource(records) && s.targetHistoryMayMislead(m, record):
@@ -273,9 +273,10 @@ func wasDisconnected(record *etree.Element) bool {
 	return document.Get(record, "op-status") == strconv.Itoa(int(status.ExecNotConnected))
 }
 
-// isStoppedOnTarget reports whether the last operation on a migration's target shows the resource as stopped, and may
-// have been ordered after the given migrate_to record. The operation can be a probe or a stop. The scheduler does not
-// always delay such a stop: the lost source might be impossible to fence, or the resource might have lost its ticket.
+// isStoppedOnTarget examines the last operation on a migration's target. It reports whether that operation shows the
+// resource as stopped and might have been requested after the given migrate_to. The operation can be a probe or a stop.
+// The scheduler does not always make a stop on the target wait for the migration. For example, the lost source might be
+// impossible to fence, or the resource might have lost its ticket.
 func (s *nodeStates) isStoppedOnTarget(m migration, record *etree.Element) bool {
 	last := history.Last(historyByName(s.Cluster, m.target, m.resource))
 	task := document.Get(last, "operation")
@@ -449,8 +450,8 @@ func (s *nodeStates) reprobe(m *migration) (done bool) {
 	case m.retryAt > s.Now.Mono:
 		return false
 	case last == nil && (m.retryAt == 0 || !hasJoined):
-		// The CIB has no history left to delete. This case excludes a joined target that has answered with an error.
-		// Such a target may still have its own copy of the history, so the DC asks it again.
+		// The CIB has no history left to delete. This case does not apply if the target has joined and has failed to
+		// erase its own copy of the history. The DC then asks the target again to erase that copy.
 		return true
 	case history.IsPending(last):
 		// Wait for the pending operation. Its result might describe the resource as it was before the migration

@@ -26,8 +26,8 @@ import (
 var errNodeIDs = errors.New("the node IDs in the CIB are being corrected")
 
 // correctNodeIDs starts a CIB write if any node entry has the wrong ID or name, and reports whether it has started a
-// write. Each call makes only one kind of correction. A write of new IDs has no effect if another configuration change
-// reaches the CIB first. The configuration change then causes the DC to call correctNodeIDs again.
+// write. Each call makes only one kind of correction. If an unrelated configuration change reaches the CIB first, the
+// write that corrects the IDs has no effect. The unrelated change then makes the DC call correctNodeIDs again.
 func (s *nodeStates) correctNodeIDs() bool {
 	if s.dropFormerRemotes() || s.dropFormerMembers() || s.moveDisplacedNodes() {
 		return true

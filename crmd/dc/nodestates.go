@@ -27,7 +27,7 @@ type nodeStates struct {
 	removing   map[string]string           // for each removed node that may still be in the CIB, the XPath of its entry
 	disarmed   map[messaging.NodeID]bool   // nodes whose watchdog record has been cleared
 	migrations []migration                 // migrations whose target may need a probe
-	unfinished []migration                 // migrations that only their source has recorded
+	unfinished []migration                 // migrations that are recorded only in the source node's history
 	scanned    bool                        // the CIB has been searched for unfinished migrations
 }
 

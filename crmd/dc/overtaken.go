@@ -66,7 +66,7 @@ func (o overtakenFencings) pause(target string, now time.Duration) time.Duration
 	return 0
 }
 
-// keepOnly forgets all targets except those that still have to be fenced.
+// keepOnly keeps the entries of the targets that still have to be fenced, and deletes all other entries.
 func (o overtakenFencings) keepOnly(needsFencing func(target string) bool) {
 	maps.DeleteFunc(o, func(target string, _ *overtakenFencing) bool { return !needsFencing(target) })
 }

@@ -21,7 +21,8 @@ import (
 // probe forever and never recover the resource. In the scheduler's input, the DC therefore replaces the probe's
 // timestamp with the time at which the result arrived.
 
-// A failedProbe identifies the records of a probe that this DC ordered and that has failed.
+// A failedProbe identifies the operation records of a failed probe. It is used only for probes that this DC has
+// requested.
 type failedProbe struct {
 	node     string // node UUID
 	resource string

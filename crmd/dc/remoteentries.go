@@ -51,8 +51,8 @@ func (s *nodeStates) syncRemoteEntries() {
 	}
 }
 
-// recordUnusedRemotes marks a new remote node as absent if its connection is disabled or has failed to start. The mark
-// protects the node from startup fencing, which would apply as soon as the node had an entry in the nodes section. An
+// recordUnusedRemotes marks a new remote node as absent if its connection is disabled or has failed to start. Without
+// the mark, the node would be subject to startup fencing as soon as it had an entry in the nodes section. An
 // administrator creates such an entry by setting any attribute, such as standby.
 func (s *nodeStates) recordUnusedRemotes() {
 	var names []string

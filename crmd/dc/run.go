@@ -63,9 +63,9 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		t.schedule("a result arrived during the scheduler run")
 	}
 	if previous.leaves && !t.shutsDownSelf(plan.Graph) {
-		// The DC exits at the end of a transition that contains its own shutdown action. The previous transition
-		// completed that action, but a new transition has replaced it before its end. The new graph omits completed
-		// actions, so the DC would never exit. Request another scheduler run, which plans the shutdown again.
+		// The DC exits at the end of a transition that contains its own shutdown action. Here the previous transition
+		// completed the shutdown action, but was replaced by a new transition before it ended. The new graph omits
+		// completed actions, so the DC would never exit. Request another scheduler run, which plans the shutdown again.
 		t.schedule("the DC is shutting down, but the new transition does not include its shutdown")
 	}
 	if len(plan.Held) > 0 {
@@ -130,9 +130,9 @@ const (
 	// defaultNodeLimit is the number of actions that the DC runs at once on each node if node-action-limit is not
 	// set. Each executor also limits its own load according to its number of processors.
 	defaultNodeLimit = 8
-	// unqueuedNodeLimit is the number of actions that every executor can run at once, so that no action is queued. A DC
-	// with an older release counts an action's time in the queue toward the action's timeout. While such a node could
-	// become the DC, the current DC therefore uses this limit instead of defaultNodeLimit.
+	// unqueuedNodeLimit is a limit on concurrent actions per node. It is so low that no executor has to queue an
+	// action. A DC that runs an older release counts an action's time in the queue toward the action's timeout. The
+	// current DC therefore uses this limit instead of defaultNodeLimit as long as an older node could become the DC.
 	unqueuedNodeLimit = 4
 	// queueAwareSince is the first protocol version in which the DC allows for the time that an action spends in
 	// the executor's queue.

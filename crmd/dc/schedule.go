@@ -20,7 +20,7 @@ const (
 	maxDoublings    = 9
 )
 
-// schedule requests a scheduler run because the plans so far are outdated.
+// schedule marks all earlier transitions as outdated, and requests a scheduler run.
 func (t *transitions) schedule(why string) {
 	t.outdated = t.last
 	if t.computing != 0 {
@@ -138,9 +138,9 @@ func (t *transitions) recheck() {
 	t.setRecheckTimer()
 }
 
-// fencingFollowUpDelay limits the delay of the scheduler run that follows a fencing. The run normally waits for
-// the current transition to end, but never longer than this limit. Running the scheduler immediately after each
-// fencing would slow down the recovery when several nodes are lost.
+// fencingFollowUpDelay is the longest time between a fencing and the next scheduler run. The DC normally waits for the
+// current transition to end before it runs the scheduler, but never waits longer than this limit. Running the scheduler
+// immediately after each fencing would slow down the recovery when several nodes are lost.
 const fencingFollowUpDelay = 10 * time.Second
 
 // scheduleAfterFencing requests a scheduler run if the history of a fenced node was erased after the last run
@@ -153,8 +153,8 @@ func (t *transitions) scheduleAfterFencing() {
 	}
 }
 
-// maxFollowUps limits the number of consecutive scheduler runs that
-// [transitions.scheduleFollowUp] requests, in case a placement never settles.
+// maxFollowUps limits how many times in a row [transitions.scheduleFollowUp] may request a scheduler run. The limit
+// prevents an endless loop if the placement of resources never settles.
 const maxFollowUps = 3
 
 // scheduleFollowUp requests another scheduler run if the finished transition might have made further actions

@@ -39,9 +39,9 @@ func (t *transitions) dropDoubtedStatus() bool {
 	return t.doubtsAbsent
 }
 
-// forgetDoubtedRemotes deletes the status entries that show resources as stopped on disconnected remote nodes,
-// because another partition may have started those resources. The resources then cannot start until the remote node
-// has been probed or fenced. The method reports whether it has found any such entries.
+// forgetDoubtedRemotes examines the status of disconnected remote nodes. It deletes each entry that shows a resource as
+// stopped, because another partition may have started that resource. The resources then cannot start until the remote
+// node has been probed or fenced. The method reports whether it has found any such entries.
 func (t *transitions) forgetDoubtedRemotes() (found bool) {
 	for entry := range document.Children(document.Section(t.Root, "nodes"), "node") {
 		name := document.ID(entry)

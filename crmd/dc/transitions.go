@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The transitions type runs the scheduler and executes its graphs. Only one scheduler run
-// is in progress at a time. An event during a run requests another run. The event cancels
-// the current run only if the outdated plan could do harm.
+// The transitions type runs the scheduler and executes its graphs. Only one scheduler run is in progress at a time. If
+// an event arrives during a run, the DC runs the scheduler again afterward. The DC cancels the current run only if its
+// outdated plan could do harm.
 type transitions struct {
 	*view.Cluster
 	certifier transitionCertifier
@@ -45,7 +45,7 @@ type transitions struct {
 	recheckBy time.Time     // when the scheduler expects its result to change, or zero
 
 	terminated int // the number of consecutive transitions that were not aborted but could not run all actions
-	followUps  int // the number of consecutive scheduler runs that scheduleFollowUp has requested
+	followUps  int // how many times in a row scheduleFollowUp has requested a scheduler run
 
 	computing  step.Token // the scheduler run in progress, or 0
 	stale      bool       // the scheduler run in progress was canceled

@@ -68,9 +68,9 @@ func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 // unseenNode returns the name of a node that is subject to startup fencing, or "" if there is
 // none.
 //
-// While such an unseen node exists, the cluster must not unfence any other node. The node to be unfenced might have
-// been fenced from storage before a cold start, which erases the record of that fencing. The unseen node might have
-// taken over that node's resources, while the old copies are still running.
+// While such an unseen node exists, the cluster must not unfence any other node. For example, node A might have been
+// fenced from storage, and the unseen node might have taken over A's resources. A cold start erases the record of that
+// fencing. The old copies of the resources might still be running on A.
 func (f *fencer) unseenNode() string {
 	listed := document.Section(f.Root, "nodes")
 	for _, n := range f.Peers.All() {

@@ -15,8 +15,8 @@ import (
 // be cleared once the watchdog is disarmed. If a node cannot clear its own record, the DC clears the record for
 // that node.
 
-// clearWatchdogs updates the node_state of each node that is recorded as having an armed watchdog, if the DC knows
-// that the watchdog is not armed.
+// clearWatchdogs corrects outdated watchdog records. If a node_state shows an armed watchdog but the DC knows that the
+// watchdog is not armed, the method updates that node_state.
 func (s *nodeStates) clearWatchdogs() {
 	for _, n := range s.Peers.All() {
 		why := s.whyDisarmed(n)

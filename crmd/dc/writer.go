@@ -17,7 +17,7 @@ import (
 type writer struct {
 	*view.Cluster
 
-	inFlight      map[step.Token]func(cib.Version, error) // handlers of the writes that have no answer yet
+	inFlight      map[step.Token]func(cib.Version, error) // a callback for each write that has not been answered yet
 	required      cib.Version                             // the CIB version that contains all completed writes
 	requiredSince time.Duration                           // when the required version was last raised
 	refused       bool                                    // a status write has failed, and the CIB has not been verified since

@@ -22,8 +22,8 @@ import (
 const (
 	// rewriteAfter is the minimum delay before a refused write is retried.
 	rewriteAfter = time.Second
-	// versionTimeout is how long the DC waits for a completed write to appear in the local copy of the CIB. A
-	// limit is needed because the write never appears if the whole CIB was replaced after the write.
+	// versionTimeout is the time limit for a completed write to appear in the DC's local copy of the CIB. A limit is
+	// needed because the write never appears if the whole CIB was replaced after the write.
 	versionTimeout = 10 * time.Second
 )
 
@@ -131,7 +131,7 @@ type versionCallback struct {
 	f func()
 }
 
-// runCallbacks calls each callback that is waiting for a version that the local CIB has reached. If the CIB was
+// runCallbacks calls each waiting callback once the local CIB has reached the callback's version. If the CIB was
 // replaced, it calls all callbacks.
 func (w *writer) runCallbacks(replaced bool) {
 	list := w.callbacks

@@ -15,7 +15,7 @@ import (
 const maxBatchSize = 64 << 10
 
 // batchWrites combines a CIB write of operation records with the similar writes that are queued directly behind it. It
-// returns the combined write and the tokens of the writes that it added.
+// returns the combined write, and the token of each queued write that was merged into it.
 //
 // Batching helps a busy cluster, because every node has to apply every write. A batch holds at most one result for
 // each resource, because a later record in the same batch could overwrite the result before the DC has seen it.
@@ -43,8 +43,8 @@ func batchWrites(first step.Action, waiting *queue[step.Action]) (step.Action, [
 
 const (
 	maxBatchDelay = 200 * time.Millisecond
-	// busyWindow limits how long batchDelay relies on the duration of the previous write as a measure of the CIB's
-	// load. If that write ended longer ago than this, the CIB is assumed to be idle.
+	// busyWindow is how long the previous CIB write stays relevant. The function batchDelay uses the duration of that
+	// write to estimate the CIB's load. If the write ended more than busyWindow ago, the CIB is assumed to be idle.
 	busyWindow = time.Second
 )
 

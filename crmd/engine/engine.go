@@ -46,7 +46,7 @@ type Fencer interface {
 	Fence(ctx context.Context, d fencing.Device, action, target string, timeout time.Duration) error
 }
 
-// An Observer receives the events that the metrics count. Its methods must not block.
+// An Observer is notified of events, so that it can count them in metrics. Its methods must not block.
 type Observer interface {
 	State(from, to string)
 	Election()
@@ -94,7 +94,7 @@ type Config struct {
 type Engine struct {
 	cfg    Config
 	core   *core.Core
-	events chan func() step.Event // functions that the main loop runs to get the core's next event
+	events chan func() step.Event // queued functions; the main loop calls each one to get an event for the core
 	ctx    context.Context        //nolint:containedctx // ends with Run; used by the goroutines that actions start
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup

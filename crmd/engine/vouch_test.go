@@ -16,10 +16,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This test checks the deadline of a report from the controller to the SBD watcher. The report
-// tells the watcher whether the node may keep running without its SBD disks, so an outdated
-// report could prevent a necessary reset. The deadline must therefore count from when the
-// controller made its decision, not from when the report is sent.
+// This test checks the deadline of a report from the controller to the SBD watcher. The report tells the watcher
+// whether the node may keep running without its SBD disks, so an outdated report could prevent a necessary reset. The
+// deadline must therefore be based on the time of the controller's decision, not on the time of sending.
 func TestDelayedSendingDoesNotExtendTheDeadlineOfAnSBDHealthReport(t *testing.T) {
 	for age, want := range map[time.Duration]time.Duration{0: feedLimit, feedLimit / 4: feedLimit * 3 / 4, 2 * feedLimit: 0} {
 		synctest.Test(t, func(t *testing.T) {

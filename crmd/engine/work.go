@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// execAttempts limits how often a request is sent to an executor that does not answer. It allows ample time for
-// the daemon to restart.
+// execAttempts limits how often a request is sent to an executor that does not answer. The attempts last long enough
+// for the executor to restart.
 const execAttempts = 100
 
 // An executorConn is a connection to the executor of this node or of a remote node.
@@ -28,10 +28,10 @@ type executorConn struct {
 	lrmd.Executor
 	ctx context.Context //nolint:containedctx // ends when the remote node is detached
 	end context.CancelFunc
-	// The turn channel is a lock that keeps the executor's snapshots and replies in order. The
-	// engine holds the lock from when it requests a snapshot until it has passed the snapshot
-	// to the state machine. Without the lock, the state machine could receive the reply to a
-	// request first, and then an older snapshot that does not reflect the request.
+	// The turn channel is a lock that keeps the executor's snapshots and replies in order. The engine takes the lock
+	// before it requests a snapshot. It releases the lock after passing the snapshot to the state machine. Without the
+	// lock, the state machine could receive the reply to a request first, and then an older snapshot that does not
+	// reflect the request.
 	turn chan struct{}
 }
 
@@ -220,8 +220,8 @@ func (h *runHandle) reset() *queue[step.Action] {
 	return h.q
 }
 
-// beginTransition starts a transition. One goroutine reads the steps of the transition, and a second goroutine
-// forwards action results and abort requests to the transition.
+// beginTransition starts a transition. One goroutine reads the steps of the transition, and a second goroutine sends
+// the transition all action results and any request to abort.
 //
 // An earlier transition may still be running if this node gave up the DC role and then won
 // it again. That transition is canceled, and its remaining events are dropped.

@@ -29,8 +29,8 @@ type Agents interface {
 type Fencer struct {
 	Class Agents
 	Clock clock.Clock
-	// Node is the name of the local node. Some actions must run on the target itself, and the Fencer refuses those
-	// actions if Node is not the target. If Node is empty, that check is skipped.
+	// Node is the name of the local node. Some actions must run on the fencing target itself. The Fencer refuses those
+	// actions if the local node is not the target. If Node is empty, that check is skipped.
 	Node string
 
 	mu    sync.Mutex

@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// inheritedOpTimeout applies to a fencing operation that the former DC accepted but did not start. It is how long
-// a new DC waits for the requester to repeat the request before the new DC fails the operation.
+// inheritedOpTimeout applies to a fencing operation that the former DC accepted but did not start. The new DC waits
+// this long for the requester to repeat the request. If the request is not repeated in time, the operation fails.
 const inheritedOpTimeout = 5 * time.Second
 
-// unknownLag is a very long duration that is used if the real start time of a device run is unknown. Subtracting it
-// from the recorded start time makes the run appear older than any boot of the target. The coordinator must then assume
-// that the target has rebooted since the run began, unless a matching boot ID proves otherwise.
+// unknownLag is a very long duration that is used if it is unknown when a fence device really started. Subtracting
+// unknownLag from the recorded start time gives a time before any boot of the target. The coordinator must then assume
+// that the target has rebooted since the device started, unless a matching boot ID proves otherwise.
 const unknownLag = 100 * 365 * 24 * time.Hour
 
 // An inheritedOp is a fencing operation that a former DC did not finish. No fence device is running for the
@@ -71,13 +71,12 @@ func (c *Coordinator) Adopt(
 	return out
 }
 
-// awaitAbandoned makes the coordinator wait for the last known device run of an abandoned
-// operation. An operation is abandoned when two partitions merge and the DC that was executing
-// the operation steps down.
+// awaitAbandoned makes the coordinator wait for the fence device that an abandoned operation started last. An operation
+// is abandoned when two partitions merge and the DC that was executing the operation steps down.
 //
-// If a node has reported the run in its election vote, with the target's boot ID,
-// adoptReported handles the run. This method covers the other runs. It skips operations that a
-// client requested, because clients repeat their requests.
+// A node's election vote might list that device together with the target's boot ID. In that case adoptReported handles
+// the device. This method covers all other cases. It skips operations that a client requested, because clients repeat
+// their requests.
 func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action, target string) [][]Device, timeout time.Duration) {
 	req := requestOf(e, timeout)
 	tries := c.log.attemptsOf(e.ID)
@@ -121,7 +120,7 @@ func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels f
 	if o.waits {
 		c.advance(m, o)
 	}
-	clear(first.tried) // Allow a retry on the same node, which may have refused to obey the former DC.
+	clear(first.tried) // Allow a retry on the same node. That node may have refused the former DC's command.
 }
 
 func requestOf(e Event, timeout time.Duration) Request {
@@ -131,8 +130,9 @@ func requestOf(e Event, timeout time.Duration) Request {
 	}
 }
 
-// resume rebuilds an operation's progress from the logged device runs and their results. If all of the runs have
-// ended, resume marks the operation as waiting, and the caller has to start the next step.
+// resume rebuilds an operation's progress from the log, which shows which fence devices were started and their results.
+// If all of those devices have finished, resume marks the operation as waiting, and the caller has to start the next
+// step.
 func (o *op) resume(tries []attempt) {
 	o.began, o.bootIDSetAt = tries[0].began, tries[0].earliest()
 	if tries[0].Action == "on" && o.req.Action != "on" {

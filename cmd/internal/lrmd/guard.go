@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/lrmd/reset"
 )
 
-// startGuard starts the component that feeds the node's watchdog. If the node has SBD disks,
-// startGuard returns only once the disks are being monitored.
+// startGuard starts the component that feeds the node's watchdog. If the node has SBD disks, startGuard does not return
+// until the disks are being monitored.
 func startGuard(ctx context.Context, env *daemon.Env, protector *realtime.Protector) (g *reset.Guard, stop func(), err error) {
 	dog := &reset.Watchdog{
 		Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock,
