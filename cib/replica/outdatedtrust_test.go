@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// The tests in this file show why a group must wait for absent nodes unless it contains a
-// majority of the voters, even if it has quorum (ADR 32). They use these terms:
+// Quorum alone does not prove that a group of replicas has every write. A group that lacks a majority of the voters
+// must therefore wait for the absent nodes (ADR 32). The tests in this file show why. They use these terms:
 //
 //   - The "voters" are the nodes that were configured in the latest major term.
 //   - A replica "trusts" its CIB if it tells its controller that the CIB is up to date.
@@ -73,8 +73,8 @@ func (w *simCluster) commitOne(n *node) string {
 	return n.asked[n.next]
 }
 
-// wantNoTrustWithout fails the test if node n reports its CIB as up to date although the CIB lacks the resource
-// with the given ID.
+// wantNoTrustWithout fails the test if node n reports an outdated CIB as up to date. The CIB counts as outdated if it
+// lacks the resource with the given ID.
 func (w *simCluster) wantNoTrustWithout(n *node, id string) {
 	w.t.Helper()
 	if w.trustsCIB(n) && !has(n.core.Root(), id) {
@@ -82,11 +82,11 @@ func (w *simCluster) wantNoTrustWithout(n *node, id string) {
 	}
 }
 
-// This test checks that the nodes that lost a tie break do not report their outdated CIB as up to date when they
-// regain quorum. A four-node cluster splits in half, and auto_tie_breaker gives quorum to nodes 3 and 4. Nodes 3
-// and 4 acknowledge a write and lose power. The administrator replaces node 4 or removes it from the node list.
-// Nodes 1 and 2 then have quorum, but must wait for node 3, which is still configured and has the write. All four
-// nodes were members before the split.
+// In this test, two nodes lose a tie break and later regain quorum. They must not report their outdated CIB as up to
+// date. A four-node cluster splits in half, and auto_tie_breaker gives quorum to nodes 3 and 4. Nodes 3 and 4
+// acknowledge a write and lose power. The administrator replaces node 4 or removes it from the node list. Nodes 1 and 2
+// then have quorum, but must wait for node 3, which is still configured and has the write. All four nodes were members
+// before the split.
 func TestLosersOfATieBreakDoNotTrustTheirOutdatedCIB(t *testing.T) {
 	remove := func(w *simCluster, n *node) { n.absent = true; w.reloadNodeList() }
 	empty := func(w *simCluster, n *node) { n.disk, n.mark, w.part[n.id] = nil, Mark{}, 1; w.start(n) }
@@ -119,11 +119,11 @@ func TestLosersOfATieBreakDoNotTrustTheirOutdatedCIB(t *testing.T) {
 	}
 }
 
-// This test checks that a node does not report its outdated CIB as up to date when it regains quorum through a
-// peer whose disk was full. Node 1 is cut off. Nodes 2 to 4 acknowledge a write in a major term, but node 2 cannot
-// store the write because its disk is full. Nodes 2 to 4 then lose power. Node 4 is removed from the node list,
-// and node 2 reboots and joins node 1. Nodes 1 and 2 have quorum, but they are only two of the four nodes of that
-// major term, and neither has the write.
+// In this test, a node regains quorum through a peer whose disk was full. The node must not report its outdated CIB as
+// up to date. Node 1 is cut off. Nodes 2 to 4 acknowledge a write in a major term, but node 2 cannot store the write
+// because its disk is full. Nodes 2 to 4 then lose power. Node 4 is removed from the node list, and node 2 reboots and
+// joins node 1. Nodes 1 and 2 have quorum, but they are only two of the four nodes of that major term, and neither has
+// the write.
 func TestOutdatedCIBIsNotTrustedAfterDiskFillsUp(t *testing.T) {
 	for name, full := range map[string]bool{"the disk is full": true, "control: the disk works": false} {
 		t.Run(name, func(t *testing.T) {
@@ -163,10 +163,10 @@ func (w *simCluster) drainWithFullDisks() {
 	}
 }
 
-// This test checks that a replica does not report its outdated CIB as up to date after it has reconnected to the
-// group and a new node has given it quorum. Node 1's replica drops out of the group but keeps running, and node 2
-// acknowledges a write alone. Node 2 then fails, node 1's replica reconnects, and node 3 starts for the first
-// time. Node 1 thus misses a write although the network never splits and no disk is wiped.
+// In this test, an outdated replica reconnects to its group, and then gains quorum through a new node. The replica must
+// not report its CIB as up to date. Node 1's replica drops out of the group but keeps running, and node 2 acknowledges
+// a write alone. Node 2 then fails, node 1's replica reconnects, and node 3 starts for the first time. Node 1 thus
+// misses a write although the network never splits and no disk is wiped.
 func TestOutdatedCIBIsNotTrustedAfterReplicaReconnects(t *testing.T) {
 	for name, restart := range map[string]bool{"the replica reconnects": false, "control: the replica restarts": true} {
 		t.Run(name, func(t *testing.T) {
@@ -276,10 +276,10 @@ func TestOutdatedCIBIsNotTrustedWhenWipedNodeJoins(t *testing.T) {
 	}
 }
 
-// This test checks that node 1 does not report its outdated CIB as up to date when a node that was upgraded late
-// gives it quorum. Node 3 is down while nodes 1 and 2 are upgraded, so it has never taken part in a major term.
-// Node 1 is cut off and accepts writes without quorum. Node 3 starts with the older release, and acknowledges a
-// write together with node 2. Both lose power, and node 3 is upgraded and joins node 1. No disk is wiped.
+// In this test, node 1 gains quorum through a node that was upgraded late. Node 1 must not report its outdated CIB as
+// up to date. Node 3 is down while nodes 1 and 2 are upgraded, so it has never taken part in a major term. Node 1 is
+// cut off and accepts writes without quorum. Node 3 starts with the older release, and acknowledges a write together
+// with node 2. Both lose power, and node 3 is upgraded and joins node 1. No disk is wiped.
 func TestOutdatedCIBIsNotTrustedWhenANewlyUpgradedNodeJoins(t *testing.T) {
 	for name, writes := range map[string]int{"node 1 is written to without quorum": 3, "control: it is not": 0} {
 		t.Run(name, func(t *testing.T) {

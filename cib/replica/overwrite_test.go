@@ -57,8 +57,8 @@ func runRegisterScenario(t *testing.T, seed uint64, size, faults int, ticket boo
 		case r < 7 && n.core == nil:
 			w.start(n)
 			story = append(story, fmt.Sprint("start ", n.id))
-		// Kill a replica only if the remaining replicas are a majority, so that no write is a weak write (see
-		// stamp.Weak).
+		// Kill a replica only if the remaining replicas are a majority. Otherwise they would make "weak" writes, which
+		// belong to no election term (see stamp.Weak).
 		case r < 3 && len(w.peers(w.part[n.id])) > size/2+1:
 			w.kill(n)
 			story = append(story, fmt.Sprint("kill ", n.id))

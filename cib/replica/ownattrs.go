@@ -23,8 +23,8 @@ const (
 	maxOwnNames = 10_000
 )
 
-// ownAttrs holds the transient attributes of a member's own node. The member's values take precedence in a merge,
-// unless it has missed an update; see [revision].
+// ownAttrs holds the transient attributes of a member's own node. In a merge, these values normally take precedence.
+// The exception is an attribute whose latest update the member has missed; see [revision].
 type ownAttrs struct {
 	// State is the node's node_state element, reduced to its transient attributes.
 	State []byte `codec:"x,omitempty"`
@@ -39,11 +39,10 @@ type ownAttrs struct {
 	// members may have newer values, so State is then used only if the cluster has lost the node's
 	// attributes.
 	Saved bool `codec:"s,omitempty"`
-	// SavedFrom is the ID of the status section in the member's snapshot. If the merge chooses
-	// a status section with a different ID, that section might lack the node's attributes even
-	// though it has other data for the node. The merge then adds the attributes from the State
-	// field to the chosen section. It overwrites existing values only if the chosen section is
-	// outdated (see [Core.overridesSection]).
+	// SavedFrom is the ID of the status section in the member's snapshot. The merge might choose a status section with
+	// a different ID. The chosen section might then lack the node's attributes, even if it has other data for the node.
+	// The merge then adds the attributes from the State field to the chosen section. It overwrites existing values only
+	// if the chosen section is outdated (see [Core.overridesSection]).
 	SavedFrom string `codec:"f,omitempty"`
 }
 
@@ -64,7 +63,7 @@ func nodeState(root *etree.Element, node messaging.NodeID) *etree.Element {
 type attrHistory struct {
 	separations uint64
 	names       map[string]uint64           // number of the latest separation at which each attribute existed
-	together    map[messaging.NodeID]uint64 // number of the latest separation up to which each node was in the group
+	together    map[messaging.NodeID]uint64 // for each node, the number of the last separation that it was present for
 }
 
 // restore fills an empty history with the attribute names that were saved in a snapshot. This is needed if the
@@ -110,13 +109,12 @@ func (c *Core) noteAttrNames(separation uint64) {
 	}
 }
 
-// hadAttrs returns the sorted names of the attributes that this node has had at any time since it was separated from
-// the joining members.
+// hadAttrs returns the sorted names of this node's past and present attributes. The list goes back to the moment when
+// this node was separated from the members that are now joining.
 //
-// The joining members might have an attribute for this node that the node itself lacks. A merge uses the list to decide
-// whether to keep such an attribute. If the attribute's name is in the list, this node has deleted the attribute, so
-// the merge removes it. Otherwise the joining members must have set the attribute during the split, so the merge keeps
-// it.
+// A merge uses the list if the joining members have an attribute for this node that the node itself lacks. If the
+// attribute's name is in the list, this node has deleted the attribute, so the merge removes it. Otherwise the joining
+// members must have set the attribute during the split, so the merge keeps it.
 func (c *Core) hadAttrs() []string {
 	since := c.had.separations + 1
 	for _, m := range c.members {
@@ -217,10 +215,10 @@ func isOnRecord(state *etree.Element) bool { return document.Child(state, "") !=
 
 // branchOf derives a new ID for a status section from its current ID.
 //
-// After a split, the status sections of the two partitions diverge but still have the same ID. A merge calls branchOf
-// if it chooses the section of a partition that has missed a [term].
+// After a split, the status sections of the two partitions diverge but still have the same ID. A merge keeps one of the
+// two sections. If that section comes from a partition that has missed a [term], the merge gives it a new ID.
 //
-// The new ID matters to a replica of the other partition that was down during the merge. When that replica restarts, it
+// The new ID matters if a replica from the other partition was down during the merge. When that replica restarts, it
 // compares the section ID in its snapshot with the current ID. Equal IDs would suggest that the current section already
 // has the attributes of the replica's node, and the replica would not restore those attributes.
 func branchOf(section, seed string) string {
@@ -325,9 +323,9 @@ func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 	return true
 }
 
-// dropKnownAttrs removes the attributes from a snapshot that also exist in the current
-// document, because the current values are newer. The arguments are one node's node_state
-// elements: saved is from the snapshot, and present is from the current document.
+// dropKnownAttrs removes an attribute from a snapshot if the current document also has that attribute, because the
+// current value is newer. The arguments are one node's node_state elements: saved is from the snapshot, and present is
+// from the current document.
 func dropKnownAttrs(saved, present *etree.Element) {
 	for nv := range document.All(document.Child(present, "transient_attributes"), "nvpair") {
 		for set := range document.Children(document.Child(saved, "transient_attributes"), "") {
@@ -382,8 +380,8 @@ func mergeOwnAttrs(state, own *etree.Element, had, missed []string) bool {
 	return changed
 }
 
-// findOrAddChild returns the child of parent that has the same tag and id as the second argument.
-// It adds such a child if there is none.
+// findOrAddChild searches the children of parent for an element with the same tag and id as the second argument. It
+// returns that child, and adds the child first if it is missing.
 func findOrAddChild(parent, model *etree.Element) *etree.Element {
 	if child := document.ChildWith(parent, model.Tag, "id", document.ID(model)); child != nil {
 		return child

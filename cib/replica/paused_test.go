@@ -5,10 +5,10 @@ package replica
 
 import "testing"
 
-// This test checks that a node that has missed a write while it was paused does not acknowledge new writes, even
-// though it never saw a loss of quorum. Node 1 is paused while node 2's replica is down. Node 2's replica starts,
-// and nodes 2 and 3 acknowledge a write. Node 2 then fails, and node 3's replica dies. Node 1 resumes in a ring
-// with node 3, and receives a write.
+// In this test, a node misses a write while it is paused, and never sees a loss of quorum. After the node resumes, it
+// must not acknowledge new writes. Node 1 is paused while node 2's replica is down. Node 2's replica starts, and nodes
+// 2 and 3 acknowledge a write. Node 2 then fails, and node 3's replica dies. Node 1 resumes in a ring with node 3, and
+// receives a write.
 func TestOutdatedNodeAcknowledgesNoWriteAfterPause(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

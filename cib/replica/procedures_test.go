@@ -122,10 +122,9 @@ func (w *procedureWalk) checkTrust() string {
 	return ""
 }
 
-// This test checks that no acknowledged write is lost while an administrator starts, stops,
-// adds and removes nodes in any order. In addition, one node's disk may be wiped, and disks
-// may fail, but only one at a time. The test sends a write only to a group that has all
-// earlier writes, so a merge never has to choose between conflicting writes.
+// This test checks that no acknowledged write is lost while an administrator starts, stops, adds and removes nodes in
+// any order. In addition, one node's disk may be wiped, and disks may fail, but only one at a time. The test writes
+// only to groups that have all earlier writes. A merge therefore never has to choose between conflicting writes.
 func TestWritesSurviveMaintenanceProcedures(t *testing.T) {
 	failures, writes := 0, 0
 	for seed := range seedCount() {
@@ -161,10 +160,9 @@ func TestWritesSurviveMaintenanceProcedures(t *testing.T) {
 	t.Log("acknowledged writes:", writes)
 }
 
-// This test checks that no acknowledged write is lost if crashes, power failures and splits
-// interrupt the addition or removal of a node. The administrator adds or removes one node at a
-// time, and only while a majority of the replicas is in an established term. A node is removed
-// only while it is powered off.
+// This test interrupts the addition or removal of a node with crashes, power failures and splits. No acknowledged write
+// may be lost. The administrator adds or removes one node at a time, and only while a majority of the replicas is in an
+// established term. A node is removed only while it is powered off.
 func TestWritesSurviveInterruptedNodeListChanges(t *testing.T) {
 	failures, writes := 0, 0
 	for seed := range seedCount() {

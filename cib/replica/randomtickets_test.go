@@ -113,8 +113,8 @@ func TestAcknowledgedRevocationSurvivesRandomFaults(t *testing.T) {
 	}
 }
 
-// This test checks that no write that a majority has acknowledged is lost if one node's disk is wiped at a random
-// moment, in addition to other random faults. Clients write only to groups that have established a major term.
+// This test injects random faults, and also wipes one node's disk at a random moment. Every write that a majority has
+// acknowledged must survive. Clients write only to groups that have established a major term.
 func TestMajorityWritesSurviveLossOfOneDisk(t *testing.T) {
 	inMajorTerm := func(n *node) bool { return n.core.auth.established && n.core.auth.standing == standingMajority }
 	for _, size := range []int{3, 4, 5} {

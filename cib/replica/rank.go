@@ -112,9 +112,9 @@ func (s *statement) yieldsTo(other statement) bool {
 		!mayHaveWrites && s.Record.AdminEpoch <= other.Version.AdminEpoch
 }
 
-// succeedsOlderRelease reports whether the document of member m must win a merge against the
-// document of a node that missed a software upgrade, regardless of their versions. The
-// document of m wins if it meets all of the following conditions:
+// succeedsOlderRelease is used when member m merges with a node that missed a software upgrade. It reports whether m's
+// document must win the merge, regardless of the versions of the two documents. The document of m wins if it meets all
+// of the following conditions:
 //
 //   - It was originally written by an older release.
 //   - It was later modified with quorum.
@@ -179,11 +179,11 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			)
 		})
 	}
-	// Keep the documents from the latest major [term] as candidates, because they contain every write that a
-	// majority of the replicas has acknowledged. A document from an earlier term remains a candidate only if it
-	// might have acknowledged writes that those documents lack. One such case is that its last write was made
-	// without a majority, as two_node allows. The other case is that it has a different node list and a more
-	// recent write than those documents.
+	// Keep the documents from the latest major [term] as candidates, because they contain every write that a majority
+	// of the replicas has acknowledged. A document from an earlier term remains a candidate only if it might have
+	// acknowledged writes that those documents lack. That is possible in two cases. In the first case, the earlier
+	// document's last write was made without a majority, as two_node allows. In the second case, the earlier document
+	// has a different node list and a more recent write than the documents from the latest major term.
 	all := slices.Clone(members)
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		latest := s.withHighestKey(s.inSeriesOf(m, all), func(st statement) uint64 { return st.Record.lastMajor() })
@@ -192,8 +192,8 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	// Handle no-op writes, which are writes that changed nothing. An acknowledged no-op write must outrank the writes
 	// that a majority made in earlier terms, just as a real write does. A no-op write normally gets no write number
 	// ([stamp]), so the comparison of stamps below does not see it. Use record.Repeated instead, which holds the term
-	// of the latest no-op write. Drop each candidate whose last write was made by a majority before the latest such
-	// term.
+	// of the latest no-op write. Find the highest Repeated term among the candidates. Drop a candidate if its last
+	// write was made by a majority in an earlier term.
 	repeated := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Repeated.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		own := s[m].Record
@@ -203,8 +203,8 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	// makes weak writes while node B is in the ring but runs no replica.
 	//
 	// A's document may win even if B's has more writes from the same term, because B's extra writes cannot have been
-	// acknowledged. If one of those writes had been acknowledged, both nodes would have applied it, and A must have
-	// lost it since. That is impossible, because a node that has lost writes never makes weak writes.
+	// acknowledged. An acknowledged write would have been applied by both nodes, so A could lack it only by losing it.
+	// However, a node that has lost writes never makes weak writes.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -221,7 +221,8 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	})
 }
 
-// inSeriesOf returns those of the members whose major terms can be compared with the major terms of member m.
+// inSeriesOf filters a list of members. It keeps a member if that member's major [term] numbers can be compared with
+// those of member m (see record.Series).
 func (s statements) inSeriesOf(m messaging.MemberID, members []messaging.MemberID) []messaging.MemberID {
 	own := s[m].Record
 	return slices.DeleteFunc(slices.Clone(members), func(o messaging.MemberID) bool {
@@ -230,9 +231,9 @@ func (s statements) inSeriesOf(m messaging.MemberID, members []messaging.MemberI
 	})
 }
 
-// wroteWithoutMajority reports whether the last write of member m was made without a majority, and might therefore
-// be missing from the other members' documents. The caller passes the other members in the argument others, and
-// must have checked that they have had a later major term than m.
+// wroteWithoutMajority reports whether the last write of member m was made without a majority, and might therefore be
+// missing from the other members' documents. The argument others lists the other members. The caller must have checked
+// that they have had a later major term than m.
 func (s statements) wroteWithoutMajority(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return own.Written.withoutMajority() && !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
@@ -245,8 +246,8 @@ func (s statements) wroteWithoutMajority(m messaging.MemberID, others []messagin
 // other members, and also a different node list from each of them. "More recent" means from a
 // later [term].
 //
-// The other members might lack such a write even if a majority acknowledged it, because the
-// majorities of two different node lists need not have a node in common.
+// The other members might lack m's write even if a majority acknowledged it. The reason is that the majorities of two
+// different node lists need not have a node in common.
 func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
@@ -414,12 +415,15 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 	return merged
 }
 
-// mergedSeries returns the value of record.Series for the merged record, which has the given identity.
+// mergedSeries returns the value of record.Series for the merged record. The argument id is the identity of the merged
+// document.
 //
-// If the members belong to several series, the result is a name that is unique to this merge. The merged record gets
-// the highest term of any series, and that number must not displace an absent node's document, which may have later
-// writes. If no member has had a major term, the name from the latest promise is kept, because an absent node may have
-// established that term.
+// If the members belong to several series of terms, the result is a new name that is unique to this merge. The new name
+// is needed because the merged record gets the highest term number of any series. Under an old name, that number could
+// outrank the document of an absent node that has later writes.
+//
+// If no member has had a major term, the result is the series name from the latest proposal. An absent node might have
+// established the proposed term.
 func (s statements) mergedSeries(members []messaging.MemberID, id string) string {
 	var names []string
 	var latest record

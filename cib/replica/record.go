@@ -77,9 +77,12 @@ type record struct {
 	Promised term `codec:"p" json:"promised"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
-	// Series names the series of major terms that this document belongs to. The group that proposes the first major
-	// term chooses the name, and stores it with the promise. A node that has missed all major terms can start a second
-	// series together with emptied disks, and the numbers of two series are unrelated. See [record.isInSeriesOf].
+	// Series names the sequence of major terms that this document belongs to. A group chooses the name when it proposes
+	// the first major term, and stores the name together with the proposal.
+	//
+	// A cluster can have two series. For example, a node that has missed all major terms can form a majority with nodes
+	// whose disks were wiped. That group does not know the earlier term numbers, and starts a second series. Term
+	// numbers from different series cannot be compared. See [record.isInSeriesOf].
 	Series string `codec:"sr,omitempty" json:"series,omitempty"`
 	// The Before field is the number of the latest established major term. It is used only
 	// while the Term field holds a minor term.
@@ -93,17 +96,17 @@ type record struct {
 	// time of that write.
 	//
 	// A separate field is needed because a no-op write normally gets no write number ([stamp]). A new number would make
-	// the unchanged document look newer than it is. The document could then win a merge against an absent replica, and
-	// discard real changes that the absent replica has acknowledged outside any term (see stamp.Weak).
+	// the unchanged document look newer than it is. The document could then win a merge against an absent replica. That
+	// replica might have acknowledged real changes outside any term (see stamp.Weak), and the merge would discard those
+	// changes.
 	Repeated term `codec:"rp" json:"repeated,omitzero"`
 	// The Wide field holds the latest "wide" [term]. A wide term is a minor term whose group included a majority of the
 	// nodes in Voters. Such a term falls short of a major term only because some members had new or wiped disks. The
 	// next major term is certain to have the acknowledged writes of a wide term. Other minor terms have no such
 	// guarantee.
 	Wide term `codec:"wd" json:"wide,omitzero"`
-	// WideGroup is the name of the group that established the term in Wide. The term number alone is not unique,
-	// because a node whose disk was wiped forgets the term numbers that it has accepted, and can accept the same number
-	// again.
+	// WideGroup is the name of the group that established the term in Wide. The term number alone is not unique. If a
+	// node's disk is wiped, the node forgets which term numbers it has accepted, and can accept the same number again.
 	WideGroup string `codec:"wg,omitempty" json:"wide_group,omitempty"`
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
@@ -216,8 +219,9 @@ func (r *record) lastMajor() uint64 {
 	return r.Term.Major
 }
 
-// isInSeriesOf reports whether the major terms of r, if it has had any, are in the same series as those of the other
-// record. Only then does a higher major term prove that a document has the writes of a lower one.
+// isInSeriesOf reports whether the major term numbers of r can be compared with those of the other record. They can if
+// both records are in the same series (see record.Series), or if r has had no major term. Only within one series does a
+// document from a later major term have all writes of the earlier terms.
 func (r *record) isInSeriesOf(other *record) bool {
 	return r.lastMajor() == 0 || r.Series == other.Series
 }
@@ -233,8 +237,8 @@ func (r *record) supersedes(other *record) bool {
 }
 
 // outlived compares the records of two documents. It reports whether the receiver's document is known to contain all
-// acknowledged writes of the argument's document. The last write of the argument's document must be from a minor
-// [term], and the caller must have checked that r has had a later major term.
+// acknowledged writes of the argument's document. The caller must have checked two conditions: the argument's last
+// write is from a minor [term], and the receiver has had a later major term.
 //
 // In general, a later major term can lack the writes of a minor term. The result is true only
 // if that minor term included a majority of the voters, which both records must confirm in

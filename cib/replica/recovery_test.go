@@ -69,9 +69,9 @@ func (w *simCluster) isolate(n *node) {
 	w.announceMembership(1, before)
 }
 
-// splitDuringWrites sends a write on each node of a two-node cluster, and splits the cluster when each node has
-// applied only its own write. This can happen in a real cluster: just before a membership change, the ring
-// delivers later messages even if an earlier one was lost.
+// splitDuringWrites sends a write on each node of a two-node cluster, and splits the cluster when each node has applied
+// only its own write. This can happen in a real cluster. Just before a membership change, the ring can lose one message
+// and still deliver the messages that follow it.
 func (w *simCluster) splitDuringWrites() {
 	for _, n := range w.nodes {
 		w.createResource(n)

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// setAttrOf makes node n submit an update of a transient attribute that belongs to another node or to n
-// itself. An empty value deletes the attribute.
+// setAttrOf makes node n submit an update of a transient attribute. The attribute may belong to any node, including n.
+// An empty value deletes the attribute.
 func (w *simCluster) setAttrOf(n, owner *node, name, value string) {
 	n.next++
 	up := cib.AttrUpdate{Node: fmt.Sprint("node", owner.id), Name: name, Value: value, Delete: value == ""}

@@ -9,10 +9,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that an acknowledged deletion survives even if it changed nothing because the DC had just made
-// the same deletion. This happens with "crm_node -R", which first asks the controllers to remove a node, and then
-// deletes the node's entry itself. After both deletions, all nodes lose power before node 3 has stored the result.
-// Node 3 starts first and accepts writes without quorum. The node's entry must not reappear in the merge.
+// In this test, a client's deletion changes nothing, because the DC has just made the same deletion. Once the client's
+// deletion is acknowledged, it must survive a merge. This happens with "crm_node -R", which first asks the controllers
+// to remove a node, and then deletes the node's entry itself. After both deletions, all nodes lose power before node 3
+// has stored the result. Node 3 starts first and accepts writes without quorum. The node's entry must not reappear in
+// the merge.
 func TestRepeatedDeletionSurvivesMerge(t *testing.T) {
 	withControl(t, "the DC deletes the entry first", func(t *testing.T, first bool) {
 		w := newRunningCluster(t, 3, nil)

@@ -5,12 +5,11 @@ package replica
 
 import "testing"
 
-// This test checks that a write from a minor term survives even if another group has used the same term number
-// before. While node 1 is cut off, nodes 3 to 5 establish a minor term. Node 2 joins them, and nodes 2 to 5
-// establish a major term. The disks of nodes 4 and 5 are then wiped, and both nodes join node 1. Nodes 1, 4 and 5
-// establish a second minor term, which gets the same number as the first minor term, and acknowledge a write. This
-// write must survive the merge, because no other write conflicts with it and three of the five nodes have kept
-// their disks.
+// This test checks that a write from a minor term survives even if another group has used the same term number before.
+// While node 1 is cut off, nodes 3 to 5 establish a minor term. Node 2 joins them, and nodes 2 to 5 establish a major
+// term. The disks of nodes 4 and 5 are then wiped, and both nodes join node 1. Nodes 1, 4 and 5 establish a second
+// minor term, which gets the same number as the first minor term, and acknowledge a write. This write must survive the
+// merge. No other write conflicts with it, and three of the five nodes have kept their disks.
 func TestWriteSurvivesIfTwoPartitionsUseTheSameTermNumber(t *testing.T) {
 	for name, collides := range map[string]bool{"the number was used before": true, "control: it was not": false} {
 		t.Run(name, func(t *testing.T) {

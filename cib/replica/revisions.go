@@ -99,9 +99,9 @@ func (c *Core) mergeRevisions(node messaging.NodeID, own map[string]revision, st
 	return missed
 }
 
-// missedUpdates returns the names of the attributes whose latest update a node has missed. The second argument
-// holds the revisions that the node has reported. The third is the node's node_state element in the chosen status
-// section. An update is ignored if the attribute was later erased from that element.
+// missedUpdates returns the names of the attributes whose latest update a node has missed. The second argument holds
+// the revisions that the node has reported. The third is the node's node_state element in the chosen status section. If
+// an attribute was erased from that element after its latest update, the attribute is left out of the result.
 func (c *Core) missedUpdates(node messaging.NodeID, own map[string]revision, state *etree.Element) (missed []string) {
 	present := map[string]bool{}
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {

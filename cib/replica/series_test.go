@@ -9,12 +9,15 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that two separate merges of the same two series do not produce comparable major terms. Two of five
-// disks are lost, and nobody writes after the power failure.
+// This test checks that no write is lost if two series of major terms (see record.Series) are merged twice, in separate
+// partitions. The term numbers that result from the two merges must not be compared with each other. The steps are:
+//  1. The first series begins. Node 2 misses all of its major terms, and node 5 misses the last write.
+//  2. The power fails, and the disks of nodes 3 and 4 are wiped. Nobody writes after this step.
+//  3. Nodes 2, 3 and 4 start a second series, and node 4 is then cut off.
+//  4. Node 5 joins nodes 2 and 3. This is the first merge.
+//  5. Node 1, which has the last write, starts and joins node 4. This is the second merge.
 //
-// Node 2 misses all major terms, and node 5 misses the last write. After a power failure, node 2 starts a second series
-// with the emptied nodes 3 and 4. Node 4 is then cut off, and node 5 joins nodes 2 and 3. Node 1, which has the last
-// write, starts in the partition of node 4. In the control case, node 1 starts only after the partition has healed.
+// In the control case, node 1 starts only after the partition has healed.
 func TestSeparateMergesOfTwoSeriesCannotOutrankWrites(t *testing.T) {
 	withControl(t, "node 1 meets node 4 first", func(t *testing.T, meets bool) {
 		w := newSimCluster(t, 1, 5)
@@ -46,12 +49,15 @@ func TestSeparateMergesOfTwoSeriesCannotOutrankWrites(t *testing.T) {
 	})
 }
 
-// This test checks that a write that was acknowledged by repeating it survives a second series of major terms.
+// This test checks that an acknowledged no-op write survives if other nodes restart the numbering of major terms (see
+// record.Series). The steps are:
+//  1. Nodes 1 and 2 gain quorum through a quorum device, and acknowledge write A.
+//  2. Node 2 is switched off. Node 1 loses quorum, and then accepts write B, which creates a resource.
+//  3. Nodes 1, 3 and 4 form a majority. A client repeats write B, which now changes nothing and is acknowledged.
+//  4. The power fails, and node 4's disk is wiped. Nodes 2, 4 and 5 start a second series of terms, without writes.
+//  5. All nodes merge. Write B must survive.
 //
-// A quorum device lets nodes 1 and 2 write. Node 2 is switched off, and node 1 creates a resource without quorum. Nodes
-// 1, 3 and 4 then form a majority, and acknowledge a repetition of that write, which changes nothing. After a power
-// failure, node 4 returns with an emptied disk, together with nodes 2 and 5. Nobody writes to these three nodes. In the
-// control case, the majority also acknowledges a real change.
+// In the control case, the majority also acknowledges a real change in step 3.
 func TestSecondSeriesCannotOutrankRepeatedWrite(t *testing.T) {
 	withControl(t, "the only write of the majority changes nothing", func(t *testing.T, onlyRepeats bool) {
 		w := newEmptyDeviceCluster(t, 5)
@@ -89,8 +95,8 @@ func TestSecondSeriesCannotOutrankRepeatedWrite(t *testing.T) {
 	})
 }
 
-// storeOnlyPromise runs the nodes until they are idle. The disks of the given nodes hang as soon as they have stored
-// the promise of the first major term.
+// storeOnlyPromise runs the nodes until they are idle. The given nodes store the proposal for the first major term, and
+// their disks then hang. These nodes therefore never store the fact that the term was established.
 func (w *simCluster) storeOnlyPromise(slow ...*node) {
 	for range 3 {
 		w.drain(slow...)
@@ -102,12 +108,15 @@ func (w *simCluster) storeOnlyPromise(slow ...*node) {
 	}
 }
 
-// This test checks that a power failure during the first major term does not start a second series. No disk is lost.
+// This test checks that a power failure during the first major term does not start a second series of terms (see
+// record.Series). No disk is lost. The steps are:
+//  1. Node 2 has quorum through a quorum device, and acknowledges write A.
+//  2. The other nodes establish the first major term without write A.
+//  3. Only node 1 stores the established term. It also stores write B, which is never acknowledged. The power fails.
+//  4. Nodes 2 to 5 start and establish later major terms. They all have write A.
+//  5. Node 1 returns. Write A must survive.
 //
-// Node 2 acknowledges a write with the vote of a quorum device. The other nodes then establish the first major term
-// without that write. The power fails when only node 1 has stored the established term, together with a write that
-// is never acknowledged. Nodes 2, 3, 4 and 5 establish later major terms with the write of node 2, and node 1 returns
-// last. In the control case, nodes 3, 4 and 5 also store the established term.
+// In the control case, nodes 3, 4 and 5 also store the established term in step 3.
 func TestInterruptedFirstMajorTermCannotOutrankLaterTerms(t *testing.T) {
 	withControl(t, "only node 1 stores the established term", func(t *testing.T, interrupted bool) {
 		w := newEmptyDeviceCluster(t, 5)

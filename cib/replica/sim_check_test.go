@@ -122,7 +122,8 @@ func TestAcknowledgedWritesSurviveMinorityCrashes(t *testing.T) {
 	}
 }
 
-// unsavedWrites returns the acknowledged writes that no current or discarded document contains.
+// unsavedWrites returns the acknowledged writes that are lost without a backup. Such a write is neither in the current
+// document nor in any document that a node saved when it lost a merge.
 func (w *simCluster) unsavedWrites() []string {
 	missing := maps.Clone(w.acked)
 	documents := []*etree.Element{w.nodes[0].core.Root()}

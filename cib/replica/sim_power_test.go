@@ -28,9 +28,9 @@ type scenario struct {
 	badDisks bool
 	// If noNodeList is set, the cluster is configured only with its expected votes.
 	noNodeList bool
-	// The conflicts flag allows faults after which two disjoint groups can both accept writes with quorum. A merge
-	// then cannot keep all writes. For example, node 2 of a two-node cluster might write while node 1's replica is
-	// down, or nodes might be added while other nodes are down.
+	// If the field "conflicts" is set, the injected faults may let two disjoint groups both accept writes with quorum.
+	// A merge then cannot keep all writes. For example, node 2 of a two-node cluster might write while node 1's replica
+	// is down, or nodes might be added while other nodes are down.
 	conflicts bool
 }
 
@@ -118,7 +118,7 @@ func (w *simCluster) replaceMachines() {
 		n.disk, n.mark = nil, Mark{}
 		w.start(n)
 	}
-	for range 3 { // the new cluster goes through more terms than the old one may have had
+	for range 3 { // give the new cluster a higher term number than the old one can have
 		w.runRandomSteps(300, func(*node) bool { return false })
 		w.crash(w.nodes[1])
 		w.start(w.nodes[1])

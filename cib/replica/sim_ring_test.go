@@ -30,8 +30,8 @@ func (w *simCluster) receiveLateView(n *node) {
 	}
 }
 
-// stallRing makes each node of a partition lose quorum and regain it in the same ring, as happens when the ring
-// stalls for longer than quorum.lease.
+// stallRing makes each node of a partition lose quorum and then regain it, without a membership change. A real cluster
+// does this if its ring stalls for longer than quorum.lease.
 func (w *simCluster) stallRing(part int) {
 	view := w.quorumView(part)
 	lost := view
@@ -108,8 +108,8 @@ func (w *simCluster) openGap(n *node, count int, senders []*node) {
 	}
 }
 
-// checkDisks adds a write to w.unstored if fewer than half of the disks have it, because a later majority could
-// then lack the write. It is called when the write has been acknowledged with quorum.
+// checkDisks is called when a write has been acknowledged with quorum. If fewer than half of the disks have the write,
+// a later majority could lack it. checkDisks then adds the write to w.unstored.
 func (w *simCluster) checkDisks(id string) {
 	if !w.checksDisks {
 		return

@@ -227,7 +227,7 @@ func (w *simCluster) mayCrash(n *node) bool {
 	return n.core != nil && 2*down < len(w.nodes)
 }
 
-// joinPending reports whether the node has yet to handle a view in which members join.
+// joinPending reports whether the node's inbox holds a membership change that adds members.
 func (n *node) joinPending() bool {
 	return slices.ContainsFunc(n.inbox, func(ev Event) bool {
 		v, ok := ev.(*View)

@@ -121,10 +121,10 @@ func (w *simCluster) mergeDuringRestart(n, other *node, late bool) {
 	restart()
 }
 
-// This test checks that an outdated status section loses a merge even if its node has learned of the latest term
-// in an earlier merge. Node 1 is isolated, and the majority is granted a ticket. Node 4 reboots and merges with
-// node 1, so node 1 learns the number of the majority's term but keeps its own status section. When all partitions
-// merge, the majority's section must win, and the ticket must stay granted.
+// This test checks that a node's outdated status section loses a merge, even if the node knows the latest term number.
+// Node 1 is isolated, and the majority is granted a ticket. Node 4 reboots and merges with node 1, so node 1 learns the
+// number of the majority's term but keeps its own status section. When all partitions merge, the majority's section
+// must win, and the ticket must stay granted.
 func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 	w := newRunningCluster(t, 5, nil)
 	w.quiet = true
@@ -149,8 +149,9 @@ func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 }
 
 // This test checks that a no-op write to a ticket's state does not count as a configuration write, whichever section
-// the request names. Otherwise, such a write on an outdated node with quorum would make that node's configuration look
-// like the newest. The node could then win the merge, and the writes that its peer has acknowledged would be lost.
+// the request names. Otherwise an outdated node with quorum could receive such a write, and its configuration would
+// then look like the newest. The node could then win the merge, and the writes that its peer has acknowledged would be
+// lost.
 func TestNoOpTicketWriteDoesNotLetAnOutdatedNodeWinAMerge(t *testing.T) {
 	for _, section := range []string{"status", "tickets", ""} {
 		t.Run(section, func(t *testing.T) {

@@ -15,13 +15,13 @@ import (
 // dropOutdatedStates removes the node_state entries of down nodes if a merge has chosen an outdated status section. It
 // reports whether it removed any entry.
 //
-// A node that the section shows as down might have returned and started resources in another partition. If it were
-// still shown as down, the scheduler would start those resources a second time without fencing the node. Removing the
-// entry makes the node's state unknown instead.
+// The section might show a node as down although the node has returned and started resources in another partition. If
+// it were still shown as down, the scheduler would start those resources a second time without fencing the node.
+// Removing the entry makes the node's state unknown instead.
 //
-// A node that the section shows as up keeps its entry, because it must either report its resources or be fenced anyway.
-// So does a node that was in the same group as the section's sender, because that node cannot have joined another
-// partition.
+// Two kinds of node keep their entries. The first is a node that the section shows as up, because such a node must
+// report its resources or be fenced anyway. The second is a node from the same group as the section's sender, because
+// such a node cannot have joined another partition.
 func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 	if !c.isOutdated(source) {
 		return false

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a merge removes the node_state entries of down nodes from an outdated status section,
-// because those nodes might be running resources by now. Node 1 is isolated. Node 2 reboots and joins node 1, so
-// the merge has to choose node 1's status section. That section is outdated if nodes 2 and 3 have formed a
-// majority in the meantime.
+// This test checks what happens if a merge chooses an outdated status section. The merge must remove the node_state
+// entries that show a node as down, because such a node might be running resources by now. Node 1 is isolated. Node 2
+// reboots and joins node 1, so the merge has to choose node 1's status section. That section is outdated if nodes 2 and
+// 3 have formed a majority in the meantime.
 func TestMergeRemovesOutdatedEntriesOfOfflineNodes(t *testing.T) {
 	const states = `<status>
 		<node_state id="1" expected="down"/>

@@ -175,9 +175,9 @@ func (c *Core) standingOf(m messaging.MemberID) standing {
 	return c.auth.standing
 }
 
-// isDecided reports whether the group can decide yet whether to give a write a number ([stamp]). The argument s is
-// the kind of quorum that applies to the write. The result is false while that kind of quorum is unknown, and
-// while a proposed term is not yet established.
+// isDecided reports whether the group knows yet if a write should get a write number ([stamp]). The argument s is the
+// kind of quorum that applies to the write. The result is false while that kind of quorum is unknown, and while a
+// proposed term is not yet established.
 func (c *Core) isDecided(s standing) bool {
 	return s == standingNone || s == standingWeak || s > standingWeak && c.auth.established
 }

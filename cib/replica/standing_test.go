@@ -10,10 +10,9 @@ import (
 )
 
 // This test checks that an acknowledged write survives even if one member is late in reporting an earlier loss of
-// quorum. The ring stalls for longer than quorum.lease, so every node loses quorum and regains it without a
-// membership change. Nodes 1 and 2 report both events. Only then does node 3 report the loss of quorum, after
-// which it hangs. Nodes 1 and 2 acknowledge a write. After a power failure, node 3 starts first and accepts writes
-// without quorum.
+// quorum. The ring stalls for longer than quorum.lease, so every node loses quorum and regains it without a membership
+// change. Nodes 1 and 2 report both events. Only then does node 3 report its own loss of quorum. Node 3 then hangs.
+// Nodes 1 and 2 acknowledge a write. After a power failure, node 3 starts first and accepts writes without quorum.
 func TestAcknowledgedWriteSurvivesDelayedQuorumLossReport(t *testing.T) {
 	withControl(t, "late report", func(t *testing.T, late bool) {
 		w := newRunningCluster(t, 3, nil)

@@ -153,9 +153,8 @@ func (c *Core) checkpoint() {
 	}
 }
 
-// mayResume reports whether the status section may be restored from the snapshot. All
-// replicas that were in the group at the time of the snapshot must be present. An absent
-// replica may have kept running and changed the status.
+// mayResume reports whether the status section may be restored from the snapshot. That is allowed only if every member
+// of the snapshot's group is present again. An absent replica may have kept running and changed the status.
 func (c *Core) mayResume() bool {
 	present := nodesOf(c.members)
 	return c.resume != nil && !slices.ContainsFunc(c.resume.Nodes, func(n messaging.NodeID) bool {

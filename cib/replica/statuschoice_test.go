@@ -47,10 +47,10 @@ func TestStatusSectionOfRebootedNodesLosesMerge(t *testing.T) {
 	}
 }
 
-// This test checks that the status section of a paused node loses a merge if the cluster has continued without
-// that node, even though the node still claims to have quorum. Node 3 is paused while node 2 is down, and never
-// notices that it has lost quorum. Node 2 returns, and nodes 1 and 2 form a majority and are granted a ticket.
-// Node 2 fails again, and node 3 resumes and merges with node 1.
+// In this test, the cluster continues without a paused node. The paused node's status section must lose the merge, even
+// though that node still claims to have quorum. Node 3 is paused while node 2 is down, and never notices that it has
+// lost quorum. Node 2 returns, and nodes 1 and 2 form a majority and are granted a ticket. Node 2 fails again, and node
+// 3 resumes and merges with node 1.
 func TestStatusSectionOfPausedNodeLosesMerge(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -9,11 +9,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that a request to delete elements of the status section does not make an
-// outdated document win a merge, even if the request matches nothing. In a two_node cluster,
-// one node acknowledges a write while its peer is down. The outdated peer then runs alone, and
-// a client asks it to delete all failed operations, of which there are none. The acknowledged
-// write must survive the merge. The test runs once with each node as the writer.
+// This test sends an outdated node a request to delete status elements, and the request matches nothing. The request
+// must not make that node's document win a merge. In a two_node cluster, one node acknowledges a write while its peer
+// is down. The outdated peer then runs alone, and a client asks it to delete all failed operations, of which there are
+// none. The acknowledged write must survive the merge. The test runs once with each node as the writer.
 func TestNoOpStatusDeletionDoesNotLetAnOutdatedNodeWinAMerge(t *testing.T) {
 	for name, path := range map[string]string{
 		"control":     "//lrm_resource[lrm_rsc_op[@rc-code='1']]",

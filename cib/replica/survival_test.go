@@ -78,10 +78,10 @@ func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// This test checks that a late acknowledgement (echo) from an earlier group does not count for a write in the
-// current group, even if both groups have the same tag. A group's tag is an identifier that is built from its ring
-// and its members. Here, node 3's replica joins and leaves again during one synchronization, so the new group gets
-// the same tag as the earlier group.
+// In this test, an acknowledgement (echo) from an earlier group arrives late. The echo must not count for a write in
+// the current group, even if both groups have the same tag. A group's tag is an identifier that is built from its ring
+// and its members. Here, node 3's replica joins and leaves again during one synchronization, so the new group gets the
+// same tag as the earlier group.
 func TestReplicaIgnoresAcknowledgmentsFromAnEarlierMembership(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]

@@ -55,10 +55,9 @@ type chunkCollector struct {
 // The argument sameGroup is true if the membership has not changed and the members are
 // only comparing their documents.
 func (c *Core) beginSync(tag string, sameGroup bool) {
-	// An earlier synchronization may have been interrupted while it was holding writes.
-	// New members have not seen those writes, so all members drop them, and the original
-	// senders send them again. A write whose client has given up is not sent again, because
-	// it could overtake that client's later writes.
+	// An earlier synchronization may have been interrupted while it was holding writes. New members have not seen those
+	// writes, so all members drop them, and the original senders send them again. A sender skips a write if the client
+	// has stopped waiting for it, because that write could overtake the client's later writes.
 	again := []*pendingWrite{}
 	for _, h := range c.sync.held {
 		switch o := c.ops[h.m.Seq]; {
@@ -287,8 +286,8 @@ func (c *Core) allStatesEqual() bool {
 	return true
 }
 
-// offersSnapshot reports whether a member has restored state from a snapshot. Such a member can have additional state
-// even if its digest equals that of the other members, because the digest does not cover the restored state.
+// offersSnapshot reports whether a member has restored state from a snapshot. The state digest does not cover the
+// restored state. Such a member can therefore have more state than the other members, even if all digests are equal.
 func (s *statement) offersSnapshot() bool {
 	return s.Resumed || !s.Running && s.Own != nil && (len(s.Own.Entries) > 0 || s.Own.Saved)
 }

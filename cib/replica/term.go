@@ -129,9 +129,9 @@ func (c *Core) proposeTerm(t term, seed string) {
 // learns whether the term was established. After the restart, the saved list shows that the cluster might have switched
 // to the new list. The node then no longer accepts a majority of the old list as sufficient.
 //
-// proposeVoters also makes the current members of the group voters immediately. If the proposal fails, the group needs
-// a majority of voters in the new node list in order to try again, and would otherwise lack that majority. Making the
-// members voters is safe, because each member stores the group's document together with its promise.
+// proposeVoters also makes the current members of the group voters immediately. This matters if the proposal fails. To
+// try again, the group needs a majority of voters in the new node list, and it might not have one without the new
+// voters. Making the members voters is safe, because each member stores the group's document together with its promise.
 func (c *Core) proposeVoters() {
 	c.record.NextVoters = nil
 	if !sameCluster(c.record.Voters, c.auth.nodes) {
@@ -179,9 +179,9 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 // [term] that changes the node list. The previous voters are the nodes that were configured in
 // the latest major term.
 //
-// The result is false if a majority of the previous voters remain in the cluster but have not stored the new list.
-// Those nodes could later establish a major term on their own, and that term would lack the writes of the proposed
-// term.
+// Some previous voters might remain in the cluster but not have stored the new list. The result is false if those nodes
+// are a majority of the previous voters. Those nodes could later establish a major term on their own, and that term
+// would lack the writes of the proposed term.
 func (c *Core) informsFormerVoters(stored []messaging.NodeID) bool {
 	voters, next := c.record.Voters, c.record.NextVoters
 	if c.auth.standing != standingMajority || len(next) == 0 || len(stored) == len(c.members) {
@@ -263,10 +263,10 @@ func (c *Core) stampWeak(isChange bool) {
 	written, latest := &c.record.Written, term{}
 	switch {
 	case len(c.auth.nodes) <= 2:
-		// The cluster has at most two nodes. Advance the document's [stamp] to the last proposed major term. The peer
-		// might have writes from that term that this node never received, and those writes must not make the peer win a
-		// merge. Discarding those writes is safe. A majority consists of both nodes, so a write that this node never
-		// received cannot have been acknowledged by a majority.
+		// The cluster has at most two nodes. Advance the document's [stamp] to the last proposed major term. This node
+		// might have missed some of the peer's writes in that term, and those writes must not make the peer win a
+		// merge. Discarding those writes is safe. A majority consists of both nodes, so a majority cannot have
+		// acknowledged a write that this node missed.
 		latest.Major = c.record.Promised.Major
 	case isChange:
 		// Advance the stamp to the latest major term, so that an unacknowledged write of an earlier term cannot win.
@@ -291,8 +291,8 @@ func (c *Core) stampWeak(isChange bool) {
 // change:
 //
 //   - In a minor [term], it gives the write a number (a [stamp]).
-//   - In a major term, a merge prefers this document anyway, so it normally just saves the
-//     term in record.Repeated.
+//   - In a major term, a merge prefers this document anyway. The method normally just saves the term in
+//     record.Repeated.
 //   - If a controller has changed the configuration during the major term, it does give the
 //     write a stamp. Other documents from the same term might lack the controller's change.
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
@@ -325,10 +325,9 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
 	}
 	if c.fresh.hadAllWrites && c.record.Written.withoutMajority() && isConfigured(c.root) {
-		// Claim quorum even though no term is established, because this replica might have acknowledged a write that
-		// the joining members lack. A group can be without a term when a joining node has just booted. Such a node
-		// enters the ring before its replica joins the group, and the group has no established term during that
-		// interval.
+		// Claim quorum although no term is established. This replica might have acknowledged a write that the joining
+		// members lack. A group can be without a term when a joining node has just booted. Such a node enters the ring
+		// before its replica joins the group, and the group has no established term during that interval.
 		return true
 	}
 	// Claim quorum if the group was a majority at its last synchronization. Members might have left after that,

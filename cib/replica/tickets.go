@@ -91,8 +91,7 @@ func (d denials) union(other denials) denials {
 	return all
 }
 
-// The exceed method reports whether d has counted a revocation of the ticket that is missing from the map passed
-// as an argument.
+// The exceed method reports whether d has counted more revocations of the ticket than the argument "known" has.
 func (d denials) exceed(known denials, ticket string) bool {
 	prefix := shortHash(ticket)
 	for key, n := range d {
@@ -172,7 +171,7 @@ func namesTicket(data []byte, id string) bool {
 		(bytes.Contains(data, []byte(`"`+id+`"`)) || bytes.Contains(data, []byte(`'`+id+`'`)))
 }
 
-// The exceed method reports whether g contains a ticket that is missing from the map passed as an argument.
+// The exceed method reports whether any ticket is granted in g but not in the argument "other".
 func (g grants) exceed(other grants) bool {
 	for id := range g {
 		if other[id] == "" {
@@ -209,9 +208,9 @@ func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 // to run. The tickets in such a section cannot be trusted. The rest of the cluster might have
 // begun to revoke a ticket, and lost power before the revocation was complete.
 //
-// A later minor [term] on other members does not make a status section outdated, because with two_node, both partitions
-// might have kept quorum. A section can also be current even though it comes from a snapshot, or from a replica that
-// had dropped out of its group.
+// A status section is not outdated merely because other members have had a later minor [term]. With two_node, both
+// partitions might have kept quorum. A section can also be current even though it comes from a snapshot, or from a
+// replica that had dropped out of its group.
 func (c *Core) isOutdated(source statement) bool {
 	own := source.Record
 	if source.InTerm || own.ID != c.record.ID {
@@ -269,8 +268,8 @@ func (c *Core) revocationOf(ticket string, source statement) string {
 	return ""
 }
 
-// These are the reasons that a replica logs when it drops a ticket grant although it knows of no request to revoke
-// that grant.
+// A replica sometimes drops a ticket grant without knowing of any request to revoke it. These constants are the reasons
+// that the replica then logs.
 const (
 	noSnapshot     = "the node or its cluster stack was restarted, or cibd left no snapshot"
 	oldSnapshot    = "cibd was down for too long to use its snapshot"
@@ -285,9 +284,9 @@ const (
 		"and the revocation may be newer than the grant"
 )
 
-// reportDroppedGrants logs a message for each ticket that is granted in the first argument but is not granted at
-// present. If a client is known to have revoked the ticket, the message reports the revocation. Otherwise the
-// message states the reason that the caller passes.
+// reportDroppedGrants logs a message for each ticket that is no longer granted. The first argument holds the earlier
+// grants. If a client is known to have revoked the ticket, the message reports the revocation. Otherwise the message
+// states the reason that the caller passes.
 func (c *Core) reportDroppedGrants(earlier grants, reason string) {
 	for _, id := range slices.Sorted(maps.Keys(earlier)) {
 		switch {

@@ -58,7 +58,7 @@ func TestWriteSurvivesIfANodeCrashesWhileTheClusterFirstForms(t *testing.T) {
 			w.start(n)
 		}
 		w.drain(first, w.nodes[1], replaced)
-		w.save(first) // This stores the promise.
+		w.save(first) // the node stores the proposed term
 		w.drain(first)
 		if !early {
 			w.drain()
@@ -156,7 +156,7 @@ func TestMergeKeepsProposedNodeList(t *testing.T) {
 			w.start(n)
 		}
 		w.drain(second)
-		w.save(second) // This stores the promise.
+		w.save(second) // the node stores the proposed term
 		w.drain(second)
 		w.crash(second)
 		w.drain()

@@ -82,11 +82,12 @@ func TestDeletionSurvivesAMergeEvenIfOneNodeDidNotStoreIt(t *testing.T) {
 	}
 }
 
-// This test checks that a weak write (see stamp.Weak) wins a merge against an unacknowledged write from before a
-// change of the node list. In a three-node cluster, node 3 stores a write, and crashes before any other node
-// receives it. Node 4 is added. The administrator stops cibd on node 4, but the node stays in the ring. Nodes 1
-// and 2 then acknowledge a second write, which is weak because node 4 runs no replica. Nodes 1 and 2 keep running,
-// so the second write must survive when node 3 returns.
+// This test checks that a weak write (see stamp.Weak) wins a merge against an older, unacknowledged write. The node
+// list changes between the two writes.
+//
+// In a three-node cluster, node 3 stores write A, and crashes before any other node receives it. Node 4 is added. The
+// administrator stops cibd on node 4, but the node stays in the ring. Nodes 1 and 2 then acknowledge write B, which is
+// weak because node 4 runs no replica. Nodes 1 and 2 keep running, so write B must survive when node 3 returns.
 func TestMergePrefersAcknowledgedWriteAfterAddingNode(t *testing.T) {
 	withControl(t, "the node is added after the crash", func(t *testing.T, late bool) {
 		w := newRestartedCluster(t, 1, 2, 3)

@@ -104,7 +104,7 @@ func TestWriteSurvivesCrashWhileNodesAreAdded(t *testing.T) {
 		w.start(w.nodes[1])
 		w.start(replaced)
 		w.drain(original)
-		w.save(original) // This stores the promise.
+		w.save(original) // the node stores the proposed term
 		w.drain(original)
 		if !early {
 			w.drain()

@@ -96,8 +96,7 @@ func negotiateVersion(
 // which negotiates the newer version.
 //
 // Under the older version, the write gets no write number ([stamp]), so it could be lost in a later merge with a member
-// that has left. The synchronization costs nothing extra, because the write would cause a synchronization anyway (see
-// [Core.noteOutcome]).
+// that has left. The synchronization costs nothing extra: the write would cause one anyway (see [Core.noteOutcome]).
 func (c *Core) gainTermsBefore(m *message) {
 	if c.hasTerms() || c.mode != ModeReady || len(c.members) == 1 || m.Kind != kindWrite || m.Meta.Client == controllerClient {
 		return

@@ -94,8 +94,8 @@ func TestIncompatibleMemberIsExcluded(t *testing.T) {
 	}
 }
 
-// Joining nodes with an incompatible protocol version never cause the running members to
-// be excluded, even if the joining nodes are the majority.
+// This test checks that running members are never excluded in favor of joining nodes that have an incompatible protocol
+// version. That holds even if the joining nodes are the majority.
 func TestIncompatibleNewNodesCannotEvictRunningMembers(t *testing.T) {
 	old, later := protocol.Range{Oldest: 1, Newest: 1}, protocol.Range{Oldest: 2, Newest: 2}
 	r, _ := newGroupWithVersions(t, old)

@@ -5,11 +5,11 @@ package replica
 
 import "testing"
 
-// This test checks that a document that has never had quorum cannot replace the first write of a new cluster, even if
-// that write has the standing Weak.
+// This test checks that a document that has never had quorum cannot replace the first write of a new cluster. That must
+// hold even if the first write is a weak write (see stamp.Weak).
 //
-// Node 2 is written to without quorum, and is switched off. Node 1 then gets quorum from a quorum device. It
-// acknowledges its first write while node 2 boots, before the replica of node 2 has joined. In the control case, node 1
+// Node 2 accepts writes without quorum, and is switched off. Node 1 then gains quorum through a quorum device. Node 2
+// boots, and node 1 acknowledges its first write before node 2's replica has joined. In the control case, node 1
 // acknowledges the write before node 2 boots.
 func TestDocumentWithoutQuorumCannotOutrankFirstWeakWrite(t *testing.T) {
 	withControl(t, "the write is made while the peer boots", func(t *testing.T, isBooting bool) {

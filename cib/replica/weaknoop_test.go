@@ -9,12 +9,12 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that a no-op write does not make its document win a merge against real
-// changes, even if both are weak writes (see stamp.Weak). Node 1 acknowledges two writes while
-// the replicas of nodes 2 and 3 are down. Node 1 then crashes. Nodes 2 and 3 establish a major
-// term without the two writes. Node 3's replica goes down again, and node 2 accepts a weak
-// write that changes nothing. Node 1's two writes must survive when node 1 returns, because no
-// other change conflicts with them.
+// This test checks that a no-op write does not make its document win a merge against real changes. All writes in the
+// test are weak writes (see stamp.Weak).
+//
+// Node 1 acknowledges writes A and B while the replicas of nodes 2 and 3 are down. Node 1 then crashes. Nodes 2 and 3
+// establish a major term without A and B. Node 3's replica goes down again, and node 2 accepts write C, which changes
+// nothing. Writes A and B must survive when node 1 returns, because no other change conflicts with them.
 func TestNoOpWriteDoesNotOverrideRealChanges(t *testing.T) {
 	withControl(t, "node 2 accepts a no-op write", func(t *testing.T, writes bool) {
 		w := newSimCluster(t, 1, 3)

@@ -65,10 +65,10 @@ func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 	})
 }
 
-// This test checks that an acknowledged change survives a failed write on an outdated node. A client creates a
-// resource on node 1, which has no quorum. After node 2 has joined, the client repeats the request, and nodes 1
-// and 2 acknowledge it. Node 3 is off and misses both requests. After a power failure, node 3's replica starts
-// first, and receives a write that changes nothing. That write fails, and must not make node 3's document win the
+// This test checks that an acknowledged change survives a failed write on an outdated node. A client creates a resource
+// on node 1, which has no quorum. After node 2 has joined, the client repeats the request, and nodes 1 and 2
+// acknowledge it. Node 3 is off and misses both requests. After a power failure, node 3's replica starts first, and
+// receives a third request, which changes nothing. The third request fails, and must not make node 3's document win the
 // merge.
 func TestFailedWriteDoesNotDecideAMerge(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {

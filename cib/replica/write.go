@@ -52,7 +52,7 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	case err != nil:
 		// Return needsStorage even though the write failed. The returned value determines the Light flag of the
 		// request's cached result, and that flag must be the same on all replicas. All other releases leave the flag
-		// unset for a failed write, and needsStorage does the same.
+		// unset for a failed write. Returning needsStorage leaves it unset in this release too.
 		return cib.Result{}, needsStorage, err
 	case c.root == old:
 		return out.Result, c.effectWithoutChange(m.Req), nil
@@ -90,9 +90,8 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	return out.Result, affectsStatus, nil
 }
 
-// noteWriteWithoutTerms updates record.Inherited after a configuration write in a group that
-// uses an older protocol version without terms. The argument is the CIB version from before
-// the write.
+// noteWriteWithoutTerms updates record.Inherited after a configuration write. It is used if the group's protocol
+// version is too old to have terms. The argument is the CIB version from before the write.
 //
 // If this replica is alone and has no quorum, the write must not make the document more likely to win a merge. The
 // field then keeps the last CIB version that might have been written with quorum. In all other cases, the method clears
@@ -172,8 +171,8 @@ func carriesConfig(req *sentRequest) bool {
 // searchesAllSections reports whether a request might match elements in any section of the CIB. Such a request is
 // acknowledged only after the disks have stored it, even if it has changed only the status section. The client might
 // have intended to change the configuration too. The configuration can stay unchanged for two reasons. An earlier
-// attempt might have made the change already, without it being on disk yet. Or this replica might lack the element that
-// the client wanted to change.
+// attempt might have made the change already, and that change might not be on disk yet. Or this replica might lack the
+// element that the client wanted to change.
 //
 // A request that has changed only the status section gets no write number ([stamp]). With a stamp, a mere status change
 // could make this document win a merge against the configuration of an absent node.
@@ -202,9 +201,9 @@ func effectOfRepetition(req *sentRequest) effect {
 // release. Such a write must not be sent, because the members' documents would diverge. The check is needed only
 // if the group might include an older release.
 //
-// Two kinds of write are refused. The first kind produces a document that cannot be parsed, and only an older
-// release would apply it. The second kind uses an XPath function that older releases lack, and only this release
-// would apply it.
+// Two kinds of write are refused. The first kind produces a document that cannot be parsed; an older release would
+// apply such a write, but this release would not. The second kind uses an XPath function that older releases lack; only
+// this release would apply such a write.
 func (c *Core) checkReadable(m *message) error {
 	if c.hasTerms() || m.Kind != kindWrite {
 		return nil

@@ -20,8 +20,9 @@ type Precedence struct {
 	sets   []*etree.Element // each reference is replaced by its target
 }
 
-// PrecedenceOf returns an element's attribute sets that have the given tag, in order of precedence. The element is
-// passed in the argument "owner" and may be nil. The argument "root" is the CIB that contains the element.
+// PrecedenceOf returns an element's attribute sets in order of precedence. It includes only the sets with the given
+// tag. The element is passed in the argument "owner" and may be nil. The argument "root" is the CIB that contains the
+// element.
 func PrecedenceOf(root, owner *etree.Element, tag string) Precedence {
 	p := Precedence{config: document.Child(root, "configuration")}
 	var template *etree.Element
@@ -94,7 +95,7 @@ func (p Precedence) NewSet(tag, name string, attrs ...string) *etree.Element {
 // Overridden checks whether another attribute set would override a name-value pair. The argument setID identifies the
 // set that holds the pair. It returns a warning if a set with higher precedence has a different value for the name. If
 // the overriding set has a rule, the warning says that the override applies only while the rule is true. Overridden
-// returns "" if the value is not overridden, or if the set that setID identifies has a rule of its own.
+// returns "" if the value is not overridden, or if the pair's own set has a rule.
 func (p Precedence) Overridden(setID, name, value string) string {
 	source, pair := p.Source(name)
 	at := slices.IndexFunc(p.sets, func(set *etree.Element) bool { return document.ID(set) == setID })

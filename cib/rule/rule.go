@@ -283,9 +283,8 @@ func order[T int64 | float64](a, b T) int {
 	return 0
 }
 
-// CompareVersions compares two version strings component by component. A missing component
-// counts as 0. A string that is not a version, such as a negative number, also counts as
-// 0.
+// CompareVersions compares two version strings component by component. A missing component counts as 0. An invalid
+// version, such as a negative number, also counts as 0.
 func CompareVersions(a, b string) int {
 	x, y := versionNumbers(a), versionNumbers(b)
 	for i := range max(len(x), len(y)) {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Advise reports references that the schema allows but that are certainly mistakes: constraints, tags
-// and primitives that name a missing resource or template. The map of line numbers may be nil.
+// Advise reports constraints, tags and primitives that name a missing resource or template. The schema allows such
+// references, but they are certainly mistakes. The map of line numbers may be nil.
 func Advise(root *etree.Element, lines document.Lines) []Fault {
 	v := validator{root: root, lines: lines}
 	known := map[string]bool{}

@@ -64,8 +64,8 @@ func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 }
 
 // changedChildren returns a copy of a <resources> or <constraints> element, omitting the children that have not
-// changed. The unchanged children can be omitted because their number is irrelevant: these two sections allow any
-// number of children of each kind. If e is any other element, the function returns e itself.
+// changed. Omitting children cannot make the copy invalid, because these two sections allow any number of children of
+// each kind. If e is any other element, the function returns e itself.
 func changedChildren(before, e *etree.Element) *etree.Element {
 	if before.FullTag() != e.FullTag() || e.FullTag() != "resources" && e.FullTag() != "constraints" {
 		return e

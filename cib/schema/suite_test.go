@@ -86,7 +86,8 @@ func formatWithoutComments(root *etree.Element) string {
 	return string(document.Format(root))
 }
 
-// messagesIn returns the messages that Pacemaker's style sheets printed, from the files that match pattern.
+// messagesIn reads the files that match pattern, and returns the messages in them. The files hold the output of
+// Pacemaker's upgrade style sheets.
 func messagesIn(t *testing.T, pattern string) []string {
 	t.Helper()
 	files, _ := filepath.Glob(pattern)

@@ -301,9 +301,9 @@ func addMissing(defaults *etree.Element, list []*etree.Element) {
 		}
 	}
 	if first == nil {
-		// The nvpairs to add were cluster properties in the old schema. Every existing set in this defaults section has
-		// a rule, and used to take precedence over the cluster properties. Give the new set the lowest score, so that
-		// the existing sets still take precedence.
+		// The nvpairs to add were cluster properties in the old schema. The existing sets in this defaults section all
+		// have rules. In the old schema, those sets took precedence over the cluster properties. Give the new set the
+		// lowest score, so that the existing sets still take precedence.
 		hasOthers := document.Child(defaults, "meta_attributes") != nil
 		first = document.Add(defaults, "meta_attributes", "id", prefix210+"-"+strings.ReplaceAll(defaults.Tag, "_", "-"))
 		if hasOthers {

@@ -265,8 +265,8 @@ func (u *upgrader310) warn(format string, args ...any) {
 	u.note("WARNING: " + fmt.Sprintf(format, args...))
 }
 
-// defaultValue is a special value for an nvpair. An nvpair with this value cancels all earlier nvpairs that have
-// the same name and are in the same set.
+// defaultValue is a special value for an nvpair. An nvpair with this value cancels all earlier nvpairs of the same name
+// in its set.
 const defaultValue = "#default"
 
 // dedupeNames removes duplicate names from a set, keeping the nvpair that takes effect.

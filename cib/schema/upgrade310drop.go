@@ -42,8 +42,8 @@ func (u *upgrader310) convertLifetimes() {
 	constraints.AddChild(keep)
 }
 
-// referencedLifetimeRules returns the rules that are defined in the <lifetime> of a colocation or
-// order constraint and are also referenced from elsewhere.
+// referencedLifetimeRules searches the <lifetime> elements of colocation and order constraints for rules. It returns
+// the rules that are also referenced from elsewhere.
 func (u *upgrader310) referencedLifetimeRules(constraints *etree.Element) []*etree.Element {
 	inLimit, all := map[string]int{}, map[string]int{}
 	walkTree(u.root, func(e *etree.Element) {

@@ -68,8 +68,8 @@ func Of(root *etree.Element) string {
 	return Latest()
 }
 
-// Signs reports whether a schema allows the given attribute on the <cib> element. It is meant for the
-// attributes that identify the last writer, such as update-origin.
+// Signs reports whether a schema allows the given attribute on the <cib> element. It is meant for attributes such as
+// update-origin, with which the last writer "signs" the CIB.
 func Signs(with, attribute string) bool {
 	v := slices.Index(schemaNames, with)
 	a, ok := elements()["cib"].attrs[attribute]

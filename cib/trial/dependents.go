@@ -51,18 +51,17 @@ func dropDependents(root, next *etree.Element) (dropped []string) {
 	return dropped
 }
 
-// repairConstraints fixes constraints that a rollback has restored and that name a missing
-// resource. The resource might have been deleted or renamed after the commit. The argument
-// root is the document before the rollback, and next is the document after it, which the
-// function modifies.
+// repairConstraints fixes constraints after a rollback. A restored constraint might name a resource that no longer
+// exists. The resource might have been deleted or renamed after the commit. The argument root is the document before
+// the rollback, and next is the document after it, which the function modifies.
 //
 // For each such constraint, the function takes the first of these options that applies:
 //
 //  1. If all resources of the constraint in root still exist, it keeps that version
 //     instead of the restored one. The result "kept" lists the IDs of these constraints.
-//  2. If the version in root names an existing resource that the restored version lacks, it
-//     does nothing, and the document remains invalid. That resource could be a missing one
-//     under a new ID, so removing the reference could break the order of the resources.
+//  2. If the version in root names an existing resource that the restored version lacks, it does nothing, and the
+//     document remains invalid. The existing resource might be the missing resource under a new ID. Removing the old
+//     reference could then break the order of the resources.
 //  3. Otherwise it removes the missing resources from the restored version. The result
 //     "dropped" lists the removed references in the form CONSTRAINT.RESOURCE.
 func repairConstraints(root, next *etree.Element) (kept, dropped []string) {

@@ -185,8 +185,9 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	return t.guardedPatchset(root, next), lost, nil
 }
 
-// IsOvertaken reports whether the pending commit is a temporary change (see [BeginTemporary]) whose rollback would
-// fail or drop a later change. Such a commit must be ended with [Confirm] instead of [TakeBack].
+// IsOvertaken reports whether the pending commit is a temporary change (see [BeginTemporary]) that can no longer be
+// rolled back safely. A rollback is unsafe if it would fail, or if it would drop a later change. Such a commit must be
+// ended with [Confirm] instead of [TakeBack].
 func IsOvertaken(root *etree.Element) bool {
 	if field(record(root), nameTemporary) == "" {
 		return false

@@ -40,7 +40,8 @@ var notFunctions = map[string]bool{
 	"node": true, "text": true, "comment": true, "processing-instruction": true,
 }
 
-// bytesPerStep is the number of bytes that a function with cost 1 processes in the time of one navigator step.
+// bytesPerStep converts the cost of XPath functions into navigator steps. A function with cost 1 can process this many
+// bytes in the time that one step takes.
 const bytesPerStep = 128
 
 // bytesPerCall is the fixed overhead of a function call, expressed in bytes of text.

@@ -129,9 +129,9 @@ func TestFailedMigrationCanBeContinuedOrReversed(t *testing.T) {
 	}
 }
 
-// This test checks that maintenance mode stays on after a migration in two cases. In the first case, a service
-// that ran before the migration is not running when the new cluster stack probes it. In the second case,
-// maintenance mode was already on before the migration.
+// This test checks that maintenance mode stays on after a migration in two cases. In the first case, a service was
+// running before the migration, but the new cluster stack's probe finds it stopped. In the second case, maintenance
+// mode was already on before the migration.
 func TestMigrationKeepsMaintenanceModeWhenNeeded(t *testing.T) {
 	m := &machine{stack: stackPacemaker, cib: sample, dies: true}
 	if _, err := m.adopt(t, stackPacemaker, stackQuorate); !errors.Is(err, errMaintenanceKept) || !strings.Contains(m.cib, frozen) {

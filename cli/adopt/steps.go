@@ -117,7 +117,7 @@ func (j *job) enableMaintenance(ctx context.Context, node string) error {
 
 // awaitMaintenanceOnDisk waits until a node has written maintenance-mode=true to the CIB on its disk. Without that
 // setting, the old cluster stack would stop the services when the stack shuts down. In addition, the first node to
-// start the new stack would fence every node that has not started the new stack yet.
+// start the new stack would fence all nodes that are not yet running the new stack.
 func (j *job) awaitMaintenanceOnDisk(ctx context.Context, node string) error {
 	return retryUntilSuccess(ctx, func() error {
 		s, err := j.readStoredCIB(ctx, node, cibFile)

@@ -31,7 +31,7 @@ func (t *testRun) testFenceAgent(ctx context.Context, class *fence.Class) error 
 		}
 		return class.Call(ctx, call)
 	}
-	monitor := step{action: "monitor"} // the cluster starts a fence device by running monitor
+	monitor := step{action: "monitor"} // the cluster starts a fence device by running its monitor action
 	if !t.runSteps(ctx, monitor) {
 		return nil
 	}

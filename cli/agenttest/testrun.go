@@ -30,7 +30,7 @@ type testRun struct {
 	class  classes.Class
 	// call runs the agent action of a step with the given timeout.
 	call func(context.Context, step, time.Duration) agents.Result
-	// defaultTimeout applies to actions for which the agent advises no timeout.
+	// defaultTimeout applies to an action if the agent's metadata recommends no timeout for it.
 	defaultTimeout time.Duration
 
 	checks, failed int

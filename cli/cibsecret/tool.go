@@ -103,9 +103,8 @@ func (c *invocation) run(ctx context.Context, args []string) error {
 	return c.removeSecret(ctx, "-d", c.key.Param)
 }
 
-// protectLiveSecret returns an error if the user is working on a shadow copy and the secret already exists. A
-// shadow copy shares its secrets with the live cluster, so changing the secret would also affect the running
-// resource.
+// protectLiveSecret returns an error if the user tries to change an existing secret while working on a shadow copy. A
+// shadow copy shares its secrets with the live cluster, so changing the secret would also affect the running resource.
 func (c *invocation) protectLiveSecret() error {
 	if _, err := c.store.Get(c.key); err != nil || c.noCIB || c.io.Env("CIB_shadow") == "" {
 		return nil //nolint:nilerr // a missing or damaged secret is of no use to the cluster

@@ -128,9 +128,9 @@ func TestOptionIsDeletedDespiteOutdatedLocalCIB(t *testing.T) {
 	}
 }
 
-// This test checks that putting two resources into a group keeps a constraint between them if
-// the constraint contradicts the group. In the control case, the group makes the constraint
-// redundant, so the constraint must be deleted.
+// This test puts two resources into a group while a constraint exists between them. If the constraint contradicts the
+// group, the constraint must be kept. In the control case, the group makes the constraint redundant, so the constraint
+// must be deleted.
 func TestCreatingAGroupKeepsAConstraintThatContradictsIt(t *testing.T) {
 	for name, constraint := range map[string]string{
 		"control":         "order kept Mandatory: db web",
@@ -170,8 +170,8 @@ func runScript(t *testing.T, config string, lines ...string) (constraints, out s
 	return string(document.Compact(document.Section(root, "constraints"))), out, code
 }
 
-// This test checks that moving a resource to a node does not remove the resource's ban from a
-// different node, even if the two node names end in the same way.
+// This test bans a resource from the node vm-on-node2, and then moves the resource to node2. The ban must remain,
+// although the two node names have the same ending.
 func TestMoveKeepsBanOnNodeWithSimilarName(t *testing.T) {
 	for _, tc := range []struct {
 		name, node1, kept string
@@ -213,8 +213,8 @@ func TestOldMoveConstraintsAreRemovedAfterRestructuring(t *testing.T) {
 	}
 }
 
-// This test checks that putting two resources into a group does not delete a negative
-// colocation between them, if the colocation is written as a resource set.
+// This test puts two resources into a group. A negative colocation between them is written as a resource set, and must
+// not be deleted.
 func TestCreatingAGroupKeepsAnAntiColocationBetweenItsMembers(t *testing.T) {
 	const set = `<resource_ref id="db"/><resource_ref id="web"/></resource_set></rsc_colocation>`
 	for name, constraint := range map[string]string{

@@ -11,7 +11,7 @@ import (
 )
 
 // This test checks that a new shadow copy contains all acknowledged writes, even if this node's CIB is outdated.
-// Committing a shadow copy replaces the whole configuration, so a write that the shadow copy lacked would be lost.
+// Committing a shadow copy replaces the whole configuration, so it would undo any write that is missing from the copy.
 func TestShadowCopyContainsAcknowledgedWrites(t *testing.T) {
 	d := &startingDaemon{
 		Store:    storeWith(t, `<configuration><resources><primitive id="db" class="lsb" type="x"/></resources></configuration>`),

@@ -99,7 +99,7 @@ func shellQuote(s string) string {
 }
 
 // waitUsage is the help text of --wait. By default, a tool waits until a majority of the nodes have the change. The
-// change then survives a crash of all other nodes.
+// change then survives even if the nodes outside that majority crash.
 const waitUsage = "With 'no' or 'local', wait until this node and a majority of the nodes have the change; " +
 	"with 'cluster', wait until all nodes have it"
 

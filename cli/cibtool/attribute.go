@@ -186,9 +186,10 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 	if done, err := f.updateIfCurrent(ctx, io, store); done {
 		return err
 	}
-	// Bring the local copy of the CIB up to date, because the change is computed from that copy. An update needs the
-	// current ID of the nvpair. A deletion with --pattern needs the current list of attribute names. The deletion of a
-	// cluster option also needs the current names, because the option may be stored under a synonym.
+	// Bring the local copy of the CIB up to date, because the change is computed from that copy. To update an
+	// attribute, the tool needs the current ID of the nvpair. To delete by --pattern, it needs the current attribute
+	// names. To delete a cluster option, it also needs the current names, because the option may be stored under a
+	// synonym.
 	if f.scope != "status" && (f.isUpdate() || f.remove && (f.pattern != "" || f.scope == "crm_config")) {
 		if err := cibsource.Sync(ctx, store, "crm_attribute"); err != nil {
 			return operationError("crm_attribute", err)
@@ -394,8 +395,8 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 // is computed from the local copy of the CIB, and the cluster refuses the change if that copy
 // was outdated.
 //
-// If the result done is false, the method has neither changed the CIB nor printed anything.
-// The caller must then call Sync and read the CIB again.
+// If the result "done" is false, the method has neither changed the CIB nor printed anything. The caller must then call
+// Sync and read the CIB again.
 func (f *attrFlags) updateIfCurrent(ctx context.Context, io *cli.IO, store cib.Store) (done bool, err error) {
 	if !f.isUpdate() || f.remove || f.pattern != "" || f.scope == "status" || f.scope == "tickets" {
 		return false, nil

@@ -30,7 +30,7 @@ type adminFlags struct {
 	upgrade, query, erase, bump, create, modify, patch, replace, remove, removeAll bool
 	empty, md5, md5Versioned, feature                                              bool
 	force, sync, local, allowCreate, noChildren, nodePath, score, pipe             bool
-	// noBroadcast is set by --no-bcast, which asks that a change not be sent to the other nodes.
+	// noBroadcast is set by --no-bcast. That option asks the tool not to send a change to the other nodes.
 	noBroadcast bool
 	// quiet makes cibadmin print a digest without the label that normally precedes it.
 	quiet                                        bool

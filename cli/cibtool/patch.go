@@ -70,10 +70,10 @@ func keepsEpochDespiteChange(diff *etree.Element) bool {
 	return false
 }
 
-// deletesMore reports whether the conversion of a patchset to the native format has added a deletion. That happens if
-// the conversion expresses a change by deleting an element and creating it again. The conversion builds the new element
-// from an earlier copy of the CIB. The converted patchset would therefore overwrite any concurrent change to that
-// element.
+// deletesMore compares a patchset with its conversion to the native format, and reports whether the converted patchset
+// has an additional deletion. The conversion adds a deletion if it expresses a change by deleting an element and
+// creating it again. The conversion builds the new element from an earlier copy of the CIB. The converted patchset
+// would therefore overwrite any concurrent change to that element.
 func deletesMore(converted, original *etree.Element) bool {
 	asked := map[string]bool{}
 	for change := range document.Children(original, "change") {

@@ -178,7 +178,7 @@ func (v view) state(s *status.Resource) string {
 	return "started"
 }
 
-// lastOwner returns the node on which the service was most recently stopped.
+// lastOwner returns the node that ran the service's most recent stop operation.
 func (v view) lastOwner(s *status.Resource) string {
 	name, latest := "none", int64(-1)
 	for _, n := range v.Nodes {

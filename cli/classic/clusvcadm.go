@@ -29,8 +29,8 @@ const (
 	// longer than the sum of the stop and start timeouts that "quorate convert" sets.
 	moveTimeout  = 30 * time.Minute
 	pollInterval = 100 * time.Millisecond
-	// giveUpAfter is how long the cluster may stay idle after it has received a command. After that time, clusvcadm
-	// assumes that the cluster has refused the command.
+	// giveUpAfter limits how long clusvcadm waits for an idle cluster to react to a command. If the cluster stays idle
+	// for this long, clusvcadm assumes that the command was refused.
 	giveUpAfter = 3 * time.Second
 )
 

@@ -27,7 +27,7 @@ func handOverTool(name, short string, give bool) cli.Tool {
 			if len(args) > 1 || !slices.Contains([]string{"all", "foreign", "local", "failback"}, which) {
 				return errors.New("usage: " + cmd.Use)
 			}
-			if which == "failback" { // "failback" selects the services that must move to reach their preferred nodes
+			if which == "failback" { // "failback" selects the services that are not on their preferred nodes
 				which = ifElse(give, "foreign", "local")
 			}
 			return withCluster(cmd.Context(), io, requestTimeout, func(ctx context.Context, c *cluster) error {

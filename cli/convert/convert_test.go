@@ -21,9 +21,9 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// convertArchive converts the configuration files that a txtar archive contains, and returns the resulting plan.
-// The conversion runs on a simulated machine that has two networks. On that machine, the host name "west" resolves
-// to a loopback address, because Debian resolves a machine's own name in that way.
+// convertArchive converts the configuration files that a txtar archive contains, and returns the resulting plan. The
+// conversion runs on a simulated machine that has two networks. On that machine, the host name "west" resolves to a
+// loopback address, as a machine's own name does on Debian.
 func convertArchive(archive, host string) *plan.Plan {
 	dir := fstest.MapFS{
 		"ha.cf":       {Data: []byte("node east west\nbcast eth0\nauto_failback on\n")},

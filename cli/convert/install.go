@@ -137,7 +137,7 @@ func (c *conversion) installStopped(files []file, root *etree.Element) error {
 // the old CIB. If the heartbeat or cman files differ from the ones that this node last converted, admin_epoch is also
 // incremented. The new CIB then replaces the other nodes' copies, however recent they are. Converting the same files
 // again does not increment admin_epoch. Two nodes therefore get the same admin_epoch if they have converted the same
-// versions of the files, no matter how often.
+// versions of the files, even if one node repeated a conversion.
 func (c *conversion) setVersion(root *etree.Element) {
 	old, err := disk.ReadLatest(c.io.Paths.CIBDir())
 	if c.atStart || err != nil {
@@ -153,7 +153,7 @@ func (c *conversion) setVersion(root *etree.Element) {
 	document.SetVersions(root, admin, epoch, 0)
 }
 
-// chownLikeDir changes the owner of a file to the owner of its directory, the daemon user.
+// chownLikeDir changes a file's owner to the owner of the file's directory. That owner is normally the daemon user.
 func chownLikeDir(path string) error {
 	st, err := os.Stat(filepath.Dir(path))
 	if err != nil {

@@ -77,9 +77,8 @@ crm yes
 	}
 }
 
-// This test checks that a node does not undo the cluster's writes when it joins, even if the
-// conversion was run twice on that node. In this test, the heartbeat cluster already has a
-// CIB, which the conversion reuses.
+// In this test, the conversion runs twice on one node. That node must not undo the cluster's writes when it joins. The
+// heartbeat cluster already has a CIB, which the conversion reuses.
 func TestReconvertingAnExistingCIBLosesNoWrites(t *testing.T) {
 	for name, repeated := range map[string]bool{"control": false, "applied twice on one node": true} {
 		t.Run(name, func(t *testing.T) {

@@ -138,10 +138,9 @@ func TestInterruptedConversionDoesNotReplaceClusterCIB(t *testing.T) {
 	}
 }
 
-// This test checks that a node does not undo the cluster's writes when it joins, even if the
-// conversion was run twice on that node. The administrator converts the same files on all
-// three stopped nodes, and repeats the command on node 3. Nodes 1 and 2 then start and accept
-// a write. That write must survive when node 3 joins.
+// In this test, the conversion runs twice on one node. That node must not undo the cluster's writes when it joins. The
+// administrator converts the same files on all three stopped nodes, and repeats the command on node 3. Nodes 1 and 2
+// then start and accept a write. That write must survive when node 3 joins.
 func TestRepeatedConversionDoesNotUndoLaterWrites(t *testing.T) {
 	for name, repeated := range map[string]bool{"control": false, "applied twice on one node": true} {
 		t.Run(name, func(t *testing.T) {

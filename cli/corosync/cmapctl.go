@@ -233,7 +233,7 @@ func (c *cmapctl) isInSelectedMap(key string) bool {
 	return strings.HasPrefix(key, "stats.") == c.stats
 }
 
-// list prints the keys that have the given prefixes. If none matches, it fails without a message.
+// list prints the keys that have the given prefixes. If no key matches, it fails without a message.
 func (c *cmapctl) list(ctx context.Context, prefixes []string) int {
 	if len(prefixes) == 0 {
 		prefixes = []string{""}

@@ -63,7 +63,8 @@ func readKeys(ctx context.Context, bus *client.Bus, prefixes ...string) (cmapKey
 	return out, nil
 }
 
-// millis returns the value of a key as a duration in milliseconds, or 0 if the key is not set.
+// millis reads a key whose value is a number of milliseconds, and returns it as a duration. It returns 0 if the key is
+// not set.
 func (k cmapKeys) millis(key string) time.Duration {
 	f, _ := strconv.ParseFloat(k[key], 64)
 	return time.Duration(f * float64(time.Millisecond))

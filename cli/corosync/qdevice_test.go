@@ -155,9 +155,8 @@ func awaitDeviceVotes(t *testing.T, l *conformance.Lab) {
 			keys[c.Entry.Key] = c.Entry.Value
 		}
 	}
-	// The messaging engine updates the cmap keys before it publishes the new quorum state, so the state might not
-	// be published yet. Make one more call to the engine, which returns only after the engine has published the
-	// state.
+	// The messaging engine updates the cmap keys before it publishes the new quorum state, so the state might not be
+	// published yet. Call the engine once more. That call returns only after the engine has published the state.
 	if err := l.Nodes[1].Healthy(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -197,7 +197,7 @@ func (q *quorumtool) setVotes(ctx context.Context, before messaging.QuorumView) 
 	return exitError
 }
 
-// monitor prints the quorum status each time it changes. It does not print the status at the start.
+// monitor prints the quorum status each time it changes. It does not print the initial status.
 func (q *quorumtool) monitor(ctx context.Context) int {
 	w, err := q.bus.WatchQuorum(ctx)
 	if err == nil {

@@ -94,8 +94,8 @@ func csError(err error) string {
 	return err.Error()
 }
 
-// addresses returns the addresses of a node. For a cluster member, it returns the address that the member uses on
-// each link, in link order. For any other node, it returns only the address from the nodelist.
+// addresses returns the addresses of a node. For a cluster member, it returns one address per link, in link order. For
+// any other node, it returns only the address from the nodelist.
 func addresses(ctx context.Context, bus *client.Bus, v messaging.QuorumView, id messaging.NodeID) []string {
 	var out []string
 	if es, err := bus.Cmap(ctx, fmt.Sprintf("runtime.members.%d.ip", id)); err == nil && len(es) == 1 {

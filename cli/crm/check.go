@@ -26,8 +26,7 @@ import (
 // findings holds the errors and warnings from checking a configuration.
 type findings struct{ errors, warnings []string }
 
-// The without method returns the findings in f, minus any error or warning that also appears in the given
-// findings.
+// The without method returns the errors and warnings that are in f but not in the argument.
 func (f findings) without(other findings) findings {
 	known := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
 	return findings{

@@ -88,8 +88,8 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// confirmEdits handles a commit after editing commands that left the configuration unchanged. It sends the cluster a
-// write that contains no changes. [cibsource.Confirm] explains why this empty write is needed.
+// confirmEdits handles a commit if the user's editing commands have left the configuration unchanged. It sends the
+// cluster a write that contains no changes. [cibsource.Confirm] explains why this empty write is needed.
 //
 // confirmEdits returns false if the caller must do a real commit instead. A real commit is
 // needed if the session has changes, or if the user entered values that differ from the
@@ -113,9 +113,9 @@ func (sh *shell) confirmEdits(ctx context.Context) (settled bool, err error) {
 	return settled, err
 }
 
-// confirmUnchanged makes the cluster acknowledge the configuration in the given CIB, by sending a write that
-// contains no changes. The write fails with [exit.Old] if the cluster's configuration has changed after the given
-// CIB was read. See [cibsource.Confirm].
+// confirmUnchanged sends a write that contains no changes. By acknowledging that write, the cluster confirms the
+// configuration in the given CIB. The write fails with [exit.Old] if the cluster's configuration has changed after the
+// given CIB was read. See [cibsource.Confirm].
 func (sh *shell) confirmUnchanged(ctx context.Context, now *etree.Element) error {
 	diff := document.New("diff", "format", "2")
 	patch.IgnoreStatusVersion(diff, now)
@@ -276,7 +276,7 @@ func (sh *shell) sendChanges(ctx context.Context, now, next *etree.Element) erro
 	if !sameConfiguration(now, newer) {
 		return errConcurrentChange
 	}
-	// The configuration is unchanged, so the patch was rejected only because a status update increased the CIB's
+	// The configuration is unchanged. The patch must have been rejected because a status update increased the CIB's
 	// version. Status updates are frequent on a busy cluster. Send the patch again with a weaker condition: the epochs
 	// must still match, but num_updates may differ.
 	patch.IgnoreStatusVersion(diff, newer)

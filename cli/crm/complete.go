@@ -66,8 +66,7 @@ func (sh *shell) complete(ctx context.Context, line string) []string {
 		if c.level != nil || !slices.Contains(list, "cd") {
 			names = append(names, c.name)
 		}
-		// Offer the command's aliases only if the command's main name does not start with the text that the user
-		// has typed.
+		// Offer the command's aliases only if the typed text is not a prefix of the command's main name.
 		if !strings.HasPrefix(c.name, begun) {
 			names = append(names, c.aliases...)
 		}

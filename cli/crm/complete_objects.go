@@ -24,8 +24,8 @@ var (
 	ruleWords   = []string{"#uname", "#kind", "defined", "not_defined", "date", "eq", "ne", "lt", "gt", "lte", "gte", "and", "or"}
 )
 
-// completeDefinition completes a word in the definition of an object. It omits words that the current
-// clause already contains.
+// completeDefinition completes a word in the definition of an object. It does not offer a word that is already in the
+// current clause.
 func (sh *shell) completeDefinition(ctx context.Context, kind string, args []string, begun string) []string {
 	clause, used := "", args
 	for i, w := range args {

@@ -406,9 +406,9 @@ func (sh *shell) currentlyActive(ctx context.Context, ids []string) []string {
 		return ran
 	}
 	runs := filterActive(now, conf, ids)
-	// A resource might have stopped since the session began, because another client has set its target-role to Stopped.
-	// If so, rebase the session onto the current CIB. Otherwise the commit would report that the deletion of the
-	// resource conflicts with the new target-role.
+	// Another client might have stopped a resource during this session, by setting its target-role to Stopped. If so,
+	// rebase the session onto the current CIB. Otherwise the commit would report that the deletion of the resource
+	// conflicts with the new target-role.
 	if len(runs) < len(ran) {
 		sh.session.conf = tryRebase(conf, now)
 	}

@@ -109,9 +109,9 @@ func (m move) prefers(id string) bool {
 }
 
 // mayBan reports whether the command m might write a cli-ban constraint with the given ID. If m is a "ban" command with
-// a node name, only the ID for that node matches. A command without a node name bans the resource from its current
-// node, and so does a forced "move". mayBan does not know the current node, so for these commands the ID for any node
-// matches.
+// a node name, only the ID for that node matches. Two other commands ban the resource from its current node: a command
+// without a node name, and a forced "move". mayBan does not know the current node, so for these two commands it accepts
+// the ID of a ban on any node.
 func (m move) mayBan(id string) bool {
 	node, isBan := strings.CutPrefix(id, "cli-ban-"+m.resource+"-on-")
 	if m.verb == "ban" && m.node != "" {
@@ -137,10 +137,10 @@ func (sh *shell) constraintsOfMove(ctx context.Context, m move, before *config.C
 	return own, nil
 }
 
-// endMove implements the --once option of a move. It waits for the move to finish, and then removes the
-// constraints that the move created. If another client has changed one of these constraints in the meantime,
-// endMove keeps that constraint. If resources would move again without the constraints, endMove removes nothing
-// and returns an error.
+// endMove implements the --once option of a move. It waits for the move to finish, and then removes the constraints
+// that the move created. If another client has changed one of these constraints in the meantime, endMove keeps that
+// constraint. If removing the constraints would make resources move again, endMove removes nothing and returns an
+// error.
 func (sh *shell) endMove(ctx context.Context, id string, own []*etree.Element) error {
 	if err := sh.waitUntilIdle(ctx); err != nil {
 		return fmt.Errorf("the move of %s has not finished; its constraint stays until you run 'crm resource clear "+

@@ -168,8 +168,8 @@ func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []e
 
 // parametersOf returns the names of a resource's parameters. The result includes the parameters that the resource
 // inherits from its template and from its parent resources. It does not include parameters that the resource gets
-// through an id-ref. The second result is true if there is such an id-ref, which means that the list of names
-// might be incomplete.
+// through an id-ref. If the resource has such an id-ref, the second result is true, and the list of names might be
+// incomplete.
 func parametersOf(conf *config.Config, e *etree.Element) (given map[string]bool, foreign bool) {
 	given = map[string]bool{}
 	from := []*etree.Element{e}

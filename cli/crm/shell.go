@@ -66,7 +66,7 @@ type shell struct {
 	prefs     prefs.Values     // the options in effect
 	userPrefs prefs.Values     // the user's own options, which "options save" writes to crm.conf
 	agents    *agentCache      // nil until first used
-	undos     []*config.Config // the undo stack: the inverse of each commit, oldest first
+	undos     []*config.Config // the undo stack: for each commit, the change that reverts it; oldest first
 	simulated *simulatedStatus // the cibstatus level's simulated status; nil until first used
 	scratch   string           // the path of a temporary shadow copy to delete on exit
 }

@@ -148,7 +148,7 @@ func isRelated(o grammar.Object, what string) bool {
 
 func show(ctx context.Context, sh *shell, args []string) error {
 	if sh.interactive && !sh.hasPendingChanges() {
-		_ = sh.rebaseSession(ctx) // if the cluster is unreachable, show the old copy
+		_ = sh.rebaseSession(ctx) // if the cluster is unreachable, show the session's possibly outdated copy
 	}
 	c, err := sh.parseSelection(args)
 	if err != nil {

@@ -50,7 +50,7 @@ func sameRole(a, b string) bool {
 	return a == b
 }
 
-// checkTimeouts returns a warning for each timeout that is shorter than the agent advises.
+// checkTimeouts returns a warning for each timeout that is shorter than the value recommended in the agent's metadata.
 func checkTimeouts(o grammar.Object, m *metadata.Agent) []string {
 	var out []string
 	for op := range document.All(o.Element, "op") {

@@ -28,7 +28,7 @@ const (
 	// maxUndos limits the number of commits that a session can undo.
 	maxUndos = 20
 	// maxSkipped limits how far "undo" searches the CIB history for a user's last change. The search skips automatic
-	// changes, and gives up after this many.
+	// changes, and gives up after it has skipped maxSkipped of them.
 	maxSkipped = 100
 )
 
@@ -62,8 +62,8 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 // checkRollbackReach returns an error if a new commit would interfere with the rollback of an unconfirmed "commit
 // --confirm". If the new commit is forced, checkRollbackReach prints a warning instead.
 //
-// A new commit interferes with a rollback if both affect the same constraint and the commit copies or renames that
-// constraint. The rollback restores only the original constraint, so the copy would keep the unconfirmed change.
+// A new commit interferes if it copies or renames a constraint that the rollback would restore. The rollback restores
+// only the original constraint, so the copy would keep the unconfirmed change.
 func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, mode commitMode) error {
 	diff, _, err := trial.TakeBack(now)
 	if err != nil { // No commit is waiting for confirmation, or its rollback is already impossible.
@@ -215,15 +215,15 @@ func (sh *shell) undoFromHistory(ctx context.Context, now *etree.Element, args [
 	}
 	sh.info("Undoing the change that led to version %d.%d", version.AdminEpoch, version.Epoch)
 	if document.Get(before, "validate-with") != document.Get(after, "validate-with") {
-		// The change to undo switched the CIB to another schema. A commit cannot change the schema, so run
-		// "quorate cib undo" instead.
+		// The user wants to undo a change of the CIB's schema. A commit cannot change the schema, so run "quorate cib
+		// undo" instead.
 		return sh.runTool(ctx, "cib", "undo", version.String())
 	}
 	return sh.revert(ctx, config.Between(trial.Without(after), trial.Without(before)))
 }
 
-// lastUserChange returns the CIB version of the newest change by a user. It skips the
-// controller's changes and the confirmations of commits.
+// lastUserChange finds the newest change that a user made, and returns its CIB version. It skips the controller's
+// changes and the confirmations of commits.
 func lastUserChange(now *etree.Element, changes history.Changes) (cib.Version, error) {
 	skipped := 0
 	for ch, err := range changes {

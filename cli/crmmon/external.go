@@ -129,8 +129,8 @@ func (r *resultTracker) apply(c cib.Change) (*etree.Element, error) {
 }
 
 func (r *resultTracker) compare(next *etree.Element) {
-	// Report each operation result only once. The same result can appear repeatedly, because the CIB stores a
-	// failure in two history entries, and because an entry might be written more than once.
+	// Report each operation result only once. The same result can appear repeatedly for two reasons: the CIB stores a
+	// failure in two history entries, and an entry might be written more than once.
 	type record struct {
 		notice
 		call string
@@ -183,8 +183,8 @@ func resultOf(above document.Trail, e *etree.Element) (n notice, ok bool) {
 }
 
 func watchFencing(ctx context.Context, control crmd.Controller, notify func(notice)) {
-	// The map "known" holds the fencing events seen so far. The events in the first reply happened before the watch
-	// began, so they are not reported.
+	// The map "known" holds the fencing events seen so far. The first poll returns events that happened before the
+	// watch began, so they are not reported.
 	var known map[string]bool
 	for going := true; going; going = waitForChange(ctx, nil, fencingPoll) {
 		ask, cancel := context.WithTimeout(ctx, controlTimeout)

@@ -89,7 +89,7 @@ func (s *source) view(ctx context.Context, show statusview.Options) (*statusview
 	return v, nil
 }
 
-// blocksIn runs the scheduler on a CIB, and returns its warnings about blocked actions.
+// blocksIn runs the scheduler on a CIB, and returns the scheduler's warnings about blocked actions.
 func blocksIn(ctx context.Context, root *etree.Element) []string {
 	plan, err := sched.Schedule(sched.Input{CIB: schema.Current(root), Now: time.Now(), Canceled: ctx.Err})
 	if err != nil {

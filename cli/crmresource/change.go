@@ -123,7 +123,8 @@ func (k *invocation) printMatches(r *status.Resource) {
 // value.
 func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
-	// An inherited value counts only for an update, because a resource can override such a value but cannot delete it.
+	// Consider an inherited value only for an update, not for a deletion. A resource can override such a value, but
+	// cannot delete it.
 	hasValue := func(child *status.Resource) bool {
 		return len(k.nvpairs(child, tag, k.o.arg)) > 0 || verb == "update" && k.o.meta && k.configuredMeta(child) != ""
 	}

@@ -109,9 +109,9 @@ func cleanupName(r *status.Resource) string {
 // bundle's primitive.
 func isImplicitClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
 
-// canHaveHistoryOn reports whether primitive p can have operation history on node n. The answer depends on
-// bundles, because the cluster treats each container of a bundle as a separate node. An instance of a bundle's
-// primitive can run only on the node for its own container. No other primitive can run on a container's node.
+// canHaveHistoryOn reports whether primitive p can have operation history on node n. Bundles restrict where a primitive
+// can run. The cluster treats each container of a bundle as a separate node. An instance of a bundle's primitive can
+// run only on the node for its own container. No other primitive can run on a container's node.
 func canHaveHistoryOn(p *status.Resource, n *status.Node) bool {
 	if n.Connection == nil || n.Connection.Parent == nil || n.Connection.Parent.Bundle == nil {
 		return !isImplicitClone(p.Top(false))

@@ -144,8 +144,8 @@ func (k *invocation) banFrom(n *status.Node) error {
 	return nil
 }
 
-// ruleIDs holds the XML IDs for the rule in a constraint with a lifetime. The rule has two
-// expressions: one matches the node, and the other sets the end time.
+// ruleIDs holds the XML IDs for the rule that gives a constraint its lifetime. The rule has two expressions: one
+// matches the node, and the other sets the end time.
 type ruleIDs struct{ rule, node, end string }
 
 // writeLocation writes the location constraint for a move or a ban, with the requested lifetime.
@@ -266,7 +266,7 @@ func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	case n == nil:
 		return isOwn && strings.HasPrefix(id, "cli-ban-") || id == fmt.Sprintf("cli-ban-%s-on-%s", subject, locationNode(loc))
 	}
-	// The suffix does not match the temporary ban that --restart creates, because the ID of that ban ends in
+	// This check does not match the temporary ban that --restart creates, because the ID of that ban ends in
 	// "-restart".
 	isBan := strings.HasPrefix(id, "cli-ban-") && strings.HasSuffix(id, "-on-"+n.Name)
 	return id == k.banID(n) || isOwn && isBan && locationNode(loc) == n.Name

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// writeTimeout limits the duration of a CIB write that Ctrl-C cannot interrupt.
+// writeTimeout is the timeout for CIB writes that Ctrl-C cannot interrupt.
 const writeTimeout = 30 * time.Second
 
 // restartTarget returns the resource that a restart must stop and start. This is either the resource that the user

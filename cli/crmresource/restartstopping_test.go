@@ -17,7 +17,8 @@ import (
 
 // This test checks that a restart is refused if the resource already has target-role=Stopped but has not stopped yet.
 // If an administrator set that value, the restart would start the resource against the administrator's wish. If an
-// earlier restart set the value, the new restart would keep the earlier one from restoring the original target-role.
+// earlier restart set the value, the new restart would interfere with it, and the original target-role would not be
+// restored.
 func TestRestartIsRefusedWhileResourceIsStopping(t *testing.T) {
 	for _, role := range []string{"Stopped", attrs.StoppedForRestart} {
 		b := newFixture(t)

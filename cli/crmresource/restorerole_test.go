@@ -28,7 +28,7 @@ func (c failingController) Status(context.Context) (crmd.Status, error) {
 	return crmd.Status{}, context.Canceled
 }
 
-// This test checks that a restart leaves a resource's target-role as it found it. The restart temporarily sets
+// This test checks that a restart makes no lasting change to a resource's target-role. The restart temporarily sets
 // target-role to Stopped. Afterward it must restore the previous value, or remove the attribute if there was no
 // previous value. The restart must not change a target-role in an attribute set that has a rule. It also must not
 // overwrite a value that another client sets during the restart.

@@ -109,7 +109,7 @@ func (c *invocation) modifyTicket(ctx context.Context) error {
 	return c.write(ctx, "modify ticket", cib.Request{Op: cib.OpModify, Data: document.Compact(data), CanCreate: true})
 }
 
-// replaceTries limits how often a replacement is repeated because of concurrent changes.
+// replaceTries limits how often replaceTicket retries its write after a concurrent change.
 const replaceTries = 20
 
 // replaceTicket deletes attributes of a ticket. Attributes can be deleted only by replacing the whole ticket_state
@@ -174,8 +174,8 @@ func (c *invocation) cleanup(ctx context.Context) error {
 	// might be outdated.
 	path := "/cib/status/tickets/ticket_state[@id=" + xpath.Literal(c.ticket) + "]"
 	if !c.force {
-		// Delete the ticket's state only if "granted" is unchanged, because another client might have just granted the
-		// ticket.
+		// Delete the ticket's state only if its "granted" attribute still has the value that was read. Another client
+		// might have just granted the ticket.
 		path += "[string(@granted)=" + xpath.Literal(document.Get(states[0], "granted")) + "]"
 	}
 	if err := c.write(ctx, "clean up ticket", cib.Request{Op: cib.OpDelete, XPath: path}); err != nil {

@@ -102,8 +102,8 @@ type placement struct {
 // and can be found only by their index.
 //
 // A "move" change gives only an XML comment's index in the new document. That index is also valid in the old document,
-// because a patchset matches two comments only if they have the same index. Such a comment is listed as moved when the
-// siblings around it have changed their positions.
+// because a patchset treats an old and a new comment as the same comment only if their indexes are equal. Such a
+// comment is listed as moved when the siblings around it have changed their positions.
 func movedComments(top, diff *etree.Element) map[*etree.Element]*etree.Comment {
 	comments := map[*etree.Element]*etree.Comment{}
 	for change := range document.Children(diff, "change") {

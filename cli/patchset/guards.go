@@ -25,9 +25,9 @@ const (
 	// position is not enough to get the start order right, because the position also counts
 	// children that are not members, such as attribute sets.
 	attrAfter = "after-member"
-	// attrMembers lists the members that the group or resource set had when the patchset was
-	// created. The patchset is rejected if the members have changed since then, because it
-	// does not say where any new member belongs in the order.
+	// attrMembers lists the members that the group or resource set had when the patchset was created. If the members
+	// have changed since then, the patchset is rejected, because the patchset does not say where a new member belongs
+	// in the order.
 	attrMembers = "former-members"
 	// attrContent holds the digest of a resource that the patchset deletes. A patchset moves or renames a resource by
 	// deleting it and creating it again, which would lose any later change to the resource. The patchset is therefore

@@ -67,9 +67,8 @@ func TestGuardedPatchsetFailsIfMembersHaveChanged(t *testing.T) {
 	}
 }
 
-// This test checks that a patchset that moves or renames a resource is rejected if the
-// resource has changed since the patchset was created. Applying the patchset would overwrite
-// that change.
+// This test creates a patchset that moves or renames a resource, and then changes the resource. The patchset must be
+// rejected, because applying it would overwrite that change.
 func TestPatchsetCannotMoveAChangedResource(t *testing.T) {
 	const service = `<primitive id="s" class="ocf" type="x"/>`
 	with := func(outside, inside string) *etree.Element {

@@ -93,10 +93,10 @@ func position[T any](list []item[T], i int) int {
 	return n
 }
 
-// detectMove reports whether an item has changed its position between the old list and the new list. The item has
-// index i in the old list and index j in the new list. If the item has moved, detectMove sets its skip flag in one
-// of the two lists: the list where its position is higher. Later comparisons then ignore the item. Without the
-// flag, the item's siblings would appear to have moved too.
+// detectMove reports whether an item has changed its position between the old list and the new list. The item has index
+// i in the old list and index j in the new list. If the item has moved, detectMove sets the item's skip flag, but only
+// in the list in which the item has the later position. Later comparisons then ignore the item. Without the flag, the
+// item's siblings would appear to have moved too.
 func detectMove[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	from, to := position(old, i), position(now, j)
 	if from > to {
@@ -157,10 +157,10 @@ func (m *maker) compare(a, b *etree.Element, path string) {
 	}
 }
 
-// matchChildren pairs the old children of an element with its new children. The first result gives the new index
-// of each old child, and the second gives the old index of each new child. An index of -1 means that there is no
-// match. An ordinary element is matched by its tag and ID, an element with an id-ref by its tag and the target of
-// the reference, and a comment by its position and text.
+// matchChildren pairs the old children of an element with its new children. The first result gives the new index of
+// each old child, and the second gives the old index of each new child. An index of -1 means that there is no match. An
+// ordinary element is matched by its tag and ID. An element with an id-ref is matched by its tag and the target of the
+// reference. A comment is matched by its position and text.
 func matchChildren(old, now []item[etree.Token]) (partner, back []int) {
 	free := map[string][]int{}
 	back = make([]int, len(now))

@@ -81,8 +81,8 @@ func parseTimestamp(line []byte, near time.Time) (time.Time, bool) {
 		if i < 3 {
 			t = t.AddDate(near.Year(), 0, 0)
 			if t.After(near.AddDate(0, 0, 2)) {
-				// The timestamp has no year. In the current year it would lie in the future, so assume the previous
-				// year.
+				// The timestamp has no year. Assuming the current year would put it in the future, so assume the
+				// previous year.
 				t = t.AddDate(-1, 0, 0)
 			}
 		}

@@ -20,10 +20,9 @@ const (
 	flushTimeout = 2 * time.Second
 )
 
-// A logQueue forwards log lines to a writer without ever blocking the caller. If the queue is
-// full, it drops lines and later reports how many it dropped. Without the queue, the daemons
-// would stall whenever the program that reads the supervisor's output hangs, and the node
-// would be fenced.
+// A logQueue forwards log lines to a writer without ever blocking the caller. If the queue is full, it drops lines and
+// later reports how many it dropped. The queue is needed because the program that reads the supervisor's output might
+// hang. The daemons would then stall, and the node would be fenced.
 type logQueue struct {
 	w io.Writer
 

@@ -20,7 +20,7 @@ import (
 
 // Timeouts of the supervisor.
 const (
-	readyWait    = 10 * time.Second       // how long to wait for a daemon before starting the next one
+	readyWait    = 10 * time.Second       // how long to wait for a daemon to be ready before starting the next
 	firstBackoff = 100 * time.Millisecond // delay before the first restart
 	lastBackoff  = 5 * time.Second
 	steadyAfter  = 10 * time.Second // the backoff is reset once a daemon has run this long
@@ -117,9 +117,9 @@ func (c *child) awaitReady(ctx context.Context) bool {
 // the daemon. A daemon that exits with daemon.ExitFinal is not restarted.
 func (c *child) supervise() {
 	defer close(c.done)
-	// Lock this goroutine to its OS thread to keep the thread alive. Linux sends the parent-death signal to a child as
-	// soon as the thread that forked the child exits, even if the parent process keeps running. That signal would kill
-	// the daemon.
+	// Lock this goroutine to its OS thread to keep the thread alive. Linux ties the parent-death signal to the thread
+	// that forked the child. If that thread exits, the child gets the signal, even if the parent process keeps running.
+	// That signal would kill the daemon.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	wait := firstBackoff

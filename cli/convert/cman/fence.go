@@ -91,8 +91,8 @@ func (f *fencer) convertNodeMethods(e *etree.Element) bool {
 		uses := f.findAll(method, "device")
 		cycles := slices.ContainsFunc(uses, func(u *etree.Element) bool { return f.action(u) == "on" })
 		for _, use := range uses {
-			// Skip the <device> elements of this fence method whose action is "on". They are not needed, because a
-			// fencing level already turns all of its devices off and then on again.
+			// Skip each <device> element that has action="on". They are not needed, because a fencing level already
+			// turns all of its devices off and then on again.
 			if f.action(use) == "on" {
 				f.mergeAttributes(use)
 			} else if d := f.addTarget(name, use, cycles); d != nil && !slices.Contains(level.Devices, d.ID) {

@@ -139,7 +139,7 @@ func (c *converter) resolveRef(e *etree.Element, service string) *etree.Element 
 func (c *converter) operations(r *plan.Resource, e, def *etree.Element) {
 	interval := map[string]time.Duration{"IPaddr2": 20 * time.Second, "Filesystem": time.Minute}[r.Type]
 	r.Watch(cmp.Or(interval, 30*time.Second), timeout)
-	r.Stop.OnFail = "block" // rgmanager also blocked a service after a failed stop, in its "failed" state
+	r.Stop.OnFail = "block" // like rgmanager, which left a service in the state "failed" after a failed stop
 	if c.flag(def, "self_fence", false) {
 		r.Stop.OnFail = "fence"
 	}

@@ -169,7 +169,7 @@ func (c *converter) localAddress(device, peer string) string {
 	return routed
 }
 
-// resolve returns a host's addresses, sorted so that all nodes choose the same one.
+// resolve returns a host's addresses. They are sorted, so that all nodes choose the same address.
 func (c *converter) resolve(host string) []netip.Addr {
 	if a, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{a}

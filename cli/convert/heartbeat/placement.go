@@ -55,10 +55,10 @@ func (c *converter) failback() bool {
 // The node that gives the services up gets no negative score. A negative score would keep that node from taking the
 // services back if its peer died.
 //
-// The rule tests a transient node attribute, so a handover lasts until a restart clears the attribute. With
-// automatic failback, the rule matches every node on which the attribute is not [Gives]. The handover then ends
-// when the node that gave the services up restarts. Without automatic failback, the rule matches the node on which
-// the attribute is [Takes]. The handover then ends when the node that received the services restarts.
+// The rule tests a transient node attribute, so a handover lasts until a restart clears the attribute. With automatic
+// failback, the rule matches every node on which the attribute is not [Gives]. The handover then lasts until the giving
+// node restarts. Without automatic failback, the rule matches the node on which the attribute is [Takes]. The handover
+// then lasts until the receiving node restarts.
 func addPlacement(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {

@@ -23,9 +23,9 @@ import (
 // had no timeout.
 const timeout = 2 * time.Minute
 
-// packagedServices lists services that Linux distributions ship. If the conversion runs on a machine that is not a
-// cluster node, the init scripts of these services are often not installed. The conversion then prints only a note
-// about the missing script, instead of a warning.
+// packagedServices lists services that Linux distributions ship. The conversion might run on a machine that is not a
+// cluster node. The init scripts of these services are often not installed on such a machine. The conversion then
+// prints only a note about the missing script, instead of a warning.
 const packagedServices = `apache2 bind9 cron crond dhcpd dovecot exim4 haproxy httpd lighttpd mariadb memcached mysql mysqld named nfs
 	nfs-kernel-server nfs-server nfslock nginx nmb openvpn postfix postgresql proftpd redis samba sendmail slapd smb smbd squid tomcat vsftpd`
 

@@ -122,7 +122,7 @@ type Service struct {
 	Meta      Settings
 	Locations []Location
 	After     string // the ID of a service that must start before this one
-	Soft      bool   // if true, stopping the service named in the After field does not stop this one
+	Soft      bool   // if true, this service keeps running when the service in After stops
 	Slots     int
 }
 

@@ -70,8 +70,9 @@ func (c *Config) CatchUp(now *etree.Element) *Config {
 	return next
 }
 
-// addUnseenConflicts appends a conflict to the list for each edit that overwrites a change that the user has not seen.
-// Such changes come from other clients, and [Config.CatchUp] merges them into c without telling the user.
+// addUnseenConflicts checks whether the user's edits overwrite changes that the user has not seen. It appends one
+// conflict to the list for each such edit. Such changes come from other clients, and [Config.CatchUp] merges them into
+// c without telling the user.
 func (c *Config) addUnseenConflicts(list []merge.Conflict) []merge.Conflict {
 	if c.seen == nil {
 		return list
@@ -124,8 +125,8 @@ func (c *Config) Line(id string, hide func(string) bool) string {
 	return grammar.Text(c.Context(), o, grammar.Style{Hide: hide, OneLine: true})
 }
 
-// ConflictLine formats the object in a merge conflict on one line, using the version of the
-// object that is in c. It returns "" if the object has been deleted in c.
+// ConflictLine takes a merge conflict, and formats c's version of the conflicting object on one line. It returns "" if
+// the object has been deleted in c.
 func (c *Config) ConflictLine(conflict merge.Conflict, hide func(string) bool) string {
 	if line := c.Line(conflict.Object, hide); line != "" || conflict.Gone {
 		return line

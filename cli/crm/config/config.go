@@ -164,7 +164,8 @@ func (c *Config) Objects() []grammar.Object {
 // Sort sorts objects for display, by kind and then by ID. Option sets of the same kind, such as two rsc_defaults sets,
 // are an exception and keep their relative order. The order of these sets determines their precedence. If Sort
 // reordered them, saving the displayed text and loading it again would change the precedence. The set
-// cib-bootstrap-options takes precedence wherever it stands, so it comes first, as it usually does in crmsh.
+// cib-bootstrap-options takes precedence regardless of its position. Sort puts that set first, which is where crmsh
+// usually shows it.
 func Sort(list []grammar.Object) {
 	setRank := func(o grammar.Object) int {
 		if o.Element.Tag == "cluster_property_set" && o.ID == "cib-bootstrap-options" {
@@ -247,8 +248,8 @@ func (c *Config) Find(id string) (grammar.Object, bool) {
 	return c.findNode(id)
 }
 
-// findCounterpart takes an object from another configuration and finds the same object in c. Nodes
-// are matched by name, and all other objects by ID.
+// findCounterpart is given an object that belongs to another configuration, and finds the corresponding object in c.
+// Nodes are matched by name, and all other objects by ID.
 func (c *Config) findCounterpart(o grammar.Object) (grammar.Object, bool) {
 	if o.Kind.Name == "node" {
 		return c.findNode(document.Get(o.Element, "uname"))

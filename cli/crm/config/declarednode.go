@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// withNodeIDsOf returns a version of c in which each newly defined node has the same ID as in a newer CIB. The IDs
-// can differ in one situation: the user defines a node in c, and before the commit that node joins the cluster for
-// the first time. The cluster then creates its own entry for the node, with its own ID.
+// withNodeIDsOf returns a version of c in which the newly defined nodes use the node IDs from a newer CIB. The IDs can
+// differ in one situation: the user defines a node in c, and before the commit that node joins the cluster for the
+// first time. The cluster then creates its own entry for the node, with its own ID.
 //
 // A merge matches nodes by ID, so with different IDs it would add a second entry for the node instead of updating the
 // cluster's entry. The DC would delete the second entry, and the attributes that the user set would be lost.
@@ -39,10 +39,10 @@ func (c *Config) withNodeIDsOf(now *etree.Element) *Config {
 	return own
 }
 
-// adoptAttributeIDs copies nvpair IDs from the cluster's entry for a node to the entry that the user defined. It
-// handles each attribute that occurs in both entries, and copies the IDs of the nvpair and of the enclosing
-// attribute set. A merge then treats the two nvpairs as one attribute and compares their values, instead of
-// keeping both nvpairs.
+// adoptAttributeIDs takes two entries for one node: the cluster's and the user's. It copies nvpair IDs from the
+// cluster's entry to the user's entry. It handles each attribute that occurs in both entries, and copies the IDs of the
+// nvpair and of the enclosing attribute set. A merge then treats the two nvpairs as one attribute and compares their
+// values, instead of keeping both nvpairs.
 func adoptAttributeIDs(declared, theirs *etree.Element) {
 	for _, set := range declared.ChildElements() {
 		for nv := range document.Children(set, "nvpair") {

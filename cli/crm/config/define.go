@@ -269,9 +269,9 @@ func (c *Config) mergeSets(node, typed *etree.Element) {
 	}
 }
 
-// matchingSets returns those attribute sets of a node that match a new attribute set. An existing set matches if
-// it has the same tag, id-ref and rule as the new set. If the new set has a score, the scores must be equal too.
-// The caller merges the new set into a matching set, so that defining a node twice does not create duplicate sets.
+// matchingSets searches a node's existing attribute sets, and returns the sets that match a new set. An existing set
+// matches if it has the same tag, id-ref and rule as the new set. If the new set has a score, the scores must be equal
+// too. The caller merges the new set into a matching set, so that defining a node twice does not create duplicate sets.
 func matchingSets(node, set *etree.Element) []*etree.Element {
 	score := document.Get(set, "score")
 	return slices.DeleteFunc(slices.Collect(document.Children(node, set.Tag)), func(have *etree.Element) bool {

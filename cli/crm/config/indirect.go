@@ -72,13 +72,9 @@ func (c *Config) resourcesOf(constraint grammar.Object) (ids []string) {
 // lists the resources that the original applied to before the edit. The argument "covers" lists the resources that it
 // applies to now.
 //
-// A constraint is copied for each resource that drops out of the original. isCopied recognizes such a copy in two ways.
-// Either the added constraint names that resource, or it has the ID that [Config.inheritConstraints] generates for that
-// resource. The ID identifies the copy even if the resource has since been renamed.
-//
-// An added constraint counts as a copy if it names a resource that the original no longer
-// applies to. It also counts if it has the ID that [Config.inheritConstraints] would give to
-// the copy for that resource. Checking the ID finds the copy even if the resource has since
+// If the original no longer applies to a resource, an edit might have made a copy for that resource. isCopied
+// recognizes the copy in two ways. Either the added constraint names the resource, or it has the ID that
+// [Config.inheritConstraints] generates for the resource. The ID identifies the copy even if the resource has since
 // been renamed.
 func isCopied(original grammar.Object, covered, covers []string, added []grammar.Object) bool {
 	return slices.ContainsFunc(covered, func(id string) bool {
@@ -134,8 +130,8 @@ func (c *Config) SupersededConstraints() (ids []string) {
 	return ids
 }
 
-// restoreOverriddenValues finds the user's settings that have no effect in the merged configuration because another
-// setting overrides them. It makes each of the user's values take effect again, and reports a conflict for it.
+// restoreOverriddenValues checks the values that the user has set. In the merged configuration, another setting might
+// override such a value. The method then makes the user's value take effect again, and reports a conflict.
 //
 // A merge can override a value in two ways. First, the newer CIB might set the same name in
 // another attribute set, because each tool chooses its own IDs for new sets. Second, the newer

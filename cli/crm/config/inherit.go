@@ -65,9 +65,10 @@ func (c *Config) inheritTags(from string, members []string) {
 	}
 }
 
-// noteLostRestrictions warns the user that resources are about to lose restrictions by leaving a group or clone. It
-// adds a note for each meta attribute of the group or clone that kept those resources stopped, unpromoted or unmanaged.
-// Former members do not inherit these attributes, so the cluster may now start, promote or manage them.
+// noteLostRestrictions warns the user that resources are about to lose restrictions by leaving a group or clone. The
+// meta attributes of the group or clone might have kept those resources stopped, unpromoted or unmanaged. The method
+// adds a note for each such attribute. Former members do not inherit these attributes, so the cluster may now start,
+// promote or manage them.
 func (c *Config) noteLostRestrictions(parent *etree.Element, members []string) {
 	for _, option := range []struct {
 		name      string

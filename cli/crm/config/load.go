@@ -181,8 +181,8 @@ func (c *Config) applyOne(o grammar.Object, merge bool) error {
 	return c.put(o, old.Element)
 }
 
-// noteLostLevels compares the old fencing topology with the new one. It adds a note for the user about each target
-// that has fencing levels only in the old topology. This loss is dangerous for a node with two power supplies:
+// noteLostLevels compares the old fencing topology with the new one. If a fencing target has levels only in the old
+// topology, the method adds a note that tells the user. This loss is dangerous for a node with two power supplies:
 // without levels, the cluster considers the node fenced as soon as a single fence device succeeds.
 func (c *Config) noteLostLevels(old, next *etree.Element) {
 	kept := levelTargets(next)
@@ -359,9 +359,9 @@ func (c *Config) omitsRuleOrScore(o grammar.Object) bool {
 		document.Get(old.Element, "score") != "" && document.Get(o.Element, "score") == "")
 }
 
-// deleteUnlisted deletes each object that appears in the old list but not in the new list. Deleting a template
-// also deletes the primitives that use it. deleteUnlisted therefore returns an error if it would have to delete a
-// template while keeping a primitive that uses the template.
+// deleteUnlisted deletes each object that appears in the old list but not in the new list. Deleting a template also
+// deletes the primitives that use it. deleteUnlisted therefore returns an error if the new list omits a template but
+// keeps a primitive that uses it.
 func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 	keep := map[*etree.Element]bool{}
 	for _, o := range list {

@@ -43,8 +43,8 @@ func (c *Config) templateOperations(rsc *etree.Element) []*etree.Element {
 	return c.listedOperations(document.ChildWith(c.section("resources", false), "template", "id", id))
 }
 
-// withSameKey returns the listed operations that have the same [status.TemplateOpKey] as op. A primitive's operation
-// overrides the operations of its template that have the same key.
+// withSameKey filters a list of operations. It keeps an operation if its [status.TemplateOpKey] equals that of op. If a
+// primitive and its template have operations with the same key, the primitive's operation takes precedence.
 func withSameKey(list []*etree.Element, op *etree.Element) []*etree.Element {
 	return slices.DeleteFunc(slices.Clone(list), func(other *etree.Element) bool {
 		return status.TemplateOpKey(other) != status.TemplateOpKey(op)

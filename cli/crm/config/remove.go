@@ -122,8 +122,8 @@ func (c *Config) mergeMembersInSets(group *etree.Element) {
 	}
 }
 
-// resourcesNeeded returns how many resources a constraint of this kind names when it is written without resource
-// sets. For example, a location constraint names one resource, and an ordering constraint names two.
+// resourcesNeeded returns the number of resources in the simple form of a constraint, which is the form without
+// resource sets. For example, a location constraint names one resource, and an ordering constraint names two.
 func resourcesNeeded(con *etree.Element) (n int) {
 	for _, a := range resourceAttributes {
 		if con.Tag == a.tag {
@@ -133,9 +133,9 @@ func resourcesNeeded(con *etree.Element) (n int) {
 	return n
 }
 
-// simplifyConstraint cleans up a constraint after a resource was removed from one of the constraint's resource
-// sets. If too few resources remain, it deletes the constraint. If the constraint can be written without resource
-// sets and keep its meaning, simplifyConstraint rewrites it in that form.
+// simplifyConstraint cleans up a constraint after one of its resource sets has lost a resource. If too few resources
+// remain, it deletes the constraint. If the constraint can be written without resource sets and keep its meaning,
+// simplifyConstraint rewrites it in that form.
 func (c *Config) simplifyConstraint(con *etree.Element) {
 	for _, set := range slices.Collect(document.Children(con, "resource_set")) {
 		if document.Child(set, "resource_ref") == nil {

@@ -55,10 +55,11 @@ func (c *Config) ForgetStated() { clear(c.stated) }
 // applyStated writes the values that the user has set explicitly into the result of a merge. If the merged document has
 // a different value, applyStated overwrites that value and reports a conflict.
 //
-// A merge normally skips an explicitly set value if the value is the same as before the edit. To make all these values
-// look changed, applyStated copies the edited configuration and replaces them with a dummy value in the copy. It then
-// computes the difference from the copy to the edited configuration, and applies that difference to the merged
-// document.
+// A merge normally skips a value that is the same as before the edit. To make every explicitly set value look changed,
+// applyStated takes these steps:
+//  1. It copies the edited configuration, and replaces each explicitly set value in the copy with a dummy value.
+//  2. It computes the patch that turns the copy into the edited configuration.
+//  3. It applies that patch to the merged document.
 func (c *Config) applyStated(merged *etree.Element) (*etree.Element, []merge.Conflict) {
 	const unknown = "\x00" // XML does not allow this character.
 	blank := document.Clone(c.root)
@@ -86,8 +87,8 @@ func (c *Config) applyStated(merged *etree.Element) (*etree.Element, []merge.Con
 	return merged, conflicts
 }
 
-// copyOrder reorders the children of dst that have the given tag to match their order in src. Children that are
-// not in src stay in place. It reports whether any child moved.
+// copyOrder reorders the children of dst to match their order in src. It moves only the children with the given tag.
+// Children that are not in src stay in place. It reports whether any child moved.
 func copyOrder(dst, src *etree.Element, tag string) (moved bool) {
 	var shared []*etree.Element
 	var places []int

@@ -112,9 +112,9 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 	return out
 }
 
-// setPair sets a name-value pair on an element and makes sure that the new value takes effect. It first updates
-// the existing pairs with that name, skipping any attribute set that has a rule or an id-ref. It adds a new pair
-// if there was no pair to update, or if another attribute set overrides the updated pairs.
+// setPair sets a name-value pair on an element and makes sure that the new value takes effect. It first updates the
+// existing pairs with that name, skipping any attribute set that has a rule or an id-ref. It then adds a new pair in
+// two cases: if it found no pair to update, or if another attribute set overrides the updated pairs.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	found := pairs(e, tag, name)
 	for _, nv := range found {

@@ -137,9 +137,9 @@ func ExitReasons(c *status.Cluster, id string) string {
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
-// Answered returns the CIB as it will be after the DC has reacted to a commit. The DC makes only one change of its
-// own: it sets have-watchdog to true if stonith-watchdog-timeout is set. If the forecast ignored this change, it
-// would wrongly assume that the cluster cannot fence.
+// Answered predicts how the DC will change the CIB in response to a commit, and returns the changed CIB. The DC makes
+// only one change of its own: it sets have-watchdog to true if stonith-watchdog-timeout is set. If the forecast ignored
+// this change, it would wrongly assume that the cluster cannot fence.
 func Answered(root *etree.Element, now time.Time) *etree.Element {
 	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
 		return root

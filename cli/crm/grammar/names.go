@@ -147,9 +147,9 @@ func contentKey(e *etree.Element) string {
 	return e.Tag + "(" + strings.Join(parts, "\x00") + ")"
 }
 
-// partKey returns a key that identifies an element among its siblings without using the element's ID. The key
-// consists of the tag and identifying attributes, such as name and interval. Changing any other attribute, or a
-// child of the element, leaves the key unchanged.
+// partKey returns a key that identifies an element among its siblings without using the element's ID. The key consists
+// of the tag and identifying attributes, such as name and interval. The key does not depend on the element's other
+// attributes or on its children.
 func partKey(e *etree.Element) string {
 	key := []string{e.Tag}
 	for _, name := range []string{

@@ -34,7 +34,7 @@ var (
 		"seconds", "minutes", "hours", "monthdays", "weekdays", "yearsdays", "yeardays", "months",
 		"weeks", "years", "weekyears", "moon", "days",
 	}
-	// The regular expression sources matches a rule operand with an explicit value-source: literal{…}, param{…} or
+	// The regular expression "sources" matches a rule operand with an explicit value-source: literal{…}, param{…} or
 	// meta{…}.
 	sources = lazy.Regexp(`^(literal|param|meta)\{(.*)\}$`)
 )

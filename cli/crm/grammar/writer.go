@@ -23,8 +23,8 @@ type Style struct {
 	Hide func(name string) bool
 	// Refs holds every ID that an id-ref in the configuration points to.
 	Refs map[string]bool
-	// If the field IDs is true, the text shows the ID of each attribute set or nvpair that an id-ref points to.
-	// Without those IDs, the references would break when the text is loaded into another cluster. (That problem
+	// If the field IDs is true, the text includes the IDs of attribute sets and nvpairs that are the target of an
+	// id-ref. Without those IDs, the references would break when the text is loaded into another cluster. (That problem
 	// occurs with crmsh's output.)
 	IDs bool
 	// OneLine separates clauses with spaces instead of line breaks.
@@ -151,10 +151,10 @@ func isDefault(e *etree.Element, a etree.Attr) bool {
 	return false
 }
 
-// Alike reports whether two elements are equivalent. It is used to check that converting an element to crm text
-// and back loses nothing. The first argument is the original element, and the second is the result of the
-// conversion. Alike ignores two things that the text cannot record: most IDs, and the position of a group's
-// members relative to the group's attribute sets.
+// Alike reports whether two elements are equivalent. It is used to check that converting an element to crm text and
+// back loses nothing. The first argument is the original element, and the second is the result of the conversion. Alike
+// ignores two things that the text cannot record. The first is most IDs. The second is whether a group's members come
+// before or after the group's attribute sets.
 func Alike(e, read *etree.Element) bool {
 	n := 0
 	for _, a := range e.Attr {

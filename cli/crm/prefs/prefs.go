@@ -22,8 +22,8 @@ type Option struct {
 	Default string
 	Values  []string // the allowed values, or nil if any text is allowed
 	Text    string
-	// The field Idle is empty unless the shell accepts this option but ignores it. For an ignored option, the
-	// field explains why the option has no effect.
+	// The field Idle is set for an option that the shell accepts but ignores. The field explains why the option has no
+	// effect.
 	Idle string
 }
 

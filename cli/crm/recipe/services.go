@@ -120,8 +120,8 @@ func ops(start, stop, monitor int) string {
 // and a monitor for the unpromoted role.
 //
 // roleOps must be appended directly to the text that [ops] returns. That text ends with a monitor operation, and
-// roleOps starts with "role=Promoted". The combined text therefore turns that operation into the monitor for the
-// promoted role. The monitors for the two roles must have different intervals.
+// roleOps starts with "role=Promoted". In the combined text, that monitor operation therefore applies to the promoted
+// role. The monitors for the two roles must have different intervals.
 const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted" +
 	" op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 

@@ -43,8 +43,8 @@ printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\
 	// showVariables prints the SBD settings to copy to another node. It omits SBD_OPTS,
 	// which names the disk slot of one particular node.
 	showVariables = defaultsFile + `grep -sE '^(SBD_|WATCHDOG_DEVICE=)' "$f" | grep -v ^SBD_OPTS || true`
-	// checkUnwatched is a script that checks that lrmd has stopped monitoring SBD disks that were removed from the
-	// settings. It fails if the settings file has no SBD_DEVICE but lrmd is still monitoring disks.
+	// checkUnwatched is a script that checks that lrmd no longer monitors SBD disks after they have been removed from
+	// the settings. It fails if the settings file has no SBD_DEVICE but lrmd is still monitoring disks.
 	checkUnwatched = `
 if [ -e "$QUORATE_ROOT/run/quorate-sbd.json" ] && ! grep -qs ^SBD_DEVICE= "$f"; then
 	echo "lrmd still watches the SBD disks: run systemctl restart pacemaker before you remove them" >&2; exit 1

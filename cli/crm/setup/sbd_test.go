@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// This test checks that the SBD setup rejects new settings if they would make lrmd stop feeding an armed watchdog.
-// The setup restarts lrmd on all nodes at once, so with such settings every node would be reset by its watchdog.
+// This test checks that the SBD setup rejects dangerous settings. Settings are dangerous if lrmd would stop feeding an
+// armed watchdog under them. The setup restarts lrmd on all nodes at once, so with such settings every node would be
+// reset by its watchdog.
 func TestSBDSetupDoesNotRiskWatchdogReset(t *testing.T) {
 	const (
 		deadline, state, settings = "run/quorate-watchdog-deadline", "run/quorate-sbd.json", "etc/default/quorate"

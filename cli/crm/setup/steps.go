@@ -112,7 +112,7 @@ func (c Cluster) await(host string, names []string) Step {
 	}
 }
 
-// These shell scripts move a node's cluster files to the backup directory $1, and move the files back.
+// These shell scripts back up and restore a node's cluster files. $1 is the backup directory.
 const (
 	nodeFiles = `etc/corosync/corosync.conf etc/corosync/authkey etc/corosync/qdevice var/lib/corosync/ev_tracking ` +
 		`var/lib/corosync/quorum_device var/lib/pacemaker/cib/* var/lib/pacemaker/lrm/secrets`
@@ -184,8 +184,8 @@ func (c Cluster) readMemberConfigs(ctx context.Context, hosts []string) (*member
 }
 
 // editConfStep returns a step that applies the same edit to corosync.conf on every member. editConfStep also applies
-// the edit to r, the caller's in-memory copies of the file. The argument via optionally names a node. The step then
-// finishes by running corosync-cfgtool -R on that node, which reloads the configuration.
+// the edit to r, the caller's in-memory copies of the file. If the argument "via" names a node, the step finishes by
+// running corosync-cfgtool -R on that node, which reloads the configuration.
 func (c Cluster) editConfStep(r *memberConfigs, via, what string, edit func(*ringconf.File)) (Step, error) {
 	hosts, before, after := r.hosts, r.texts, make([]string, len(r.texts))
 	for i, text := range before {

@@ -19,7 +19,7 @@ import (
 // The cluster cannot fence a node that has been removed. It would start a second copy of the node's resources on
 // other nodes.
 //
-// A node might still be running resources if it left the cluster unexpectedly, or if it shut down while its
+// A node might still be running resources in two cases: it left the cluster unexpectedly, or it shut down while its
 // resources were unmanaged or in maintenance mode. Fence devices do not count as running resources here, because a
 // fence device has no running process even when it is started.
 func RemovalSkipsFencing(c *status.Cluster, n *status.Node) bool {

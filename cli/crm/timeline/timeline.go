@@ -154,7 +154,8 @@ func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 		end = t.Transitions[i+1].At
 	}
 	// The log entry for a configuration change has a timestamp in whole seconds, so it can appear to precede the time
-	// range. To include such entries, round the beginning of the range down to a whole second for them.
+	// range. To include such an entry, compare its timestamp with the start of the range rounded down to a whole
+	// second.
 	before = slices.DeleteFunc(t.Within(since.Truncate(time.Second), tr.At).Log, func(e Entry) bool {
 		return e.At.Before(since) && e.Program != "cib"
 	})

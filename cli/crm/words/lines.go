@@ -51,7 +51,7 @@ type Joiner struct {
 	comments []string
 	line     int
 	more     bool // the command continues on the next line
-	skipped  bool // a comment line interrupted the command, which continues only if the next line is indented
+	skipped  bool // a comment line interrupted the command; only an indented line continues it
 }
 
 // More reports whether the current command continues on the next line.
