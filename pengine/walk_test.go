@@ -114,10 +114,10 @@ func (w *walk) checkLiveness() error {
 	if w.aborted {
 		return nil
 	}
-	// Check that the synapses that have not fired do not wait for each other in a cycle. As in Pacemaker, a
-	// synapse is allowed to wait for an unrunnable action that is not in the graph. Cycles that involve a guest
-	// node or a live migration are tolerated, because Pacemaker's graphs have such cycles too. For example, a
-	// cycle arises if a resource runs inside a guest and is ordered before the guest's own container.
+	// Check that there is no dependency cycle among the unfired synapses. As in Pacemaker, a synapse is allowed to wait
+	// for an unrunnable action that is not in the graph. Cycles that involve a guest node or a live migration are
+	// tolerated, because Pacemaker's graphs have such cycles too. For example, a cycle arises if a resource runs inside
+	// a guest and is ordered before the guest's own container.
 	left := w.unfiredSynapses()
 	for more := true; more; {
 		more = false
@@ -266,8 +266,8 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 	}
 }
 
-// applyCleanup deletes from the status section the records that a real controller would delete for this action.
-// The simulator does not delete those records itself.
+// applyCleanup deletes records from the status section, as a real controller would for this action. The simulator does
+// not delete those records itself.
 func (w *walk) applyCleanup(a *graph.Action) {
 	st := document.ChildWith(document.Child(w.root, "status"), "node_state", "uname", a.OnNode)
 	rsc, _, _, err := graph.ParseOpKey(a.OperationKey)

@@ -58,7 +58,7 @@ func TestUnwatchedAttributesDoNotAffectResult(t *testing.T) {
 	})
 }
 
-// Removing all unwatched attributes from a corpus case must not change its graph.
+// The graph of a corpus case must not change if the test removes all node attributes that cannot affect scheduling.
 func TestUnwatchedAttributesDoNotAffectRegressionCases(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(corpusDir, "xml", "*.xml"))
 	if err != nil || len(files) == 0 {

@@ -98,8 +98,8 @@ func TestTicketRevocationNeverStartsASecondCopyOfAnotherResource(t *testing.T) {
 	}
 }
 
-// This test stops an unpromoted clone at a site that has never held the ticket for the promoted role. The ticket is
-// not the cause of the stop, so the stop must wait for the dependent on the unreachable node.
+// This test stops an unpromoted clone whose promoted role needs a ticket. The site has never held that ticket. The
+// ticket is not the cause of the stop, so the stop must wait for the dependent on the unreachable node.
 func TestStopUnrelatedToATicketWaitsForAnUnreachableDependent(t *testing.T) {
 	for name, ticket := range map[string]string{
 		"control":       "granted T true\n",

@@ -21,7 +21,7 @@ const (
 	CauseDiscovery  CauseKind = "discovery"      // resource-discovery=exclusive excludes this node
 	CauseLock       CauseKind = "shutdown-lock"  // the resource is locked to another node
 	CauseColocation CauseKind = "colocation"     // the resource is colocated with the resource named by With
-	CauseElsewhere  CauseKind = "colocated"      // the primary named by With is assigned elsewhere or nowhere
+	CauseElsewhere  CauseKind = "colocated"      // With is the colocation's primary, and is assigned to another node or to none
 	CauseDependent  CauseKind = "dependent"      // node preferences of the dependent resource named by With
 	CauseTargetRole CauseKind = "target-role"    // the resource must be stopped; ID is the reason
 	CauseTicket     CauseKind = "ticket"         // ID is the name of the ticket
@@ -83,8 +83,8 @@ func (a *nodeScore) recordContribution(v score, c *Cause, set bool) {
 	a.why = &scoreHistory{previous: a.why, step: Contribution{Cause: *c, Score: v, Set: set}}
 }
 
-// traceAllowed adds the initial contributions of a node score to the trace. These are the node's base score and
-// the adjustments that the status package made while it unpacked the CIB.
+// traceAllowed adds the initial contributions of a node score to the trace. These are the node's base score and the
+// adjustments that package status made while it unpacked the CIB.
 func traceAllowed(a *nodeScore, from *status.Allowed) {
 	if a.node.Base != 0 {
 		a.recordContribution(a.node.Base, &Cause{Kind: CauseNode}, false)

@@ -5,10 +5,10 @@ package sched_test
 
 import "testing"
 
-// This test checks that the resource w keeps running when the remote or guest node "far" is disconnected. The
-// resource w depends on the unmanaged resource p, which runs on "far". Disconnecting the node does not stop p, so
-// w has no reason to stop. The exception is the case in which the guest's container is disabled. Then p stops with
-// the container, and w must stop too.
+// This test checks that the resource w keeps running when the remote or guest node "far" is disconnected. The resource
+// w depends on the unmanaged resource p, which runs on "far". Disconnecting the node does not stop p, so w has no
+// reason to stop. In one case, however, the guest's container is disabled. Then p stops with the container, and w must
+// stop too.
 func TestDependentOfUnmanagedResourceSurvivesDisconnection(t *testing.T) {
 	const (
 		remote = "primitive far ocf:pacemaker:remote"
@@ -48,9 +48,9 @@ ran n2 w start
 	}
 }
 
-// This test checks that the resource q does not move to the remote node "far" while that node is still
-// disconnected. The resource q prefers "far", which runs only an unmanaged resource and is about to be
-// reconnected. Moving q would stop its dependent w, so the test verifies that no stop of w is scheduled.
+// This test checks that the resource q does not move to the remote node "far" while that node is still disconnected.
+// The resource q prefers "far". That node runs only an unmanaged resource, and is about to be reconnected. Moving q
+// would stop its dependent w, so the test verifies that no stop of w is scheduled.
 func TestResourceDoesNotMoveToDisconnectedRemoteNode(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p meta.is-managed=false

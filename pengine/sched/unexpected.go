@@ -27,8 +27,9 @@ func (r *rsc) mayKeepExpectedCopy() bool {
 	return r.activeOn(r.node()) && !mustStop && r.guestToReset() == nil && !slices.Contains(r.s.noMigration, r.ID)
 }
 
-// interruptedCopies returns the IDs of the resources that multiple-active=stop_unexpected would leave running, but
-// that have to stop because a prerequisite stops or restarts. Call it after the graph is finished.
+// interruptedCopies returns the IDs of the resources that have to stop because a prerequisite stops or restarts. It
+// considers only resources that multiple-active=stop_unexpected would otherwise leave running. Call it after the graph
+// is finished.
 func (s *scheduler) interruptedCopies() []string {
 	var ids []string
 	for _, a := range s.actions {

@@ -41,9 +41,9 @@ func (s *scheduler) awaitRelatedProbes() {
 	s.orderAfterRelatedProbes("probed-active-", probesOfActive, starts)
 }
 
-// orderAfterRelatedProbes makes each action in the argument "waiting" wait for the probes of all related
-// resources. Two resources are related if constraints link them. The actions wait indirectly, through new pseudo
-// actions. The name of each pseudo action begins with the given prefix.
+// orderAfterRelatedProbes orders each of the given actions after the probes of all related resources. Two resources are
+// related if constraints link them. The actions wait indirectly, through new pseudo actions. The name of each pseudo
+// action begins with the given prefix.
 func (s *scheduler) orderAfterRelatedProbes(prefix string, probes, waiting []*action) {
 	if len(probes) == 0 || len(waiting) == 0 || !s.c.IsRunByQuorate() {
 		return
@@ -55,9 +55,9 @@ func (s *scheduler) orderAfterRelatedProbes(prefix string, probes, waiting []*ac
 		s.walk++
 		open[set] = s.appendProbesWithoutInputs(probe, open[set])
 	}
-	// Create one pseudo action for each set of related resources. The pseudo action waits for the set's probes,
-	// and the other actions wait for the pseudo action. Ordering every action after every probe would need a
-	// quadratic number of graph inputs.
+	// Create one pseudo action for each set of related resources. The pseudo action waits for the probes of those
+	// resources, and their other actions wait for the pseudo action. Ordering every action after every probe would need
+	// a quadratic number of graph inputs.
 	barriers := map[*status.Resource]*action{}
 	for _, a := range waiting {
 		set := sets.find(a.rsc)

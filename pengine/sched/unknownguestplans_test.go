@@ -5,8 +5,8 @@ package sched_test
 
 import "testing"
 
-// This test checks that the lost node n1 is not fenced in maintenance mode. That must hold even if the parameters
-// of the unfencing device have changed since the last time that n1 was unfenced.
+// This test checks that the lost node n1 is not fenced in maintenance mode. That must hold even if n1 was last unfenced
+// with device parameters that have since changed.
 func TestLostNodeIsNotFencedInMaintenanceMode(t *testing.T) {
 	const config = `option maintenance-mode=true
 primitive disks stonith:fence_scsi meta.provides=unfencing

@@ -41,9 +41,8 @@ func (s *scheduler) awaitFencingOfPromotedReplicas() {
 		}
 		for _, o := range s.orderings {
 			for _, then := range o.actionsAfterDemotionOf(demotion.rsc) {
-				// Skip the ordering if it would form a cycle. The fencing waits for the
-				// container's stop, and other constraints might make that stop wait for the
-				// very action that is to be delayed here.
+				// Skip the ordering if it would form a cycle. The fencing waits for the container's stop. Because of
+				// other constraints, that stop might in turn wait for the action that this ordering would delay.
 				s.walk++
 				if !s.comesAfter(f, then) {
 					order(f, then, relOrdered|relUnrunnableFirstBlocks)
@@ -153,8 +152,8 @@ func (r *rsc) stopsOfPrerequisites(prerequisites []*rsc) (actions []*action) {
 	return actions
 }
 
-// holdUntil makes each action in the list wait for the action in the argument "first". It omits any ordering that
-// would create a cycle.
+// holdUntil orders each action in the list after the action that is passed as the first argument. It omits any ordering
+// that would create a cycle.
 func (s *scheduler) holdUntil(first *action, actions []*action) {
 	for _, a := range actions {
 		if !a.is(pseudo) && a.belongsInGraph() && !s.dependsOn(first, a, map[*action]bool{}) {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A waitingGraph maps the actions of a graph, named as KEY@NODE, to their inputs.
+// A waitingGraph maps each action of a graph to its inputs. Actions are named in the form KEY@NODE.
 type waitingGraph map[string][]string
 
 // scheduleOnTwoNodes schedules a cluster whose second node is healthy and runs the fence device.

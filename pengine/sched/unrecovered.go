@@ -15,10 +15,10 @@ import (
 // withholdDependentsOfUnrecovered blocks the starts and promotions that depend on a failed, unmanaged resource. It
 // reports whether it has blocked any new action, in which case the scheduler must run another round.
 //
-// The function applies if a start, probe, promotion or demotion of the resource has failed, or if a monitor has
-// unexpectedly found the resource unpromoted. After such a failure, the scheduler assumes that the resource is
-// started or promoted, in order to prevent a second copy. The resource might not really have that role, so its
-// dependents must not rely on it.
+// Two kinds of failure count. One is a failed start, probe, promotion or demotion. The other is a monitor that has
+// unexpectedly found the resource unpromoted. After such a failure, the scheduler assumes that the resource is started
+// or promoted, in order to prevent a second copy. The resource might not really have that role, so its dependents must
+// not rely on it.
 func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 	before := len(s.withheld)
 	for _, failure := range s.c.Failed {
@@ -48,8 +48,8 @@ func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
 	return status.RoleStarted, failure.Task == taskStart || isProbe
 }
 
-// hasStandIns reports whether an order constraint can be satisfied without the failed instance r, because enough
-// other instances of the same clone will have the given role.
+// hasStandIns reports whether enough other instances of the clone will have the given role. If so, an order constraint
+// can be satisfied without the failed instance r.
 func (r *rsc) hasStandIns(role status.Role) bool {
 	standIns := 0
 	for _, k := range r.top().primitives() {
@@ -82,10 +82,6 @@ func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasSt
 // another scheduler run after each such stop. The reason is that the failure might be cleared while the transition is
 // running. The stop's result then overwrites the last record of the failure, so the resource is allowed to start again.
 // The extra scheduler run plans that start.
-//
-// The failure might be cleared while the transition is running. The stop's result then
-// overwrites the last record of the failure, so the resource may start again. The extra
-// scheduler run ensures that this start is planned.
 func (s *scheduler) replanAfterStopOfFailed() {
 	for _, failure := range s.c.Failed {
 		r := s.of[failure.Rsc]

@@ -25,9 +25,9 @@ type placedKey struct{ key, node string }
 
 func (a *action) placedKey() placedKey { return placedKey{a.key, a.node.Name} }
 
-// withholdActions marks the actions that an earlier scheduling round found unsafe as unrunnable. These actions
-// might become safe once a node has been connected, stopped or fenced. The function therefore also requests a new
-// scheduler run after each action that connects, stops or fences a node.
+// withholdActions marks actions as unrunnable if an earlier scheduling round found them unsafe. These actions might
+// become safe once a node has been connected, stopped or fenced. The function therefore also requests a new scheduler
+// run after each action that connects, stops or fences a node.
 func (s *scheduler) withholdActions() {
 	if len(s.withheld) == 0 {
 		return
@@ -96,8 +96,8 @@ func (s *scheduler) withhold(actions []*action, warning string) {
 	}
 }
 
-// withholdSurplusPromotions blocks a clone's new promotions if an instance on a remote or guest node
-// has to be demoted but that demotion is missing from the graph.
+// withholdSurplusPromotions blocks a clone's new promotions if a required demotion is missing from the graph. It
+// considers only the demotions of instances on remote or guest nodes.
 func (s *scheduler) withholdSurplusPromotions() {
 	for _, demotion := range s.actions {
 		n := demotion.node
@@ -154,9 +154,9 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 		return nil, nil // see awaitUnknownGuests
 	}
 	prerequisites, inUse := needs.of(s.of[n.Connection]), s.c.WasInUse(n)
-	// The cluster does not fence a node in maintenance. A resource might be running on the node, so the only way to
-	// avoid a second copy is to block the resource on all other nodes. For such a node, include even the resources that
-	// are never probed on it. Also include the resources that are banned from the node, because a ban does not stop a
+	// The cluster does not fence a node in maintenance. If a resource might be running on such a node, the only way to
+	// avoid a second copy is to block the resource on all other nodes. That applies even to a resource that is never
+	// probed on the node. It also applies to a resource that is banned from the node, because a ban does not stop a
 	// resource during maintenance.
 	unfenced := s.c.IsUnknownInMaintenance(n)
 	// When the cluster connects to a node, the node reports its active resources, including those that are never
@@ -190,9 +190,8 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 	return hidden, startOnly
 }
 
-// conflictsOfHidden returns the starts and promotions that would be unsafe if r were already
-// running on an unprobed node, because they could result in too many running or promoted
-// instances.
+// conflictsOfHidden returns the starts and promotions that would be unsafe if r were already running on an unprobed
+// node. These actions could result in too many running or promoted instances.
 func (r *rsc) conflictsOfHidden() []*action {
 	if top := r.top(); top.isAnonymousClone() && (r.InBundle() || top.CloneMax >= len(r.s.nodes)) {
 		// The clone may run an instance on every node, so only promotions can be unsafe.

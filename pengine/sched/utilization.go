@@ -32,8 +32,8 @@ func keysOf(m map[string]string) []string {
 	return keys
 }
 
-// compareCapacity compares the free capacity of two nodes, one utilization attribute at a
-// time. The result is negative if the first node wins more of the comparisons.
+// compareCapacity compares the free capacity of two nodes, one utilization attribute at a time. The result is negative
+// if the first node has more free capacity in more attributes than the second node does.
 func (s *scheduler) compareCapacity(a, b *node) int {
 	x, y := s.capacity[a.Index], s.capacity[b.Index]
 	result := 0

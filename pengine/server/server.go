@@ -23,8 +23,8 @@ func Methods() ipc.MethodTable {
 	return ipc.MethodTable{penginev1.Engine_Compute_FullMethodName: ipc.AccessWrite}
 }
 
-// Errors returns the table of errors that keep their identity when the server sends them to a client. A client can
-// test for these errors with errors.Is.
+// Errors returns the table of sentinel errors that the server can send to a client. The client can test for these
+// errors with errors.Is.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: pengine.ErrBadInput, Code: codes.InvalidArgument, Reason: "BAD_INPUT"},

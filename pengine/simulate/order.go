@@ -46,7 +46,7 @@ var primes = map[int]uint32{
 	4096: 4093,
 }
 
-// maxSlots limits the table size. If there are too many names, they are listed in document order.
+// maxSlots limits the table size. If the names would fill half of such a table, they are listed in document order.
 const maxSlots = 4096
 
 // keys returns the keys of values in the iteration order of the hash table.

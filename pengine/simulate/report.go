@@ -246,7 +246,7 @@ func (s *simulation) schedule(rep *Report) error {
 		return err
 	}
 	rep.Result = res
-	if s.Inject.Any() { // without injections, unpack has already printed the same notes
+	if s.Inject.Any() { // if nothing was injected, the unpack method has already printed these notes
 		s.printNotes(res.Notes)
 	}
 	if s.Scores || s.Utilization {

@@ -111,9 +111,9 @@ func (r *Run) execute(a *graph.Action) {
 	}
 }
 
-// recordMachine simulates what the controller does after the connection to a remote or guest node has started: it
-// writes the node's address, kind and container to the node_state. It does nothing for a CIB that comes from
-// Pacemaker, which does not have these attributes.
+// recordMachine writes the address, kind and container of a remote or guest node to its node_state. The real controller
+// does the same once the node's connection has started. The method does nothing for a CIB that comes from Pacemaker,
+// because Pacemaker does not use these attributes.
 func (r *Run) recordMachine(a *graph.Action) {
 	if !a.OfConnection() || a.Operation != "start" || r.failed[a.ID] {
 		return

@@ -5,10 +5,9 @@ package status
 
 import "slices"
 
-// An arrival describes a successful live migration after which the resource still has to be stopped on the source
-// node to clean up.
+// An arrival describes a successful live migration that still needs its cleanup stop on the source node.
 type arrival struct {
-	r              *Resource // the resource that received the source's history
+	r              *Resource // the resource to which the source node's history was assigned
 	source, target *Node
 }
 

@@ -117,7 +117,7 @@ func (b *Bundle) HasNode(n *Node) bool {
 	return false
 }
 
-// replicaOf returns the replica that has r as its remote connection, or nil.
+// replicaOf returns the replica whose remote connection is r, or nil if there is none.
 func (r *Resource) replicaOf() *BundleReplica {
 	if r.Parent == nil || r.Parent.Bundle == nil {
 		return nil

@@ -29,9 +29,8 @@ func MarkCanceled(failure *etree.Element, recovered bool) {
 // IsCanceled reports whether a history entry is the failure of a monitor that no longer runs.
 func IsCanceled(op *etree.Element) bool { return namesItself(op, canceledAttr) }
 
-// namesItself reports whether an attribute of a failure entry applies to the failure that the
-// entry currently describes. The attribute must hold that failure's ID. An attribute with a
-// different ID is left over from an earlier failure.
+// namesItself reports whether an attribute of a failure entry is current, which means that it holds the ID of the
+// entry's own failure. An attribute with a different ID is left over from an earlier failure.
 func namesItself(failure *etree.Element, attr string) bool {
 	id := document.Get(failure, attr)
 	return id != "" && id == failureID(failure)

@@ -60,7 +60,7 @@ type Cluster struct {
 	statusXML               *etree.Element
 	noReconnect             []string // see Settings.NoReconnect
 	pendingMigrations       []pendingMigration
-	failedMigrations        []*Resource // resources that might be active on the target of a failed migrate_to
+	failedMigrations        []*Resource // resources that might be active on a migration's target after migrate_to has failed
 	heldMigrations          []*Resource // resources whose migration target went offline while in maintenance
 	arrivals                []arrival
 	runByQuorate            *bool // caches the result of IsRunByQuorate
@@ -117,8 +117,9 @@ type Intent struct {
 	// action is then unrunnable, even if unpacking later finds that the node is an online remote
 	// node.
 	Offline bool
-	// AfterFencingOf is the lost source of a migration, or nil. An IntentStop on the migration's target normally
-	// waits until that source has been fenced. An earlier stop proves nothing, because the resource can still arrive.
+	// AfterFencingOf is the lost source of a migration, or nil. An IntentStop on the migration's target normally waits
+	// until that source has been fenced. A stop before the fencing would prove nothing, because the resource could
+	// still arrive on the target afterward.
 	AfterFencingOf *Node
 }
 

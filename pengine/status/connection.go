@@ -19,10 +19,10 @@ const (
 	// AddressAttr is an attribute of the node_state element. It holds the [ConnectionAddress] of the machine on
 	// which the operations in the node's history ran.
 	AddressAttr = "address"
-	// ReleasedByAttr is an attribute of the lrm element, like [CleanDisconnectAttr]. It is set if the remote
-	// daemon shut down during maintenance and therefore left its resources running. The value is the name of the
-	// node that was in maintenance. That node is either the remote or guest node itself, or the cluster node that
-	// hosted the connection.
+	// ReleasedByAttr is an attribute of the lrm element, like [CleanDisconnectAttr]. It is set if the remote daemon
+	// shut down during maintenance, which leaves the node's resources running. The value is the name of the node that
+	// was in maintenance. That node is either the remote or guest node itself, or the cluster node that hosted the
+	// connection.
 	ReleasedByAttr = "released_by"
 )
 
@@ -101,13 +101,13 @@ func (c *Cluster) extendHolderMaintenance() {
 	}
 }
 
-// ConnectedNode returns the cluster node that currently hosts a connection and can forward actions through it, or
-// nil.
+// ConnectedNode returns the cluster node that currently hosts a connection and can forward actions through it. The
+// result is nil if there is no such node.
 //
-// The result is nil while the connection is migrating, and after its migration has failed. The connection resource
-// then counts as active on two cluster nodes, but neither node is connected. In contrast, a cluster node still
-// counts as connected after the connection's monitor has failed, because the node reconnects when it forwards the
-// next action.
+// In particular, it is nil while the connection is migrating, and after its migration has failed. The connection
+// resource then counts as active on two cluster nodes, but neither node is connected. In contrast, a cluster node still
+// counts as connected after the connection's monitor has failed, because the node reconnects when it forwards the next
+// action.
 func (c *Cluster) ConnectedNode(conn *Resource) *Node {
 	for _, n := range conn.ActiveOn {
 		ops, start, stop := SortedHistory(c.History(n.Name, conn.ID))
@@ -131,9 +131,9 @@ func leavesDisconnected(op *etree.Element) bool {
 	return false
 }
 
-// lostMigrationTarget reports whether the connection to remote node n failed only because it
-// was migrating to a cluster node that was then lost. The connection needs recovery in that
-// case, but nothing suggests that n itself is unreachable.
+// lostMigrationTarget reports whether the connection to remote node n has failed only because the target of its
+// migration was lost. That target is a cluster node. The connection needs recovery in that case, but nothing suggests
+// that n itself is unreachable.
 func (c *Cluster) lostMigrationTarget(n *Node) bool {
 	conn := n.Connection
 	if !n.RemoteInUse || !conn.Is(Failed|Managed) {

@@ -128,9 +128,8 @@ func restartParams(op *etree.Element, all map[string]string) map[string]string {
 	return out
 }
 
-// publicParams returns an operation's parameters without the private ones, such as passwords. If
-// the history entry's feature set is older than 3.16.0, the parameters that the fencer interprets
-// are omitted too.
+// publicParams returns an operation's parameters without the private ones, such as passwords. If the history entry's
+// feature set is older than 3.16.0, it also omits the parameters that are meant for the fencer itself.
 func (c *Cluster) publicParams(r *Resource, op *etree.Element, all, own map[string]string) map[string]string {
 	private := "passwd password user"
 	if op != nil {

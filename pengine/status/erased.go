@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/internal/activelist"
 )
 
-// This file handles active resources whose history was erased by a refresh or by a restart of the
-// executor. Such a resource is normally probed again. A resource that has been removed from the
-// configuration cannot be probed, so it is assumed to be active and is stopped.
+// This file handles active resources that have lost their history. A refresh or a restart of the executor erases the
+// history. Such a resource is normally probed again. A resource that has been removed from the configuration cannot be
+// probed, so it is assumed to be active and is stopped.
 
 // unpackActiveList reads a node's list of active resources. It must be called before any
 // history is unpacked. Unpacking a history creates Resource objects for resources that are no
@@ -46,8 +46,8 @@ func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
 // unpackActiveListOfRemovedGuest reads the list of active resources for a guest node that is no longer configured.
 // It records the listed resources that cannot be probed on that node.
 //
-// The lists of all other nodes are read in an earlier step. A removed guest node does not exist yet at that point,
-// because it is created only when the history of its connection is unpacked.
+// For all other nodes, the list is read before any history is unpacked. That is too early for a removed guest node,
+// which is created only when the history of its connection is unpacked.
 func (c *Cluster) unpackActiveListOfRemovedGuest(n *Node, state *etree.Element) {
 	if !n.IsGuest() || !n.Connection.Is(Removed) || len(n.removedUnprobed) > 0 || !c.WasInUse(n) {
 		return
@@ -135,7 +135,7 @@ func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Ele
 // a remote node is tracked separately.
 //
 // If the resource is the connection to a guest node, the function also adds a failed monitor, which causes the guest to
-// be fenced. The guest's connection is certain to have failed. Its history is missing, and a refresh never erases the
+// be fenced. The guest's connection must have failed, because its history is missing. A refresh never erases the
 // history of a working connection.
 func assumedHistory(e activelist.Entry, n *Node) *etree.Element {
 	history := document.New("lrm_resource", "id", e.ID, "class", e.Class, "type", e.Type)

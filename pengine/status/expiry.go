@@ -113,9 +113,8 @@ func (h *entry) waitsForFencing() bool {
 	return n != nil && !n.RemoteFenced && !n.RemoteAbsent && !h.wasRestarted()
 }
 
-// wasRestarted reports whether a connection has been recovered after the failure in this entry, on the same
-// cluster node on which it failed. For compatibility, the result is always false for a CIB that comes from
-// Pacemaker.
+// wasRestarted reports whether a connection has been recovered after the failure in this entry. Only a recovery on the
+// same cluster node counts. For compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (h *entry) wasRestarted() bool {
 	last := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_0")
 	if last == nil || !h.c.IsRunByQuorate() {
@@ -125,9 +124,10 @@ func (h *entry) wasRestarted() bool {
 	return restarted || Annotation(last, RecoveredAttr) == failureID(h.xml)
 }
 
-// isStillFailing reports whether the resource has a recurring operation on the node that is still active and whose
-// latest result is a failure. If so, the resource's failures must not expire. A recurring operation reports a
-// result only when the result changes, so expiry would delete the only record of an ongoing failure.
+// isStillFailing reports whether one of the resource's recurring operations is still failing on the node. Such an
+// operation is still active, and its latest result is a failure. If so, the resource's failures must not expire. A
+// recurring operation reports a result only when the result changes, so expiry would delete the only record of an
+// ongoing failure.
 //
 // Pacemaker lets a failure expire even if the operation is still failing. For compatibility, the result is always
 // false for a CIB that comes from Pacemaker.

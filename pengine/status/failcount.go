@@ -22,7 +22,7 @@ type FailFlags int
 const (
 	FailAll       FailFlags = 0
 	FailEffective FailFlags = 1 << iota // exclude expired failures
-	FailLaunched                        // include the resources that this resource launches
+	FailLaunched                        // include the resources that run inside this resource
 )
 
 // failName returns the name by which fail count attributes refer to the resource.

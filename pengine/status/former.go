@@ -38,7 +38,7 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 	former, adopted := "", false
 	for _, h := range connections {
 		switch recorded := document.Get(h, "container"); {
-		case recorded == "": // not every record of a guest's connection names its container
+		case recorded == "": // some histories of a guest's connection do not name the container
 		case recorded == container:
 			adopted = true
 		case showsActive(h):
@@ -141,8 +141,8 @@ func (c *Cluster) connectedGuests() map[string][]string {
 func mayHoldResources(state *etree.Element) bool { return mayHold(state, showsActive) }
 
 // mayHoldGuestResources is like [mayHoldResources] for a guest node. If the guest's container has stopped, the method
-// ignores resources that failed to stop in the guest, because they went down with the container. The guest's history
-// still shows them as active, since nothing updates that history after the guest is disconnected.
+// ignores the resources that failed to stop in the guest. Those resources went down with the container. The guest's
+// history still shows them as active, since nothing updates that history after the guest is disconnected.
 func (c *Cluster) mayHoldGuestResources(state *etree.Element, container string) bool {
 	if histories := c.historiesOf(container); len(histories) > 0 && !slices.ContainsFunc(histories, showsActive) {
 		return mayHold(state, showsActiveAfterStop)

@@ -87,9 +87,9 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	return r
 }
 
-// showsFailedDemotion reports whether a sorted history shows that a demotion has failed, which means that the
-// instance might still be promoted. Such a history ends in one of two ways. The last operation is either the
-// failed demotion itself, or a pending or failed stop whose entry has overwritten the demotion's entry.
+// showsFailedDemotion reports whether a sorted history shows that a demotion has failed, which means that the instance
+// might still be promoted. Such a history ends in one of two ways. Either the last entry is the failed demotion itself,
+// or a pending or failed stop has overwritten the demotion's entry.
 func showsFailedDemotion(ops []*etree.Element) bool {
 	for _, op := range slices.Backward(ops) {
 		switch document.Get(op, "operation") {
@@ -143,9 +143,9 @@ func (c *Cluster) isAwaitingStartDelay(r *Resource, n *Node, op *etree.Element, 
 	return c.Now.Before(late)
 }
 
-// shutdownLock applies the shutdown lock that is recorded in a resource's history on a node.
-// It ignores the lock if the resource may be active on that node. Clearing the lock later
-// would delete the history, and the cluster would forget that the resource may be active.
+// shutdownLock applies the shutdown lock that is recorded in a resource's history on a node. It ignores the lock if the
+// resource may be active on that node. If the lock were applied, clearing it later would delete the history, and the
+// cluster would forget that the resource may be active.
 func (c *Cluster) shutdownLock(e *etree.Element, r *Resource, n *Node) {
 	at, ok := unixAttr(e, "shutdown-lock")
 	if !ok || at.Unix() == 0 || slices.Contains(r.ActiveOn, n) {
@@ -308,11 +308,10 @@ func (c *Cluster) fenceLostNode(r *Resource, n *Node) {
 	c.FenceNode(n, reason, false)
 }
 
-// mayRevokeFencing reports whether n is an unclean remote node that the cluster might
-// reconnect to instead of fencing it. Failures on an unclean node can normally be ignored,
-// because fencing recovers the resources. On this node, they must still be recovered, because
-// the fencing might never happen. For compatibility, the result is always false for a CIB that
-// comes from Pacemaker.
+// mayRevokeFencing reports whether n is an unclean remote node that the cluster might reconnect to instead of fencing
+// it. Failures on an unclean node can normally be ignored, because fencing recovers the resources. On a node for which
+// the result is true, failed resources must still be recovered, because the fencing might never happen. For
+// compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (c *Cluster) mayRevokeFencing(n *Node) bool {
 	return n.IsRemote() && !n.Seen && c.IsRunByQuorate()
 }
@@ -343,10 +342,9 @@ func (c *Cluster) applyOnFail(r *Resource, n *Node, onFail OnFail, active bool) 
 		r.Set(Failed | StopIfFailed)
 		switch {
 		case r.Launcher != nil && (r.InBundle() || r.Is(Removed) && c.IsRunByQuorate()):
-			// Postpone the container's stop until the container's own node is known. The
-			// container of a bundle replica does not necessarily run on the same node as its
-			// connection. The same is true of a replica that was removed from the
-			// configuration.
+			// Postpone the container's stop until the container's own node is known. The container of a bundle replica
+			// does not necessarily run on the same node as its connection. That also holds for a replica that was
+			// removed from the configuration.
 			c.stopNeeded = append([]*Resource{r.Launcher}, c.stopNeeded...)
 		case r.Launcher != nil:
 			c.requestStop(r.Launcher, n)

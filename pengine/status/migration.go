@@ -139,10 +139,9 @@ func (c *Cluster) isOnlyMigrating(r *Resource) bool {
 	return !slices.ContainsFunc(r.ActiveOn, isThird) && c.IsRunByQuorate()
 }
 
-// wasLostAfterMigration reports whether the resource had already migrated away from the
-// unclean node n when n was lost, so that the resource no longer runs on n. It detects only
-// the case in which n was lost during the cleanup stop after a successful migration. That
-// pending stop is then the last entry in the sorted history of n.
+// wasLostAfterMigration reports whether the resource had already migrated away from the unclean node n before n was
+// lost. If so, the resource no longer runs on n. It detects only the case in which n was lost during the cleanup stop
+// after a successful migration. That pending stop is then the last entry in the sorted history of n.
 //
 // The pending stop alone proves nothing. The resource might have returned to n after the
 // migration, and the stop's entry would have overwritten the entry of that start. One of the
@@ -180,8 +179,8 @@ func (c *Cluster) wasLostAfterMigration(r *Resource, n *Node, ops []*etree.Eleme
 // succeeded. Normally the resource still has to be stopped on the source to clean up.
 //
 // If the source has shut down, that stop is skipped, because it would cause the source to be fenced. Instead, the
-// resource's history on the source is deleted. Keeping the source's history is unsafe: if the target's history is
-// erased later, the migrate_to on the source looks like an unfinished migration.
+// resource's history on the source is deleted. Keeping that history would be unsafe. If the target's history were
+// erased later, the migrate_to on the source would look like an unfinished migration.
 func (h *entry) leaveSource() {
 	r, n := h.r, h.n
 	r.Role = RoleStopped

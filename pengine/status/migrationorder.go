@@ -50,9 +50,9 @@ func (h *entry) newerStateAfterMigrate(node string, to, from *etree.Element) boo
 	return op != nil && (h.changedAfter(node, op) || h.stoppedAfter(node, op))
 }
 
-// findMigrateFrom returns the migrate_from history entry that belongs to the same migration as this
-// migrate_to entry, or nil. The target may still have a migrate_from entry from an earlier
-// migration between the same nodes. Such an entry is ignored.
+// findMigrateFrom returns the migrate_from history entry that matches this migrate_to entry, or nil if there is none.
+// Two entries match if they belong to the same migration. The target may still have a migrate_from entry from an
+// earlier migration between the same nodes. Such an entry is ignored.
 //
 // A migrate_from entry normally records the transition key of the matching migrate_to. If that key is missing, the
 // function pairs the entries by their order, which can depend on the clocks of the two nodes.
@@ -161,8 +161,8 @@ func MayStillMigrate(history, to *etree.Element) bool {
 	})
 }
 
-// endsMigration reports whether a history entry from the source node of an earlier migration proves that the
-// migration is over.
+// endsMigration reports whether a history entry proves that an earlier migration is over. The entry comes from the
+// source node of that migration.
 func endsMigration(op *etree.Element) bool {
 	rc := ExitCode(intAttr(op, "rc-code", 1))
 	switch document.Get(op, "operation") {
@@ -176,7 +176,7 @@ func endsMigration(op *etree.Element) bool {
 	return false
 }
 
-// isImpliedBySource reports whether this migrate_from entry is redundant, because the source node's history
+// isImpliedBySource reports whether this migrate_from entry is redundant. It is redundant if the source node's history
 // already shows that the resource is active on the target.
 func (h *entry) isImpliedBySource() bool {
 	source := h.c.FindNode(document.Get(h.xml, "migrate_source"))
@@ -216,7 +216,7 @@ func (h *entry) isMigrationObsolete(source, target string, targetNewer bool) boo
 	case thereBy.UUID == by.UUID:
 		return thereBy.TransitionID > by.TransitionID
 	}
-	return thereBy.UUID == hereBy.UUID // true if the same later DC initiated both operations
+	return thereBy.UUID == hereBy.UUID // true if one DC, which took over later, initiated both operations
 }
 
 // isKnownOnlyFromProbe reports whether a history shows a resource as running, but has no start, stop or migration.

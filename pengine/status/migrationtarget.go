@@ -127,7 +127,8 @@ func (c *Cluster) stopOnMigrationTargets() {
 	}
 }
 
-// delayStopOnTarget makes the stop of a migrating resource on its target wait until the lost source has been fenced.
+// delayStopOnTarget delays the stop of a migrating resource on the target node until the lost source node has been
+// fenced.
 func (c *Cluster) delayStopOnTarget(r *Resource, source, target *Node) {
 	c.addIntent(Intent{Kind: IntentStop, Rsc: r, Node: target, AfterFencingOf: source})
 }
@@ -147,10 +148,10 @@ func (c *Cluster) recoverFailedMigrations() {
 	}
 }
 
-// isAbsentTarget reports whether the target of an unfinished migration is an offline cluster node that might still
-// run the resource. The resource might be running even if the target has shut down cleanly, because the target did
-// not know of the resource and so did not stop it. The result is false for a node that has no history, because
-// such a node has already been fenced.
+// isAbsentTarget reports whether the target of an unfinished migration is an offline cluster node that might still run
+// the resource. Even a clean shutdown of the target does not rule that out. The target did not know of the resource,
+// and so did not stop it. The result is false for a node that has no history, because such a node has already been
+// fenced.
 func (c *Cluster) isAbsentTarget(target *Node) bool {
 	if target == nil || target.Remote || target.Online || !c.Options.FencingEnabled {
 		return false

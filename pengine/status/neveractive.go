@@ -41,11 +41,10 @@ func (h *entry) isStopOfNeverActive() bool {
 // any other result. The result is true if more nodes are working than broken, or if there is
 // exactly one of each.
 //
-// A true result causes the broken node to be fenced after a failed stop. Normally, a node is
-// not fenced if the resource has never been seen running, and the resource is blocked instead
-// (see [entry.isStopOfNeverActive]). After a reboot or a cold start, however, no resource has
-// been seen running. Without this check, one broken node could then keep the service down
-// although other nodes can run it.
+// A true result causes the broken node to be fenced after a failed stop. Normally, if a resource has never been seen
+// running, its failed stop blocks the resource and causes no fencing (see [entry.isStopOfNeverActive]). After a reboot
+// or a cold start, however, no resource has been seen running. Without this check, one broken node could then keep the
+// service down although other nodes can run it.
 func (h *entry) isFaultOfFewNodes() bool {
 	id := document.ID(h.xml.Parent())
 	working, broken := 0, 0

@@ -72,12 +72,12 @@ type Node struct {
 	// targets of failed migrations that might yet complete. If this node is unclean, the targets of pending
 	// migrations are listed too.
 	MigratingTo []*Node
-	// MigrationPending is set while a migrate_to operation is moving a resource to this node.
-	// The scheduler also sets the field to delay this node's shutdown if the source of an
-	// unfinished migration to this node is about to be fenced.
+	// MigrationPending is set while a migrate_to operation is moving a resource to this node. The scheduler also sets
+	// the field if the source of an unfinished migration to this node is about to be fenced. Setting the field delays
+	// this node's shutdown.
 	MigrationPending   bool
 	FeatureSet         string
-	Member, Controller int64 // when the node joined the membership and the controller group
+	Member, Controller int64 // the times at which the node joined the membership and the controller group
 	Join, Expected     string
 	Attrs, Utilization map[string]string
 	Running            []*Resource // primitives that are active on the node
@@ -297,7 +297,7 @@ func (c *Cluster) wasNeverUsed(n *Node) bool {
 	return true
 }
 
-// recheck records a time at which the scheduler's result may change without a change to the CIB.
+// recheck records a time at which the scheduler's result might change even if the CIB stays the same.
 func (c *Cluster) recheck(t time.Time) { c.Recheck(t) }
 
 // Recheck sets RecheckBy to t if t is in the future and earlier than the current value.

@@ -74,8 +74,8 @@ func (c *Cluster) unpackNodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 }
 
 // completeNodeAttrs adds the built-in attributes to the remote and guest nodes that have no entry in the CIB yet.
-// Without these attributes, the first transition would ignore rules that test them, such as a rule that bans a
-// resource from a whole site.
+// Without these attributes, the first transition would ignore any rule that depends on them. An example is a rule that
+// bans a resource from a whole site.
 func (c *Cluster) completeNodeAttrs() {
 	for _, n := range c.Nodes {
 		if _, isUnpacked := n.Attrs["#is_dc"]; !isUnpacked {
@@ -84,9 +84,9 @@ func (c *Cluster) completeNodeAttrs() {
 	}
 }
 
-// unpackRemoteNodes creates the remote and guest nodes that the resources section defines, and the remote nodes
-// that have been removed from the configuration but are still in use. It also adds a connection resource for each
-// guest node, unless the nodesOnly argument is true.
+// unpackRemoteNodes creates the remote and guest nodes that are defined in the resources section. It also creates the
+// remote nodes that are still in use although they are no longer configured. Finally, it adds a connection resource for
+// each guest node, unless the nodesOnly argument is true.
 func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
 	c.unpackRecordedRemotes()
 	connected := sync.OnceValue(c.connectedGuests)

@@ -210,8 +210,8 @@ func (r *Resource) mostFrequentMonitor() *etree.Element {
 	return best
 }
 
-// checkOnFail removes an on-fail value that is not allowed for the operation, and sets the implied
-// value for demote and lrm_delete.
+// checkOnFail removes an on-fail value that is not allowed for the operation. For demote and lrm_delete operations, it
+// also sets the implied on-fail value.
 func (c *Cluster) checkOnFail(r *Resource, task string, op *etree.Element, meta map[string]string) {
 	v, has := meta["on-fail"]
 	switch task {

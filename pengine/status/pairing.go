@@ -78,7 +78,8 @@ func PrecedesMigration(onTarget, to *etree.Element) bool {
 	return document.Get(to, targetLastAttr) == runChecksum(to)+";"+document.Get(onTarget, "transition-key")
 }
 
-// isNamedOn reports whether the migrate_from entry on the target names this migrate_to. See [NamesMigration].
+// isNamedOn reports whether the migrate_from entry on the target lists the transition key of this migrate_to. See
+// [NamesMigration].
 func (h *entry) isNamedOn(target string) bool {
 	from := h.c.findUniqueOp(h.historyID(), "migrate_from", target, "", -1)
 	return NamesMigration(from, document.Get(h.xml, "transition-key"))

@@ -170,9 +170,10 @@ func (h *entry) isPastConnectionFailure() bool {
 	return h.wasRestarted() || c.IsRecordedStopped(r, h.n) && c.hasWorkingHolder(r)
 }
 
-// withoutFailuresOfDepartedHolder removes obsolete failures from the sorted history of a remote connection on
-// cluster node n. If the connection has a reconnect_interval and n has shut down after stopping the connection,
-// the function returns only the entries from the last stop onward. Otherwise, it returns the history unchanged.
+// withoutFailuresOfDepartedHolder removes obsolete failures from the sorted history of a remote connection on cluster
+// node n. It does so if the connection has a reconnect_interval, and n has stopped the connection and then shut down.
+// In that case, the function returns only the entries from the last stop onward. Otherwise, it returns the history
+// unchanged.
 //
 // The cluster cannot clear failures on a node that is down. If the failures were not removed here, they would keep
 // the connection stopped until n rejoined the cluster.

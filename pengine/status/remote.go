@@ -181,14 +181,14 @@ func (c *Cluster) IsRecordedStopped(r *Resource, n *Node) bool {
 	return showsStopped(history) && !c.isOutdated(history, n)
 }
 
-// UnprobedMigrationsAttr is an attribute of node_state. It lists the interrupted migrations away from the node for
-// which the resource has not yet been probed on the target node. The value is a space-separated list of
+// UnprobedMigrationsAttr is an attribute of node_state. It lists interrupted migrations away from the node. A migration
+// is listed only if the resource has not yet been probed on the target node. The value is a space-separated list of
 // RESOURCE=TARGET pairs.
 const UnprobedMigrationsAttr = "unprobed_migrations"
 
-// isOutdated reports whether a remote node's history shows a resource as stopped, although a later, interrupted
-// migration might have moved the resource to that node. The DC normally deletes such an outdated history, but
-// cannot do so while the node is disconnected.
+// isOutdated reports whether a remote node's history of a resource is outdated. An outdated history shows the resource
+// as stopped, but an interrupted migration might since have moved the resource to that node. The DC normally deletes
+// such an outdated history, but cannot do so while the node is disconnected.
 func (c *Cluster) isOutdated(history *etree.Element, n *Node) bool {
 	if !n.RemoteInUse {
 		return false

@@ -52,10 +52,9 @@ func (c *Cluster) createRemovedResource(e *etree.Element, n *Node) *Resource {
 	return r
 }
 
-// inheritFromFormerBundle handles the container, connection or IP address of a replica that
-// was removed from a bundle. It marks that resource as unmanaged while the bundle is unmanaged
-// or in maintenance. Otherwise, the cluster would stop the container and so kill the unmanaged
-// clone instance inside it.
+// inheritFromFormerBundle handles a resource that belonged to a removed bundle replica. The resource is the replica's
+// container, connection or IP address. It marks that resource as unmanaged while the bundle is unmanaged or in
+// maintenance. Otherwise, the cluster would stop the container and so kill the unmanaged clone instance inside it.
 func (c *Cluster) inheritFromFormerBundle(r *Resource) {
 	for _, b := range c.Resources {
 		if b.Variant != BundleVariant || b.Is(Managed) || !isReplicaPart(b.ID, r.ID, document.Get(r.XML, "type")) || !c.IsRunByQuorate() {
@@ -68,8 +67,8 @@ func (c *Cluster) inheritFromFormerBundle(r *Resource) {
 	}
 }
 
-// isReplicaPart reports whether a resource has the ID and the agent that a bundle gives to a replica's container, connection
-// or address.
+// isReplicaPart reports whether a resource looks like the container, connection or address of a bundle replica. It
+// judges by the resource's ID and agent.
 func isReplicaPart(bundle, id, agent string) bool {
 	prefix, characters := bundle+"-", "0123456789"
 	switch {

@@ -12,11 +12,10 @@ import (
 // unpackOps updates a resource's state from its sorted history on one node. It returns the
 // on-fail policy that applies.
 //
-// If the history shows a start but no later stop, a managed resource counts as active and is
-// recovered, even if a monitor for the Stopped role has found it stopped. That monitor can be
-// wrong if the resource's parameters were changed while the resource was unmanaged. The
-// monitor uses the new parameters, so it would miss an instance that still runs with the old
-// ones.
+// If the history shows a start but no later stop, a managed resource counts as active. If a monitor for the Stopped
+// role has found such a resource stopped, the resource is still recovered. That monitor can be wrong if the resource's
+// parameters were changed while the resource was unmanaged. The monitor uses the new parameters, so it would miss an
+// instance that still runs with the old ones.
 func (c *Cluster) unpackOps(r *Resource, n *Node, ops []*etree.Element) OnFail {
 	var lastFailure *etree.Element
 	onFail := OnFailIgnore

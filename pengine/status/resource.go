@@ -53,7 +53,7 @@ const (
 	ReplicaContainer // the container of a bundle's replica
 	DemotePending
 	ConnectFailed // a connection whose start has failed on some node
-	DemoteFailed  // the instance could not be demoted, so it may be promoted until it has stopped
+	DemoteFailed  // the demotion failed, so the instance might still be promoted until it stops
 	ProbePending  // a probe or reload of the active resource is running
 	// PromotionHidden means that a promotion is running, although the history in the
 	// scheduler's input does not show it. See [PromotingAttr].
@@ -352,9 +352,8 @@ func (r *Resource) ActiveRequires() (*Node, int) {
 	return n, clean
 }
 
-// Ban adds an amount to the score that the resource and its descendants have on a node. If the node
-// is nil, the scores on all nodes are adjusted. Despite the method's name, the amount may be
-// positive.
+// Ban adds an amount to a resource's score on a node, and to the scores of the resource's descendants. If the node is
+// nil, the scores on all nodes are adjusted. Despite the method's name, the amount may be positive.
 func (r *Resource) Ban(n *Node, s Score, why string) {
 	if n != nil {
 		r.addScore(n, s, why)

@@ -56,9 +56,8 @@ func (c *Cluster) newEntry(r *Resource, n *Node, op *etree.Element) (h entry, ok
 	switch h.task {
 	case "monitor", "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "asyncmon":
 	default:
-		// Ignore other actions unless they are recurring. A recurring action is treated like a
-		// monitor, whatever its name is. For a CIB that comes from Pacemaker, ignore recurring
-		// actions too, as Pacemaker 3 does.
+		// Ignore any other action, unless it is recurring. A recurring action is treated like a monitor, whatever its
+		// name is. If the CIB comes from Pacemaker, ignore the action even if it is recurring, as Pacemaker 3 does.
 		if h.intervalMS == 0 || !c.IsRunByQuorate() {
 			return h, false
 		}
@@ -162,10 +161,9 @@ func (h *entry) inheritsPromotedRole() bool {
 	return last == nil || isPendingEntry(last) && isProbeEntry(last)
 }
 
-// beganUnpromoted reports whether this entry proves that the instance was not promoted when
-// the entry's operation began. The entry of a start, stop, reload or simulated failure proves
-// that if it has no [RoleAttr]. Entries from Pacemaker or from older Quorate releases prove
-// nothing, because they never have that attribute.
+// beganUnpromoted reports whether this entry proves that the instance was not promoted when the entry's operation
+// began. The proof is the absence of [RoleAttr] in the entry of a start, stop, reload or simulated failure. Entries
+// from Pacemaker or from older Quorate releases prove nothing, because they never have that attribute.
 //
 // The proof is needed to override older entries that still show the promoted role. For
 // example, the entry of a monitor for the promoted role stays in the history even after the
@@ -425,8 +423,8 @@ func (h *entry) handleSuccess(exit ExitCode, lastFailure *etree.Element, onFail 
 	}
 }
 
-// clearFailures resets the on-fail policy of earlier failures, because the resource has been
-// recovered. Policies that keep the resource off the node, such as a ban, stay in force.
+// clearFailures is called when the resource has been recovered. It resets the on-fail policy of the earlier failures.
+// Policies that keep the resource off the node, such as a ban, stay in force.
 func (h *entry) clearFailures(onFail *OnFail) {
 	r := h.r
 	switch *onFail {
@@ -506,8 +504,7 @@ func IsRunning(history, op *etree.Element) bool {
 	return isPendingEntry(op) && !hasFailed
 }
 
-// failedSince reports whether f records a failure that is newer than this history entry and belongs to the same
-// operation.
+// failedSince reports whether the entry f records a newer failure of the same operation as this history entry.
 func (h *entry) failedSince(f *etree.Element) bool {
 	if f == nil || document.Get(f, "operation") != h.task || uintAttr(f, "interval") != h.intervalMS {
 		return false

@@ -41,14 +41,14 @@ const (
 	// or demotion overwrites the start's history entry. The new entry therefore keeps the start's
 	// operation name and digests in attributes with this prefix.
 	StartedPrefix = "started-"
-	// runAttr ties the annotations to the operation for which they were written. It holds a
-	// checksum of that operation's transition key.
+	// runAttr ties a history entry's annotations, such as [SequenceAttr], to the operation that they describe. It holds
+	// a checksum of that operation's transition key.
 	runAttr = "op-run"
 )
 
-// PromotingAttr marks the lrm_resource element of an instance whose promotion is in progress.
-// Replanning hides running promotions from the scheduler's input, and sets this attribute in
-// their place. The attribute never appears in the live CIB.
+// PromotingAttr marks the lrm_resource element of an instance whose promotion is in progress. When the controller
+// replans, it hides running promotions from the scheduler's input, and sets this attribute instead. The attribute never
+// appears in the live CIB.
 const PromotingAttr = "promoting"
 
 // IsRunByQuorate reports whether the CIB comes from a Quorate cluster rather than from Pacemaker. The
@@ -99,9 +99,9 @@ func runChecksum(op *etree.Element) string {
 	return strconv.FormatUint(uint64(sum), 16)
 }
 
-// StartedAttrs lists the attributes of a start's history entry that are preserved when the entry is overwritten.
-// The entry of a promotion, of a demotion, or of the probe after a refresh gets a copy of each attribute. The
-// names of the copies begin with [StartedPrefix].
+// StartedAttrs lists the attributes that are preserved when the history entry of a start is overwritten. The entry of a
+// promotion, of a demotion, or of the probe after a refresh gets a copy of each attribute. The names of the copies
+// begin with [StartedPrefix].
 var StartedAttrs = []string{
 	"operation", "op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest",
 }
@@ -182,9 +182,9 @@ func transitions(a, b *etree.Element) (ta, tb int, sameDC bool) {
 	return ka.TransitionID, kb.TransitionID, sameDC
 }
 
-// KeepsParameters reports whether an action overwrites the history entry of the start without applying new
-// parameters to the resource. The resource then still runs with the parameters of its start. The history entry of
-// such an action therefore keeps the digests of the start; see [StartedWith].
+// KeepsParameters reports whether an action overwrites the start's history entry but leaves the resource's parameters
+// unchanged. The resource then still runs with the parameters of its start. The history entry of such an action
+// therefore keeps the digests of the start; see [StartedWith].
 func KeepsParameters(action string) bool {
 	return action == "promote" || action == "demote" || action == "asyncmon"
 }

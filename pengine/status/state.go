@@ -74,10 +74,9 @@ func (c *Cluster) unpackStatus() {
 // has never been connected. The exemption applies even if the node's connection is disabled or
 // banned.
 //
-// If the connection is unmanaged, the node is exempt only after an attempt to connect has
-// failed. Until then, the node might be running resources of which the cluster has lost all
-// records. For a CIB that comes from Pacemaker, a managed connection is treated in the same
-// way.
+// If the connection is unmanaged, the node is exempt only after an attempt to connect has failed. Until then, the node
+// might be running resources of which the cluster has lost all records. For a CIB that comes from Pacemaker, the node
+// of a managed connection is also exempt only after a failed attempt.
 func (c *Cluster) isUnknownButUnused(n *Node) bool {
 	if !n.IsRemote() || !c.wasNeverUsed(n) {
 		return false
@@ -130,8 +129,8 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	}
 	n := c.findNodeAny(id, document.Get(e, "uname"))
 	if n == nil {
-		// Warn about the node_state of a removed node, unless its "absent" attribute is true. A node_state with
-		// that attribute is expected, because one is left behind whenever a guest node is stopped and deleted.
+		// Warn about the node_state of a removed node, unless its "absent" attribute is true. Stopping and deleting a
+		// guest node always leaves behind a node_state with absent=true, so such an element is normal.
 		if !value.True(document.Get(e, "absent")) {
 			c.warnf("ignoring recorded state for removed node %s", id)
 		}
@@ -316,10 +315,9 @@ func (n *Node) isFencingRequested() bool {
 // TerminateAttr is the transient node attribute with which an administrator requests the fencing of a node.
 const TerminateAttr = "terminate"
 
-// TerminatePending is the value to which the DC changes [TerminateAttr] when the node is lost.
-// Like "true", the value requests fencing. The DC does not keep "true", because older releases
-// assume that a lost node with that value has already been fenced. Those releases ignore
-// TerminatePending.
+// TerminatePending is a special value of [TerminateAttr]. The DC changes the attribute to this value when the node is
+// lost. Like "true", the value requests fencing. The DC does not keep "true", because older releases assume that a lost
+// node with that value has already been fenced. Those releases ignore TerminatePending.
 const TerminatePending = "pending"
 
 // IsFencingRequest reports whether a value of the attribute [TerminateAttr] requests fencing.
@@ -423,8 +421,8 @@ func (n *Node) mayBeUp() bool {
 	return n.Online || n.Connection != nil && !n.RemoteFenced
 }
 
-// unpackHistories unpacks the history of each remaining node that is ready. The result reports whether
-// any history was unpacked.
+// unpackHistories unpacks each remaining node history that can be unpacked by now; see [Cluster.historyReady]. The
+// result reports whether any history was unpacked.
 func (c *Cluster) unpackHistories(ready func(*Node) bool) bool {
 	any := false
 	for e := range document.Children(c.statusXML, "node_state") {

@@ -12,11 +12,13 @@ import (
 	"testing"
 )
 
-// programVariable is the environment variable that names the built program "quorate", and so enables the judges.
+// programVariable is the environment variable that holds the path of the built program "quorate". Setting it enables
+// the tests that run the corpora for the crm shell and the heartbeat converter.
 const programVariable = "QUORATE_JUDGED"
 
 // This test runs the optional corpora of crmsh inputs and heartbeat files, and fails if fewer cases pass than before.
-// The judges also examine the wording of errors. The crmsh corpus needs Debian's resource-agents.
+// Each corpus has a program named "judge" that checks the results, including the wording of errors. The crmsh corpus
+// needs Debian's resource-agents.
 func TestShellAndConverterPassTheirCorpora(t *testing.T) {
 	program := os.Getenv(programVariable)
 	if program == "" {
@@ -41,7 +43,7 @@ func TestShellAndConverterPassTheirCorpora(t *testing.T) {
 			if _, err := os.Stat(judge); err != nil {
 				t.Skip(err)
 			}
-			out, err := exec.CommandContext(t.Context(), judge, tc.subject).CombinedOutput() // It fails if any case fails.
+			out, err := exec.CommandContext(t.Context(), judge, tc.subject).CombinedOutput() // The judge exits with an error if any case fails.
 			match := total.FindSubmatch(out)
 			if match == nil {
 				t.Fatalf("the judge printed no total: %v\n%s", err, out)

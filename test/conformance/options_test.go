@@ -378,7 +378,7 @@ func maskRequest(s string) string { return requestPattern.ReplaceAllString(s, `r
 // start time by less than this tolerance, the tool probably generated it, so it is masked.
 const timestampTolerance = 10 * time.Minute
 
-// maskTimes replaces the timestamps that this run produced with "NOW".
+// maskTimes replaces timestamps with the text "NOW" if the tool has just generated them.
 func maskTimes(s string, began time.Time) string {
 	near := func(at time.Time) bool { return at.Sub(began).Abs() < timestampTolerance }
 	s = epochPattern.ReplaceAllStringFunc(s, func(m string) string {

@@ -70,8 +70,8 @@ func (c *cluster) runAs(n *lab.Node, user, line string) lab.Result {
 	return c.try(n, "runuser", "-u", user, "--", "/bin/sh", "-c", line)
 }
 
-// A step is a command in the manual, together with the user who runs it. The manual shows
-// each command after a prompt such as root@all#, root# or alice$.
+// A step holds one command from the manual and the user who runs that command. The manual shows each command after a
+// prompt such as root@all#, root# or alice$.
 type step struct{ who, line string }
 
 func steps(page string) []step {

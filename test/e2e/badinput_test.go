@@ -210,7 +210,7 @@ func TestMisbehavingAgentsDoNotAffectOtherResources(t *testing.T) {
 	var bad strings.Builder
 	for _, name := range []string{"Hangs", "Shouts", "Forks"} {
 		timeout := "3s"
-		if name == "Shouts" { // This agent must succeed, but its large output is slow on a busy machine.
+		if name == "Shouts" { // This agent must succeed, but it is slow on a busy machine because it prints so much output.
 			timeout = "20s"
 		}
 		fmt.Fprintf(&bad, `<primitive id="%s" class="ocf" provider="lab" type="%s"><operations><op id="%[1]s-start" name="start" interval="0" timeout="%[3]s"/></operations></primitive>`, strings.ToLower(name), name, timeout)

@@ -57,7 +57,7 @@ func (c *cluster) injectBundleFailures(engine string) {
 		}
 		return ids
 	}
-	const ofHost = -1 // a special count that means all containers on the host
+	const ofHost = -1 // a special value for the container count that means all containers on the host
 	first := "shop-" + engine + "-0"
 	for _, row := range []struct {
 		line, failure string

@@ -12,10 +12,9 @@ import (
 
 const slowAgentPath = "/usr/lib/ocf/resource.d/heartbeat/Slow"
 
-// This test checks that restarts of lrmd during a move cause no fencing and do not make the resource run twice.
-// The resource moves from node1 to node2. The test restarts lrmd on node1 during the stop, and on node2 during the
-// start. The resource agent runs its commands in a new session, as su does, so the commands keep running when lrmd
-// dies.
+// This test restarts lrmd while a resource is moving. No node may be fenced, and the resource must not run twice. The
+// resource moves from node1 to node2. The test restarts lrmd on node1 during the stop, and on node2 during the start.
+// The resource agent runs its commands in a new session, as su does, so the commands keep running when lrmd dies.
 func TestResourceMovesDespiteExecutorRestartsOnBothNodes(t *testing.T) {
 	agent := fmt.Sprintf(`#!/bin/sh
 held() { ip address show lo | grep -q %s; }

@@ -70,9 +70,9 @@ func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 }
 
 // slowAgentAllowance returns the extra time that a failover is allowed to take on a busy machine. It measures how much
-// longer than usual the web group took to start, and returns three times that delay. The failover suffers the delay
-// once when the group starts on the new node. It suffers the delay twice more before that start, while the cluster
-// waits for the lost node to stop its resources. That wait is twice as long as the group took to start.
+// longer than usual the web group took to start, and returns three times that delay. The factor of three has two parts.
+// First, the cluster waits for the lost node to stop its resources, and that wait is twice the group's start time.
+// Second, the group has to start on the new node.
 func (c *cluster) slowAgentAllowance(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond

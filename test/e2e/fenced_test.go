@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that systemd does not restart a controller that has exited because its own node was reported as
-// fenced. The controller must stay stopped until an administrator starts it.
+// A controller exits if its own node is reported as fenced. This test checks that systemd does not restart such a
+// controller. The controller must stay stopped until an administrator starts it.
 func TestControllerStaysStoppedOnFencedNode(t *testing.T) {
 	t.Parallel()
 	c := startedCluster(t, 3)

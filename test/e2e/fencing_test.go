@@ -26,8 +26,8 @@ const levels = `<fencing-topology>
   <fencing-level id="second" target-pattern="node.*" index="2" devices="fence"/>
 </fencing-topology>`
 
-// This test checks that fencing is not repeated, in two scenarios. In the first, a node requests the fencing of
-// the DC. The requesting node must get the result, and the new DC must not fence the old DC a second time while
+// This test checks that fencing is not repeated, in two scenarios. In the first scenario, a node asks the cluster to
+// fence the DC. The requesting node must get the result, and the new DC must not fence the old DC a second time while
 // the old DC reboots.
 //
 // In the second scenario, a node is lost, and the fence device on the first fencing level hangs. The cluster must

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// The manual's pages on prerequisites, concepts and maintenance build on each other, so
-// this test runs their commands in that order on one cluster. The commands need an ssh
-// server, which is one of the lab's optional packages.
+// This test runs the commands from three pages of the manual: prerequisites, concepts and maintenance. Each page builds
+// on the previous one, so the test runs them in that order on one cluster. The commands need an ssh server, which is
+// one of the lab's optional packages.
 func TestCommandsInGuidesWork(t *testing.T) {
 	needServers(t)
 	c := startedCluster(t, 3)

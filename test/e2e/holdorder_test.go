@@ -27,8 +27,8 @@ func (c *cluster) expectAppStoppedBeforeDatabase() {
 	}
 }
 
-// This test checks that a group on a remote node stops in order if a switch to another target stops the executor.
-// The executor is not enabled, so multi-user.target does not want it.
+// This test switches a remote node to another systemd target, and checks that the node's group stops in order. The
+// switch stops the executor, because the executor's unit is not enabled and so is not wanted by multi-user.target.
 func TestIsolateOfRemoteNodeKeepsStopOrder(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, command string }{
@@ -50,7 +50,8 @@ func TestIsolateOfRemoteNodeKeepsStopOrder(t *testing.T) {
 	}
 }
 
-// This test is like TestIsolateOfRemoteNodeKeepsStopOrder, but switches the target of a cluster node.
+// This test is like TestIsolateOfRemoteNodeKeepsStopOrder, but switches a cluster node, rather than a remote node, to
+// another systemd target.
 func TestIsolateOfClusterNodeKeepsStopOrder(t *testing.T) {
 	t.Parallel()
 	c := clusterWithUnits(t, orderedServices)
@@ -61,8 +62,8 @@ func TestIsolateOfClusterNodeKeepsStopOrder(t *testing.T) {
 	c.expectNoFencing(time.Second)
 }
 
-// This test checks that a poweroff causes no fencing if an agent stops a service whose own stop command stops a
-// helper. The helper is ordered before the network mounts.
+// This test checks that a poweroff causes no fencing. A resource agent stops app.service, and the stop command of that
+// unit in turn stops helper.service. The helper is ordered before the network mounts.
 func TestPoweroffLetsAgentStopServiceThatStopsHelper(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, options string }{{"control", "rw"}, {"network mount", "_netdev"}} {
@@ -82,7 +83,8 @@ func TestPoweroffLetsAgentStopServiceThatStopsHelper(t *testing.T) {
 	}
 }
 
-// This test checks that a slow daemon reload neither fails a monitor nor causes a warning about hold units that are intact.
+// This test checks that a slow "systemctl daemon-reload" does not make a monitor fail. The reload must not cause a
+// false warning about the hold units either. Hold units are the systemd units that preserve the stop order at poweroff.
 func TestSlowDaemonReloadDoesNotDisturbMonitors(t *testing.T) {
 	t.Parallel()
 	c := clusterWithUnits(t, map[string]string{
@@ -108,7 +110,8 @@ func TestSlowDaemonReloadDoesNotDisturbMonitors(t *testing.T) {
 	}
 }
 
-// This test checks that frequent monitors neither disturb the stop order nor leave a hold unit behind while the stack stops.
+// This test runs frequent monitors while the cluster stack stops. The monitors must not disturb the stop order. They
+// also must not leave behind a hold unit, which is a systemd unit that preserves that order at poweroff.
 func TestFrequentMonitorsLeaveNoHoldUnitAfterStackStop(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, maintenance, command string }{
@@ -142,8 +145,8 @@ func TestFrequentMonitorsLeaveNoHoldUnitAfterStackStop(t *testing.T) {
 	}
 }
 
-// This test checks that a group on a remote node stops in order if one of its units requires the executor's unit, and the
-// administrator stops that unit. The resource's unit has no After= dependency on the executor.
+// This test checks that a group on a remote node stops in order when the administrator stops the executor's systemd
+// unit. The unit of one resource in the group has a Requires= dependency on the executor. It has no After= dependency.
 func TestStopOfRemoteExecutorKeepsOrderOfUnitsThatRequireIt(t *testing.T) {
 	t.Parallel()
 	c, far := clusterWithRemoteMachine(t, orderedServices)

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// beforeNetworkMounts orders a unit as rpc-statd.service and iscsid.service are ordered.
+// beforeNetworkMounts holds the settings that order a systemd unit before the network mounts. The units
+// rpc-statd.service and iscsid.service are ordered in this way.
 const beforeNetworkMounts = "Wants=remote-fs-pre.target\nBefore=remote-fs-pre.target\n"
 
 // agentWithActions returns an OCF agent that runs the given shell commands.
@@ -30,8 +31,9 @@ esac
 `
 }
 
-// This test checks that a poweroff causes no fencing if the stop command of a systemd resource stops a helper that is
-// ordered before the network mounts. That systemctl process is not in the executor's control group.
+// This test checks that a poweroff causes no fencing. The stop command of a systemd resource runs "systemctl stop
+// helper", and the helper is ordered before the network mounts. That systemctl process is not in the executor's control
+// group.
 func TestExecStopCanStopAHelperServiceAtPoweroff(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, options string }{{"control", "rw"}, {"network mount", "_netdev"}} {
@@ -49,8 +51,9 @@ func TestExecStopCanStopAHelperServiceAtPoweroff(t *testing.T) {
 	}
 }
 
-// This test checks that a resource keeps running at poweroff while the agent of a later resource stops a unit of the
-// same name on another host. The stand-in for ssh only waits, and connects to nothing.
+// This test checks the stop order of a group at poweroff. The first member is the local unit db. The agent of the
+// second member uses ssh to stop a unit on another host, which is also named db. The local unit must keep running until
+// that agent has finished. The stand-in for ssh only waits, and connects to nothing.
 func TestStoppingAUnitOverSSHAtPoweroffDoesNotStopTheLocalUnit(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, unit string }{{"control", "other"}, {"same name", "db"}} {
@@ -74,8 +77,9 @@ func TestStoppingAUnitOverSSHAtPoweroffDoesNotStopTheLocalUnit(t *testing.T) {
 	}
 }
 
-// This test checks that a network mount outlasts its user at poweroff if the administrator has switched to
-// multi-user.target earlier, as "init 3" does. That switch must not stop the hold units.
+// This test checks that a network mount stays mounted at poweroff until the service that uses it has stopped. Before
+// the poweroff, the administrator switches to multi-user.target, as "init 3" does. That switch must not stop the hold
+// units, which are the systemd units that preserve the stop order.
 func TestSystemctlIsolateDoesNotBreakTheUnmountOrderAtPoweroff(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, verb string }{{"control", "start"}, {"isolate", "isolate"}} {
@@ -85,7 +89,7 @@ func TestSystemctlIsolateDoesNotBreakTheUnmountOrderAtPoweroff(t *testing.T) {
 			c.onAll("mkdir -p /srv/data; systemctl enable quorate.target")
 			c.startGroupOnNode1(networkFilesystem, "ocf:test:unit")
 			c.run(n, "systemctl", tc.verb, "multi-user.target")
-			c.expectNoFencing(12 * time.Second) // Each resource is monitored in this time.
+			c.expectNoFencing(12 * time.Second) // This is long enough for every resource's monitor to run.
 			c.awaitResourceOn("r1", n)
 			c.try(n, "systemctl", "poweroff")
 			c.awaitResourceOn("r1", c.Node(2))
@@ -94,7 +98,8 @@ func TestSystemctlIsolateDoesNotBreakTheUnmountOrderAtPoweroff(t *testing.T) {
 	}
 }
 
-// This test checks that monitors restore the hold units that an administrator has stopped.
+// This test stops the hold units, which are the systemd units that preserve the stop order at poweroff. The next
+// resource monitors must start those units again.
 func TestMonitorsRestartTheUnitsThatEnforceShutdownOrder(t *testing.T) {
 	t.Parallel()
 	c := clusterWithUnits(t, map[string]string{"app.service": mountUser})
@@ -118,7 +123,8 @@ var mountUserAgent = agentWithActions("touch /run/app",
 	"sleep 3; if mountpoint -q /srv/data; then echo mounted; else echo unmounted; fi >>/run/lab/events; rm -f /run/app",
 	"test -e /run/app")
 
-// This test checks that a remote node keeps its stop order after a stop of pacemaker.service, which is inactive there.
+// This test stops pacemaker.service on a remote node, where that unit is inactive. The node must still stop its
+// resources in the right order afterward.
 func TestStoppingPacemakerServiceDoesNotBreakShutdownOrderOnARemoteNode(t *testing.T) {
 	t.Parallel()
 	c, far := clusterWithRemoteMachine(t, map[string]string{"app.service": mountUser})
@@ -134,7 +140,7 @@ func TestStoppingPacemakerServiceDoesNotBreakShutdownOrderOnARemoteNode(t *testi
 	c.expectMountOutlastedService()
 }
 
-// This test checks that no unit of Quorate stays active after it has been removed from a remote node.
+// This test uninstalls Quorate from a remote node, and checks that none of Quorate's systemd units stays active.
 func TestUninstallerLeavesNoActiveUnitOnRemoteNode(t *testing.T) {
 	t.Parallel()
 	c, far := clusterWithRemoteMachine(t, map[string]string{"app.service": idleService})

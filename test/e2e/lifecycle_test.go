@@ -172,7 +172,8 @@ func TestCorosyncRestartIsCleanAfterConfigurationFix(t *testing.T) {
 	c.awaitOnline(c.members()...)
 }
 
-// This test checks that powering off a machine causes no fencing if its stack is already stopping or restarting.
+// This test checks that powering off a machine causes no fencing if the machine's cluster stack is already stopping or
+// restarting.
 func TestPoweroffWhileResourcesStopCausesNoFencing(t *testing.T) {
 	for _, first := range []string{"stop pacemaker", "restart corosync"} {
 		t.Run(first, func(t *testing.T) {

@@ -40,8 +40,8 @@ func (c *cluster) copyBuiltTree(n *lab.Node) {
 	c.must(n.ExecInput(c.t.Context(), bytes.NewReader(tree), "sh", "-c", "mkdir -p /root/tree && tar -x -C /root/tree").Err())
 }
 
-// This test checks that installing the same release again on a running node makes no resource fail.
-// The monitors are frequent so that one of them runs while a program is being replaced.
+// This test checks that installing the same release again on a running node does not make any resource fail. The
+// monitors are frequent so that one of them runs while a program is being replaced.
 func TestReinstallationDoesNotFailResources(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, command string }{

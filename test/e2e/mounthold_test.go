@@ -29,8 +29,9 @@ func (c *cluster) expectMountOutlastedService() {
 	}
 }
 
-// This test checks that a Filesystem resource stays mounted during a poweroff until the next group member, a service,
-// has stopped. The mount has the option _netdev, so systemd treats it like an NFS, CIFS or iSCSI mount.
+// This test powers off a node that runs a group of a Filesystem resource and a service. The file system must stay
+// mounted until the service has stopped. The mount has the option _netdev, so systemd treats it like an NFS, CIFS or
+// iSCSI mount.
 func TestServiceStopsBeforeItsNetworkMountAtPoweroff(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, options, command string }{

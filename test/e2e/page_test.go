@@ -84,7 +84,8 @@ func annotations(text, words string) []string {
 	return list
 }
 
-// doManualStep performs a physical action that a page asks of its reader, such as "cut the power of node1".
+// doManualStep performs a physical action that a page of the manual tells its reader to take, such as "cut the power of
+// node1".
 func (c *cluster) doManualStep(action string) {
 	c.t.Helper()
 	verb, name, _ := strings.Cut(action, " of ")

@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// netDevice returns the quorum section lines for a network quorum device on the given server.
+// netDevice returns the lines that configure a network quorum device in corosync.conf. The device uses the given
+// server.
 func netDevice(server *lab.Node) []string {
 	return []string{
 		"device {", "model: net", "votes: 1", "net {", "host: " + server.Address().String(), "algorithm: ffsplit", "tls: required", "}", "}",

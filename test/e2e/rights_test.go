@@ -42,8 +42,8 @@ func TestFencingSurvivesExecutorRestart(t *testing.T) {
 	}
 }
 
-// This test checks that the daemons run without root privileges. It also checks that some settings still work
-// although they seem to need root, such as a log file in an arbitrary directory.
+// This test checks that the daemons run without root privileges. It also checks some settings that seem to need root,
+// such as a log file in an arbitrary directory. These settings must still work.
 func TestDaemonsWorkWithoutRoot(t *testing.T) {
 	c := newCluster(t, 2)
 	const log = "/srv/cluster/log/corosync.log"

@@ -23,7 +23,8 @@ type Attribute struct {
 	Expected int
 }
 
-// hiddenPrefixes are the prefixes of the attributes that other sections of the output show.
+// hiddenPrefixes are the name prefixes of the node attributes that the attribute list omits. These attributes are
+// either built in, or shown in other sections of the output.
 var hiddenPrefixes = []string{"fail-count", "last-failure", "shutdown", "terminate", "standby", "#"}
 
 // Attributes returns the attributes to show for a node, sorted by name. It returns nil for an

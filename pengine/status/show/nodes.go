@@ -17,8 +17,8 @@ type Options struct {
 	Implicit bool // include implicit resources
 	Brief    bool // show counts of primitives instead of their names
 	ByNode   bool // group resources by node
-	// Descriptions adds each resource's description to the output. Alone does the same, and
-	// also leaves out the node on which the resource runs.
+	// The Descriptions option adds each resource's description to the output. The Alone option adds the description
+	// too, but leaves out the node on which the resource runs.
 	Alone, Descriptions bool
 	// Nodes and Resources limit the output to the selected nodes and resources.
 	Nodes, Resources Choice

@@ -110,7 +110,7 @@ func compare(b *testing.B, option string, cases []bench.Case) {
 
 func BenchmarkRun(b *testing.B) { compare(b, "--run", bench.Cases) }
 
-// BenchmarkSimulate compares the two programs with the --simulate option, which also executes the transition. It
-// uses only the smallest cases, because Pacemaker's simulation is slow. A transition that Pacemaker schedules in
-// half a second takes it over a minute to simulate.
+// BenchmarkSimulate compares the two programs with the --simulate option, which also executes the transition. It uses
+// only the smallest cases, because Pacemaker's simulation is slow. Pacemaker can schedule a transition in half a second
+// and then need over a minute to simulate it.
 func BenchmarkSimulate(b *testing.B) { compare(b, "--simulate", bench.Cases[:2]) }

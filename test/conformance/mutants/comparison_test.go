@@ -26,8 +26,8 @@ import (
 	"github.com/quorate/quorate/test/conformance/view"
 )
 
-// A crmSimulate runs a crm_simulate implementation and returns its exit code, which is negative if
-// it crashed.
+// A crmSimulate is a function that runs one implementation of crm_simulate and returns its exit code. The code is
+// negative after a crash.
 type crmSimulate func(args []string, out *bytes.Buffer) int
 
 // A comparison searches for cluster states on which our crm_simulate and Pacemaker's give
@@ -40,11 +40,11 @@ type comparison struct {
 	rounds     int // number of rounds; each round modifies the state that the previous round produced
 
 	mu      sync.Mutex // guards the following fields
-	tried   int        // states that both programs accepted
-	equal   int        // states with equal decisions and graphs
-	all     int        // states with completely equal output
+	tried   int        // number of states that both programs accepted
+	equal   int        // number of states with equal decisions and graphs
+	all     int        // number of states with completely equal output
 	refused int
-	lenient int // states that only Pacemaker rejected
+	lenient int // number of states that only Pacemaker rejected
 	crashed int
 	varying int
 	differ  map[string]int

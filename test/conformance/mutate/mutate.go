@@ -89,7 +89,7 @@ type state struct {
 
 	now    time.Time
 	prefix string
-	taken  map[string]bool // IDs that earlier changes have used
+	taken  map[string]bool // IDs that were used by earlier changes
 	ids    int
 }
 
@@ -233,8 +233,8 @@ func (s *state) randomPastTime() string {
 	return strconv.FormatInt(s.now.Unix()-back, 10)
 }
 
-// setPair sets an nvpair in one of the owner's attribute sets. The set is chosen at random among
-// those with the given tag, such as meta_attributes.
+// setPair sets an nvpair in an attribute set of the owner element. It picks a random attribute set that has the given
+// tag, such as meta_attributes.
 func (s *state) setPair(owner *etree.Element, tag, name, value string) string {
 	sets := children(owner, tag)
 	set := pick(s, sets)
@@ -259,8 +259,8 @@ func (s *state) setPair(owner *etree.Element, tag, name, value string) string {
 	return document.ID(owner) + " " + tag + " " + name + "=" + value
 }
 
-// dropPair removes a random nvpair from the owner's attribute sets with the given tag, such as
-// meta_attributes.
+// dropPair removes a random nvpair from the owner element. It considers only the attribute sets that have the given
+// tag, such as meta_attributes.
 func (s *state) dropPair(owner *etree.Element, tag string) string {
 	var pairs []*etree.Element
 	for _, set := range children(owner, tag) {

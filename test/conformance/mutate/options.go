@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// An option is an option name and the values to try for it.
+// An option holds the name of a setting and the values to try for that setting.
 type option struct {
 	name   string
 	values []string

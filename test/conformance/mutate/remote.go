@@ -74,8 +74,8 @@ var remoteKinds = []Kind{
 	}},
 }
 
-// maybeAddRemoteHistory adds, with a probability of 60%, an operation history for a remote connection
-// resource to a random node.
+// maybeAddRemoteHistory adds an operation history for a remote connection resource, with a probability of 60%. The
+// history goes to a random node.
 func (s *state) maybeAddRemoteHistory(id string) {
 	n := pick(s, s.nodeStates())
 	if n == nil || s.chance(40) {

@@ -183,7 +183,7 @@ func (c *Cluster) Down() error {
 	return nil
 }
 
-// Cable plugs a node's cable into the switch, or unplugs it.
+// Cable connects a node to the switch or disconnects it, as if its network cable were plugged in or unplugged.
 func (n *Node) Cable(link int, in bool) error { return n.c.hub.set(plugName(n.Number, link), in) }
 
 // Interface sets a node's network interface up or down. When an interface goes down, the kernel removes the routes
@@ -228,7 +228,7 @@ func (n *Node) From(link int) string {
 // On returns a filter rule that matches the packets that arrive on a link.
 func On(link int) string { return "iifname " + ifaceName(link) }
 
-// LargerThan returns a rule that matches packets above a size, including headers.
+// LargerThan returns a rule that matches packets above the given size. The size includes the headers.
 func LargerThan(size int) string { return "meta length > " + strconv.Itoa(size) }
 
 // Percent returns a rule that matches a random percentage of the packets.

@@ -17,9 +17,9 @@ import (
 )
 
 func powerCut(b *tab) {
-	// The test needs a saved scheduler input in which the resource "shop" is already running. Each saved input
-	// shows the cluster before the actions of that scheduler run were executed. Restart another resource, so that
-	// the scheduler runs once more and saves such an input.
+	// The test needs a saved scheduler input in which the resource "shop" is already running. A saved input shows the
+	// cluster as it was before the resulting transition. Restart another resource, so that the scheduler runs once more
+	// and saves such an input.
 	b.sh(2, "crm_resource --restart -r report")
 	b.visit(2, "/")
 	// Block the fence agent until the test has read the page, so that the result does not

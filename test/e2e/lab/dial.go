@@ -9,7 +9,7 @@ import (
 	"net/netip"
 )
 
-// Dial connects to a TCP port of a node from the nodes' network.
+// Dial connects to a TCP port of a node. The connection originates inside the lab's network.
 func (l *Lab) Dial(ctx context.Context, n *Node, port uint16) (net.Conn, error) {
 	return l.hub.dial(ctx, "tcp", netip.AddrPortFrom(n.Address(), port).String())
 }

@@ -63,8 +63,9 @@ func (f *Fence) Refuse(yes bool) {
 	f.refuse = yes
 }
 
-// Lie turns false fencing confirmations on or off. If the argument is true, the simulated power switch confirms
-// each fencing request without powering the target off. The target keeps running, as it would with fabric fencing.
+// Lie controls whether the simulated power switch falsely reports success. If the argument is true, the simulated power
+// switch confirms each fencing request without powering the target off. The target keeps running, as it would with
+// fabric fencing.
 func (f *Fence) Lie(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

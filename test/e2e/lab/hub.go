@@ -42,7 +42,7 @@ func newHub() (*hub, error) {
 		h.close()
 		return nil, fmt.Errorf("lab: hub: %w", err)
 	}
-	snooping := false // nodes use multicast without a querier
+	snooping := false // the nodes use multicast, and the network has no IGMP querier
 	h.bridge.MulticastSnooping = &snooping
 	if err := errors.Join(h.links.LinkAdd(h.bridge), setUp(h.links, "lo"), h.address(), setUp(h.links, bridgeName)); err != nil {
 		h.close()

@@ -173,9 +173,9 @@ func (w *Witness) Holders(thing Thing) []string {
 	return nil
 }
 
-// FirstHeld returns the earliest time at which the named node had the given address, mount or port. It ignores anything
-// earlier than the time in its last argument. An empty node name matches any node. If there is no match, FirstHeld
-// returns the zero time.
+// FirstHeld returns the earliest time at which the named node had the given address, mount or port. The last argument
+// is the time at which the search begins. An empty node name matches any node. If there is no match, FirstHeld returns
+// the zero time.
 func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time {
 	for _, s := range w.Timeline() {
 		if s.Thing != thing.Name || s.To.Before(after) || len(s.Holders) == 0 {

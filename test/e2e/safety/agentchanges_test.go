@@ -29,9 +29,9 @@ monitor) [ -e "$file" ] || exit 7 ;;
 esac
 `
 
-// This test checks that a change of a parameter is handled correctly if an upgrade of the resource agent has added
-// that parameter. The test installs an agent with the new parameter "port", sets the parameter, and puts node3 in
-// standby. The service must then run on exactly one node.
+// This test checks that the cluster handles a change to a new parameter, which an upgrade of the resource agent has
+// added. The test installs an agent with the new parameter "port", sets the parameter, and puts node3 in standby. The
+// service must then run on exactly one node.
 func TestNewParameterOfUpgradedAgentRestartsService(t *testing.T) {
 	const port = `<parameter name="port"><content type="string"/></parameter>`
 	for title, before := range map[string]string{"control": port, "stopped": "", "running": ""} {
@@ -112,10 +112,10 @@ func TestExecutorCrashDuringSlowStopCausesNoFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a node stops its resources when it withdraws from the cluster, even if its executor has
-// only just restarted. The test kills the CIB daemon on node3, which makes node3 withdraw 18 s later. During those
-// 18 s, the test kills node3's executor, and starts it again about 3 s before the withdrawal. The service must
-// move to another node without running twice. In the control case, the executor is killed and restarted earlier.
+// This test checks that a node stops its resources before it leaves the cluster, even if its executor has only just
+// restarted. The test kills the CIB daemon on node3, which makes node3 leave 18 s later. During those 18 s, the test
+// kills node3's executor, and starts it again about 3 s before node3 leaves. The service must move to another node
+// without running twice. In the control case, the executor is killed and restarted earlier.
 func TestNodeStopsResourcesBeforeLeavingDespiteExecutorRestart(t *testing.T) {
 	for title, before := range map[string]time.Duration{"control": time.Second, "recent outage": 8 * time.Second} {
 		t.Run(title, func(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// This test checks that an attribute change made during a network outage survives the merge of the partitions.
-// Before the outage, node3 or one of its peers sets the attribute standby=on for node3. All nodes are then
-// isolated from each other, and node3 sets standby=off. The test stops node3's CIB daemon for so long that the
-// snapshot that the daemon has saved expires. After the merge, the value must still be "off".
+// This test checks that an attribute change made during a network outage survives the merge of the partitions. Before
+// the outage, node3 or one of its peers sets the attribute standby=on for node3. All nodes are then isolated from each
+// other, and node3 sets standby=off. The test then stops node3's CIB daemon, and keeps it down until the daemon's saved
+// snapshot has expired. After the merge, the value must still be "off".
 func TestAttributeUpdateSurvivesLongOutageOfCIBDaemon(t *testing.T) {
 	t.Parallel()
 	for title, setter := range map[string]int{"first set by the node": 3, "first set by a peer": 1} {
@@ -38,9 +38,9 @@ func TestAttributeUpdateSurvivesLongOutageOfCIBDaemon(t *testing.T) {
 	}
 }
 
-// This test checks that a node's own later update of an attribute wins over repeated updates by its peers. While
-// all nodes are isolated, node1 and node2 put node3 in standby, once or twice. Then node3 turns its standby off.
-// After the partitions merge, node3 must not be in standby, however often the peers made their request.
+// This test checks that a node's update of its own attribute wins over earlier updates by its peers. While all nodes
+// are isolated, node1 and node2 put node3 in standby, once or twice. Then node3 turns its standby off. After the
+// partitions merge, node3 must not be in standby, however often the peers made their request.
 func TestLatestAttributeUpdateWinsWhenPartitionsMerge(t *testing.T) {
 	t.Parallel()
 	for title, requests := range map[string]int{"once": 1, "twice": 2} {
@@ -63,9 +63,8 @@ func TestLatestAttributeUpdateWinsWhenPartitionsMerge(t *testing.T) {
 	}
 }
 
-// This test checks that a CIB replica that has missed a cleanup does not restore the deleted fail counts. A
-// cleanup deletes fail counts by name pattern. The test suspends cibd on node3 during the cleanup, and resumes it
-// afterward.
+// This test checks that deleted fail counts do not come back from a CIB replica that has missed the cleanup. A cleanup
+// deletes fail counts by name pattern. The test suspends cibd on node3 during the cleanup, and resumes it afterward.
 func TestFailCountStaysClearedIfOneNodeMissesTheCleanup(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "messagingd"} {

@@ -32,8 +32,8 @@ func (c *cluster) fillLogPipe(node int, daemon string) {
 	}
 }
 
-// This test checks that a node that was started with "quorate run" is not fenced if the
-// process that reads the command's output hangs.
+// This test starts a node with "quorate run", and then blocks the process that reads the command's output. The node
+// must not be fenced.
 func TestBlockedOutputOfSupervisorCausesNoFencing(t *testing.T) {
 	for _, reader := range []string{"working", "hung"} {
 		t.Run(reader, func(t *testing.T) {

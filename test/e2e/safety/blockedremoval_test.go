@@ -88,10 +88,9 @@ func TestRemovedReplicaStopsItsServiceFirst(t *testing.T) {
 	})
 }
 
-// This test checks that a bundle does not promote another replica until a removed, promoted
-// replica has stopped. An administrator removes the promoted replica while the bundle is
-// unmanaged. The bundle is made managed again while that replica's container is still
-// stopping. In the control case, the bundle is managed throughout.
+// This test checks that a bundle does not promote another replica until the old promoted replica has stopped. An
+// administrator removes the promoted replica while the bundle is unmanaged. The bundle is made managed again while that
+// replica's container is still stopping. In the control case, the bundle is managed throughout.
 func TestPromotionWaitsForContainerOfRemovedReplica(t *testing.T) {
 	box := promotedSecondReplica("2", "") + "|file top.db.box-podman-1@*|sh echo 8 >slow.stop.box-podman-1"
 	const promoted = "|file top.db.box-podman-0@*"
@@ -101,10 +100,9 @@ func TestPromotionWaitsForContainerOfRemovedReplica(t *testing.T) {
 	})
 }
 
-// This test checks that the container of a removed, promoted replica does not stop while a
-// dependent resource is still running. The dependent resource is ordered after the bundle's
-// promotion. In one case, the bundle is in maintenance during the removal. In another case,
-// the dependent resource fails to stop and has on-fail=block.
+// This test checks the removal of a bundle's promoted replica. The replica's container must not stop while a dependent
+// resource is still running. The dependent resource is ordered after the bundle's promotion. In one case, the bundle is
+// in maintenance during the removal. In another case, the dependent resource fails to stop and has on-fail=block.
 func TestContainerOfRemovedReplicaStopsAfterDependent(t *testing.T) {
 	const watch = `|sh sed -i '/^stop)$/a if has top.db.$r@$m && has up.app.*; then note VIOLATION: app still runs; fi' ocf/test/traced ocf/heartbeat/podman`
 	box := promotedSecondReplica("2", "leads=up.app") + "primitive app ocf:test:traced op stop interval=0 on-fail=block\n" +

@@ -85,8 +85,8 @@ func TestRenamedPropertySetDoesNotDisableRecovery(t *testing.T) {
 	c.awaitIdle(2)
 }
 
-// This test checks that setting an attribute for a node does not exempt the node from startup
-// fencing. The node has been down ever since the cluster started, so it must be fenced.
+// This test checks that a node does not escape startup fencing just because an attribute was set for it. The node has
+// been down ever since the cluster started, so it must be fenced.
 func TestAbsentNodeWithAttributesIsFencedAtStartup(t *testing.T) {
 	c := startedCluster(t, fenceDevice+service)
 	c.powerOff(1, 2, 3)
@@ -118,7 +118,7 @@ func TestOfflineEditAfterPowerLossKeepsRecentWrites(t *testing.T) {
 	})
 }
 
-// This test checks that a request to replace the CIB's status element with a tickets element does not disable
+// This test asks the cluster to replace the CIB's status element with a tickets element. That request must not disable
 // recovery. The cluster is allowed to refuse the request. When the DC loses power afterward, it must be fenced.
 func TestInvalidStatusReplacementDoesNotDisableRecovery(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
@@ -135,9 +135,9 @@ func TestInvalidStatusReplacementDoesNotDisableRecovery(t *testing.T) {
 	})
 }
 
-// This test checks that the shutdown of another node does not end the dampening delay of an attribute, which is 60
-// s. Node3 deletes its value and sets it again a few seconds later. Node2 shuts down between these two steps. The
-// instance on node3 depends on the attribute and must keep running.
+// This test checks that the shutdown of another node does not cut short an attribute's dampening delay of 60 s. Node3
+// deletes its value and sets it again a few seconds later. Node2 shuts down between these two steps. The instance on
+// node3 depends on the attribute and must keep running.
 func TestShutdownOfOtherNodeDoesNotEndDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")

@@ -175,9 +175,9 @@ func TestCIBUpgradeKeepsDefaultTimeout(t *testing.T) {
 	})
 }
 
-// This test checks that an id-ref to a set of parameters is not resolved to a node with the same ID. The service
-// refers to the set "guest1". The test then adds a guest node with that ID to the nodes section. The service must
-// keep running.
+// This test checks that an id-ref keeps referring to a set of parameters if a node gets the same ID as that set. The
+// service refers to the set "guest1". The test then adds a guest node with that ID to the nodes section. The service
+// must keep running.
 func TestIDRefIgnoresNodeWithSameID(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+"rsc_template base ocf:test:service params $id=guest1 mark=active\n"+

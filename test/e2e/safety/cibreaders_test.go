@@ -101,11 +101,10 @@ func TestUndoKeepsDeviceAddedToOtherFencingLevel(t *testing.T) {
 	})
 }
 
-// This test checks that a resource stays in the right resource set when two edits of an order constraint are
-// merged. The first edit adds or removes a whole set. The second edit adds the stopped resource x to the set that
-// precedes the service svc. The merge happens when a "crm configure" session commits, or when "cib undo" reverts
-// the first edit. The cluster is allowed to refuse the merge. In every case, svc must not start, because x is
-// stopped.
+// This test checks that a resource stays in the right resource set when two edits of an order constraint are merged.
+// The first edit adds or removes a whole set. The second edit adds the stopped resource x to the set that is ordered
+// before the service svc. The merge happens when a "crm configure" session commits, or when "cib undo" reverts the
+// first edit. The cluster is allowed to refuse the merge. In every case, svc must not start, because x is stopped.
 func TestConcurrentEditsKeepResourceInOrderSet(t *testing.T) {
 	for _, title := range []string{"session removes", "session adds", "undo addition", "undo removal"} {
 		t.Run(title, func(t *testing.T) {

@@ -58,9 +58,9 @@ func TestWriteSurvivesUpgradeIfOutdatedNodeStartsFirst(t *testing.T) {
 	}
 }
 
-// This test checks that a write that was made with quorum survives a merge with an upgraded node. Node3 runs this
-// build, and the other nodes run the latest release. While node3 is isolated, the majority adds a resource, and
-// node3 accepts several writes without quorum. Node3 rejoins only after all nodes have been upgraded.
+// This test checks that a write in the quorate partition survives a merge with an upgraded node. Node3 runs this build,
+// and the other nodes run the latest release. While node3 is isolated, the majority adds a resource, and node3 accepts
+// several writes without quorum. Node3 rejoins only after all nodes have been upgraded.
 func TestCIBChangeIsNotLostIfOneUpgradedNodeIsCutOff(t *testing.T) {
 	old := releasePrograms(t)
 	withControl(t, func(t *testing.T, faulty bool) {

@@ -36,8 +36,9 @@ func clusterWithRemoteNodeBehindAddress(t *testing.T) *cluster {
 	return c
 }
 
-// This test checks that a remote node is emptied, and not fenced, if its daemon is stopped while its connection moves.
-// In the control case, the daemon is stopped after the move.
+// This test stops a remote node's daemon while the node's connection is moving to another cluster node. The cluster
+// must move the resources off the remote node, and must not fence it. In the control case, the daemon is stopped after
+// the move.
 func TestRemoteDaemonStopsWhileItsConnectionRestarts(t *testing.T) {
 	withControl(t, func(t *testing.T, during bool) {
 		c := clusterWithRemoteNodeBehindAddress(t)

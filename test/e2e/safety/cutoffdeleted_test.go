@@ -5,11 +5,11 @@ package safety
 
 import "testing"
 
-// This test checks that a fenced remote node is not unfenced if its connection resource did not exist at the time
-// of the fencing. An administrator makes the service on node4 unmanaged, and deletes the connection to node4. When
-// the service is managed again, the cluster cuts node4 off from its disks and recovers the service on node1. The
-// administrator adds the connection again, and later restarts the cluster. The old copy of the service still runs
-// on node4, so node4 must not regain the disks. In the control case, the connection is disabled instead of
+// This test checks that a fenced remote node stays cut off from its disks. The node's connection resource does not
+// exist at the time of the fencing. An administrator makes the service on node4 unmanaged, and deletes the connection
+// to node4. When the service is managed again, the cluster cuts node4 off from its disks and recovers the service on
+// node1. The administrator adds the connection again, and later restarts the cluster. The old copy of the service still
+// runs on node4, so node4 must not regain the disks. In the control case, the connection is disabled instead of
 // deleted.
 func TestRemoteNodeWithDeletedConnectionStaysFenced(t *testing.T) {
 	for title, isDeleted := range map[string]bool{"control": false, "deleted": true} {

@@ -49,8 +49,8 @@ func remoteFabricCluster(t *testing.T, promotable bool) *cluster {
 	return c
 }
 
-// checkNode4IsNotUnfencedUnderOldCopy fails the test if node4 regained access to its disks
-// while the old copy of the service was still active on node4.
+// checkNode4IsNotUnfencedUnderOldCopy fails the test if node4 was unfenced too early, while it still ran the old copy
+// of the service.
 func (c *cluster) checkNode4IsNotUnfencedUnderOldCopy() {
 	c.t.Helper()
 	c.pause(12 * time.Second)

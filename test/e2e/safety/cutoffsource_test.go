@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// migratableOnDisk starts three nodes with storage fencing and a service on node3. If hasStatus is true, the fence device
-// reports whether a node has its key.
+// migratableOnDisk starts three nodes with storage fencing and a service on node3. If hasStatus is true, the fence
+// device reports whether a node's reservation key is on the disk.
 func migratableOnDisk(t *testing.T, hasStatus bool, options string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3, "token: 3000")
@@ -33,11 +33,10 @@ func migratableOnDisk(t *testing.T, hasStatus bool, options string) *cluster {
 	return c
 }
 
-// This test checks that the old copy of a service on a fenced node does not regain the disks
-// through a live migration. Node3 is cut off from its disks while it runs the service, and the
-// service is recovered on node1. An administrator puts node3 in standby, stops the cluster
-// stack on the other two nodes, and starts it on all three. The old copy on node3 must then be
-// stopped, not migrated.
+// This test checks that the cluster does not live-migrate the old copy of a service off a fenced node. The migration
+// would give that copy access to the disks again. Node3 is cut off from its disks while it runs the service, and the
+// service is recovered on node1. An administrator puts node3 in standby, stops the cluster stack on the other two
+// nodes, and starts it on all three. The old copy on node3 must then be stopped, not migrated.
 func TestStaleInstanceDoesNotMigrateAfterColdStart(t *testing.T) {
 	for device, hasStatus := range map[string]bool{"with status": true, "without status": false} {
 		for title, migrates := range map[string]string{"control": "false", "live migration": "true"} {

@@ -78,7 +78,7 @@ func (c *cluster) monitorCount(want int) error {
 	return nil
 }
 
-// This test checks that a monitor that is deleted during its start delay never runs.
+// This test deletes a monitor during its start delay, and checks that the monitor never runs.
 func TestDeletedMonitorDoesNotRunAfterStartDelay(t *testing.T) {
 	for _, fault := range []string{"none", "crash"} {
 		t.Run(fault, func(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that deleted resources stop in the order that their deleted constraints
-// required. It deletes running resources together with their constraints, as a tool does when
-// it pushes a whole configuration. The service stops slowly. If its prerequisite is stopped
-// too early, the prerequisite's agent finds the service still running and reports a violation.
+// This test checks that deleted resources still stop in the order of their former constraints. It deletes running
+// resources together with their constraints, as a tool does when it pushes a whole configuration. The service stops
+// slowly. If its prerequisite is stopped too early, the prerequisite's agent finds the service still running and
+// reports a violation.
 func TestDeletedResourcesStopInTheirFormerOrder(t *testing.T) {
 	const (
 		pair = "primitive base ocf:test:traced params serves=up.svc\nprimitive svc ocf:test:traced params needs=up.base\n"

@@ -33,10 +33,10 @@ func promotionScore(node, score string) string {
 	return "crm_attribute -n master-db -l forever -N " + node + " -v " + score + ";"
 }
 
-// This test checks that a parameter change reaches a clone instance that was promoted under an older release and
-// demoted after an upgrade. The instance runs on a remote node. After the demotion, the test changes the parameter
-// "address". It then promotes the instance again and demotes it a second time. The second demotion must release
-// the new address. Otherwise, two nodes would hold that address.
+// This test checks that a parameter change is applied to a clone instance. The instance is promoted under an older
+// release, and is demoted after an upgrade. The instance runs on a remote node. After the demotion, the test changes
+// the parameter "address". It then promotes the instance again and demotes it a second time. The second demotion must
+// release the new address. Otherwise, two nodes would hold that address.
 func TestRemoteInstanceGetsNewParametersAfterUpgrade(t *testing.T) {
 	t.Parallel()
 	const upgrade, maintenance = "new 1; new 2; new 3;", "crm_attribute -n maintenance-mode -v "

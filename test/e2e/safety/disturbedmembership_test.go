@@ -27,8 +27,8 @@ func (w *membershipWalk) signalIfRunning(node int, daemon string, sig syscall.Si
 	}
 }
 
-// injectFault applies one fault to a node, and ends the fault after the given time. The sleeps are the duration of the
-// fault, not waits for the cluster.
+// injectFault applies one fault to a node, and ends the fault after the given time. The function sleeps only to give
+// the fault its duration. It does not wait for the cluster.
 func (w *membershipWalk) injectFault(node int, fault string, lasts time.Duration) {
 	verb, daemon, _ := strings.Cut(fault, " ")
 	switch verb {

@@ -21,10 +21,9 @@ func (c *cluster) replaceReleaseOn(bin string, nodes ...int) {
 	}
 }
 
-// This test checks that an upgrade does not get a remote node fenced if that node has rebooted while the cluster was
-// downgraded. Node4 is cut off from its disks while the DC runs this build. The cluster is downgraded, and node4
-// reboots and runs the service again. The cluster is then upgraded again. In the control cases, node4 reboots before
-// the downgrade.
+// This test checks that an upgrade does not get a healthy remote node fenced. Node4 is cut off from its disks while the
+// DC runs this build. The cluster is downgraded, and node4 reboots and runs the service again. The cluster is then
+// upgraded again. In the control cases, node4 reboots before the downgrade.
 func TestRemoteNodeRebootedDuringDowngradeIsNotFenced(t *testing.T) {
 	old := releasePrograms(t)
 	for title, upgradeLastNode := range map[string]func(c *cluster){

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that a remote node is emptied, and not fenced, if its daemon is stopped just before a move releases
-// its connection. A start delay keeps the stop of the connection waiting for three seconds. In the control case, the
-// daemon is stopped after the release.
+// This test stops a remote node's daemon just before the cluster stops the node's connection in order to move it. The
+// cluster must move the resources off the remote node, and must not fence it. The connection's stop action has a start
+// delay of three seconds. In the control case, the daemon is stopped after the connection has stopped.
 func TestRemoteDaemonStopsJustBeforeItsConnectionRestarts(t *testing.T) {
 	withControl(t, func(t *testing.T, isEarly bool) {
 		c := clusterWithRemoteNodeBehindAddress(t)

@@ -22,15 +22,15 @@ func clusterWithOutdatedNode3(t *testing.T, config, change string) *cluster {
 	return c
 }
 
-// startNodes2And3 starts node2 and node3. It then waits until dc-deadtime has passed, because the DC waits that
-// long for the absent node1. If the argument emptied is true, the function first deletes node2's CIB from disk.
+// startNodes2And3 starts node2 and node3. The DC waits for the absent node1 until dc-deadtime has passed, so the
+// function waits that long too. If the argument emptied is true, the function first deletes node2's CIB from disk.
 func (c *cluster) startNodes2And3(emptied bool) {
 	if emptied {
 		c.check(os.RemoveAll(c.path("node2/var/lib/pacemaker")))
 	}
 	c.start(2, 3)
 	c.awaitOnline(3, 2)
-	c.pause(28 * time.Second) // The DC takes no action until it has waited for the absent node1 for dc-deadtime.
+	c.pause(28 * time.Second) // The DC waits for the absent node1, and takes no action until dc-deadtime has passed.
 }
 
 // This test checks that two nodes do not start resources if neither of them has the latest configuration. An order
@@ -49,10 +49,9 @@ func TestNodesWithoutCurrentCIBDoNotViolateOrder(t *testing.T) {
 	})
 }
 
-// This test checks that two nodes that both lack the latest configuration do not take over a service without
-// fencing. Fencing is enabled while node3 is stopped. Node1 is then isolated with the service running, and node2
-// loses power and its stored CIB. When node2 and node3 start, they must not start the service unless node1 has
-// been fenced.
+// This test checks that two nodes with outdated configurations do not take over a service without fencing. Fencing is
+// enabled while node3 is stopped. Node1 is then isolated with the service running, and node2 loses power and its stored
+// CIB. When node2 and node3 start, they must not start the service unless node1 has been fenced.
 func TestNodesWithoutCurrentCIBDoNotSkipFencing(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithOutdatedNode3(t, noFencing, fenceDevice+"property stonith-enabled=true no-quorum-policy=freeze")

@@ -26,11 +26,11 @@ func TestDependentStaysStoppedIfGuestRestartKillsItsUnmanagedPrerequisite(t *tes
 	})
 }
 
-// This test checks that a resource does not start if its prerequisite has died because a guest node in maintenance
-// was stopped. The resource "lead" needs the promoted instance of the clone "db", which runs in the guest. An
-// administrator puts the guest's host in standby. This stops the guest, and also forces "lead" off that host. The
-// cluster must not start "lead" elsewhere while no instance of "db" is promoted. In the control cases, the guest
-// is not in maintenance.
+// This test stops a guest node that is in maintenance, which kills a prerequisite inside the guest. The dependent
+// resource must not start. The resource "lead" needs the promoted instance of the clone "db", which runs in the guest.
+// An administrator puts the guest's host in standby. This stops the guest, and also forces "lead" off that host. The
+// cluster must not start "lead" elsewhere while no instance of "db" is promoted. In the control cases, the guest is not
+// in maintenance.
 func TestDependentIsBlockedWhenGuestInMaintenanceStops(t *testing.T) {
 	const (
 		home     = "location leadhome lead 100: node3\nlocation leadout lead -inf: g\n"

@@ -18,7 +18,8 @@ type heldMigration struct {
 	dc, source, target int
 }
 
-// beginHeldMigration starts three nodes and begins a migration whose migrate_to will exit with the given code.
+// beginHeldMigration starts three nodes and begins a live migration. The migrate_to action will exit with the given
+// code.
 func beginHeldMigration(t *testing.T, exitCode string) heldMigration {
 	c := newCluster(t, 3, "token: 5000")
 	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))

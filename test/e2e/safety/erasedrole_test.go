@@ -35,8 +35,8 @@ func (c *cluster) checkNode1IsNotPromotedBesideNode3(period time.Duration) {
 	})
 }
 
-// This test checks that an instance still counts as promoted if its history is erased during a stop that then
-// fails. The demotion on node3 fails, so the instance is still promoted when its stop begins. A cleanup or a
+// This test checks that an instance still counts as promoted after a failed stop, even if its history was erased during
+// that stop. The demotion on node3 fails, so the instance is still promoted when its stop begins. A cleanup or a
 // restart of the executor erases the history, and then the stop fails too. Node1 must not be promoted.
 func TestInstanceCountsAsPromotedAfterCleanupDuringStop(t *testing.T) {
 	for _, disturbance := range []string{"control", "cleanup", "restart"} {

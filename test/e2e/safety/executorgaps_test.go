@@ -232,8 +232,8 @@ func TestExecutorRestartDuringRoleChangeCausesNoSecondPromotion(t *testing.T) {
 	}
 }
 
-// This test checks that a slow stop after a failed start does not get its node fenced, even if the start has left a
-// process behind. The stop action contains a fixed sleep, so it takes 23 s every time it runs. Its timeout is 40 s.
+// In this test, a start fails and leaves a process behind. The slow stop that follows must not get the node fenced. The
+// stop action contains a fixed sleep, so it takes 23 s every time it runs. Its timeout is 40 s.
 func TestSlowStopAfterFailedStartCausesNoFencing(t *testing.T) {
 	for title, helper := range map[string]string{"control": "", "leftover": "sleep 10 &\n"} {
 		t.Run(title, func(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// stopExecutorDuringSlowStop begins a stop on node3 that succeeds within its timeout. While that stop runs, the
-// administrator turns on maintenance mode and stops the executor of node3.
+// stopExecutorDuringSlowStop begins a slow stop on node3. The stop will succeed within its timeout. While that stop
+// runs, the administrator turns on maintenance mode and stops the executor of node3.
 func stopExecutorDuringSlowStop(t *testing.T) *cluster {
 	c := newHookedCluster(t, "property cluster-delay=5s\n"+hookedService+"op stop timeout=20s"+preferNode3)
 	c.awaitService(3)
@@ -22,8 +22,8 @@ func stopExecutorDuringSlowStop(t *testing.T) *cluster {
 	return c
 }
 
-// This test checks that a successful stop does not get its node fenced because the executor was down in maintenance
-// mode. In the control case, the executor returns before the DC stops waiting for the result.
+// In this test, a stop succeeds while the executor is down in maintenance mode. The node must not be fenced. In the
+// control case, the executor returns before the DC stops waiting for the result.
 func TestLongExecutorOutageInMaintenanceDoesNotFailStop(t *testing.T) {
 	withControl(t, func(t *testing.T, isLong bool) {
 		c := stopExecutorDuringSlowStop(t)
@@ -43,8 +43,9 @@ func TestLongExecutorOutageInMaintenanceDoesNotFailStop(t *testing.T) {
 	})
 }
 
-// This test checks that a returning executor does not promote an instance in maintenance mode. The promotion had not
-// begun when the administrator stopped the executor. The administrator has since promoted node1 by hand.
+// This test checks that a restarted executor does not run an old promotion in maintenance mode. The promotion is still
+// waiting on node3 when the administrator stops the executor. The administrator then promotes node1 by hand, and starts
+// the executor again.
 func TestWaitingPromotionIsNotRepeatedInMaintenance(t *testing.T) {
 	c := newHookedCluster(t, delayedPromotion)
 	c.beginDelayedPromotion()

@@ -167,10 +167,10 @@ location device bmc 100: node2`)
 	}
 }
 
-// This test checks that a node is not fenced if it rejoins during the fencing delay, even if the controller that
-// runs the device is paused. The test pauses node2's controller while that controller is waiting to fence node3.
-// Node3 then rejoins, and the delay expires. When the controller resumes, it must handle the return of node3
-// before it handles the expired delay.
+// This test checks that a node is not fenced if it rejoins during the fencing delay. That must hold even if the
+// controller in charge of the fence device is paused. The test pauses node2's controller while that controller is
+// waiting to fence node3. Node3 then rejoins, and the delay expires. When the controller resumes, it must handle the
+// return of node3 before it handles the expired delay.
 func TestPausedControllerDoesNotFenceReturnedNode(t *testing.T) {
 	for title, sig := range map[string]syscall.Signal{"running": syscall.SIGCONT, "paused": syscall.SIGSTOP} {
 		t.Run(title, func(t *testing.T) {

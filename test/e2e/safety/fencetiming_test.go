@@ -55,7 +55,7 @@ func TestDeviceDelayDoesNotApplyToOtherTargets(t *testing.T) {
 			c.dropPackets("ip saddr 127.0.0.11 ip daddr 127.0.0.12")
 			c.dropPackets("ip saddr 127.0.0.12 ip daddr 127.0.0.11")
 			c.awaitText("outlets.log", "reset")
-			c.pause(time.Second) // A reset takes a moment.
+			c.pause(time.Second) // Allow time for a reset of the other node.
 			if log := c.read("outlets.log"); strings.Contains(log, "node1") {
 				t.Errorf("the node that should survive was reset:\n%s", log)
 			}
@@ -63,8 +63,8 @@ func TestDeviceDelayDoesNotApplyToOtherTargets(t *testing.T) {
 	}
 }
 
-// This test checks that a slow metadata action of a fence agent cannot extend the fencing timeout. The time that the
-// executor spends waiting for the metadata must be deducted from that timeout.
+// This test checks that the fencing timeout is not extended if a fence agent is slow to return its metadata. The time
+// that the executor spends waiting for the metadata must be deducted from that timeout.
 func TestSlowMetadataActionDoesNotExtendFencingTimeout(t *testing.T) {
 	for title, slow := range map[string]bool{"fast metadata": false, "slow metadata": true} {
 		t.Run(title, func(t *testing.T) {

@@ -25,8 +25,9 @@ func TestForcedRestartWithoutProbesDoesNotDuplicateService(t *testing.T) {
 	}
 }
 
-// This test checks that a service does not run twice after it was restarted by hand with a new parameter while its
-// node was in maintenance. The service is banned from that node, so it moves when the maintenance ends.
+// This test checks that a service does not run twice after a manual restart. While the service's node is in
+// maintenance, an administrator restarts the service by hand with a new parameter. The service is banned from that
+// node, so it moves when the maintenance ends.
 func TestForcedRestartInNodeMaintenanceDoesNotDuplicateService(t *testing.T) {
 	playStrict(t, strictService+"\nlocation home svc 100: node1", "crm node maintenance node1", "idle",
 		"crm resource ban svc node1", forceStop, "crm_resource -r svc -p mark -v b", forceStart, "idle", "crm node ready node1", "idle")

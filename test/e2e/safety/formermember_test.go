@@ -73,8 +73,8 @@ func (c *cluster) addNode4AsRemoteNode() {
 	c.write("fencing.log", 0o644, "")
 }
 
-// This test checks that a remote node is fenced before its service starts elsewhere, even if a cluster node of the
-// same name was fenced and removed earlier.
+// This test checks that a remote node is fenced before its service starts elsewhere, even if its name used to belong to
+// a cluster node. That cluster node was fenced and then removed.
 func TestRemoteNodeIsFencedDespiteReusedName(t *testing.T) {
 	t.Parallel()
 	removals := maps.Clone(memberRemovals)
@@ -99,7 +99,7 @@ func TestRemoteNodeIsFencedDespiteReusedName(t *testing.T) {
 	}
 }
 
-// awaitServiceOnMember waits until a cluster node runs the service, whether or not node4 still does.
+// awaitServiceOnMember waits until a cluster node runs the service, even if the service is still running on node4 too.
 func (c *cluster) awaitServiceOnMember() {
 	c.t.Helper()
 	lab.Until(c.t, limit, "the service starts on a cluster node", func() error {

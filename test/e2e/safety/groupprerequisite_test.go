@@ -32,8 +32,9 @@ func (c *cluster) checkDiskOutlastsDatabase() {
 	}
 }
 
-// This test checks that a node that has lost quorum stops a managed member of a group before the group's prerequisite,
-// although the last member is unmanaged. Fencing is disabled. In the control case, all members are managed.
+// This test checks the stop order on a node that has lost quorum. The node runs a group whose last member is unmanaged,
+// and a prerequisite of that group. The managed member must stop before the prerequisite. Fencing is disabled. In the
+// control case, all members are managed.
 func TestIsolatedNodeKeepsPrerequisiteOfPartlyUnmanagedGroup(t *testing.T) {
 	withControl(t, func(t *testing.T, isUnmanaged bool) {
 		c := newCluster(t, 3)
@@ -47,8 +48,9 @@ func TestIsolatedNodeKeepsPrerequisiteOfPartlyUnmanagedGroup(t *testing.T) {
 	})
 }
 
-// This test checks that a standby does not stop the prerequisite of a group under a managed member whose stop is blocked
-// by an unmanaged one. In the control case, all members are managed.
+// This test puts a node in standby while it runs a group and the group's prerequisite. The last member of the group is
+// unmanaged, which blocks the stop of the managed member. The prerequisite must therefore keep running too. In the
+// control case, all members are managed.
 func TestStandbyKeepsPrerequisiteOfPartlyUnmanagedGroup(t *testing.T) {
 	withControl(t, func(t *testing.T, isUnmanaged bool) {
 		c := clusterWithService(t)

@@ -42,8 +42,8 @@ func TestFailedStopInUnfenceableGuestBlocksRecovery(t *testing.T) {
 	})
 }
 
-// This test checks that the resources of a connected guest node do not start a second time if an administrator
-// tries to remove the node or to declare it down with "crm node clearstate".
+// In this test, an administrator tries to remove a connected guest node, or to declare it down with "crm node
+// clearstate". The guest's resources must not start a second time.
 func TestRemovalOfConnectedGuestDoesNotDuplicateService(t *testing.T) {
 	commands := func(node string) string {
 		return "|try crm_node --force -R " + node + "|sleep 4|try crm -F node clearstate " + node + "|sleep 4|try crm -F node delete " + node +

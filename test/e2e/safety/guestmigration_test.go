@@ -47,8 +47,8 @@ func movableGuest(meta string) string {
 
 func losesHost(n string) string { return "|sh $PWD/ocf/test/movable poweroff node" + n + "|off " + n }
 
-// This test checks that a guest node keeps running if its former host dies. Before that, an administrator makes
-// the guest's container unmanaged and migrates it by hand, as the documentation describes.
+// This test checks that a guest node keeps running if its former host dies. Before the host dies, an administrator
+// makes the guest's container unmanaged and migrates it by hand, as the documentation describes.
 func TestManuallyMigratedGuestSurvivesLossOfFormerHost(t *testing.T) {
 	moved := movableGuest("allow-migrate=true") + "|crm resource unmanage vm|idle|sh mv up.vm.node3 up.vm.node1" +
 		"|crm resource refresh vm|load location away vm 500: node1|idle"

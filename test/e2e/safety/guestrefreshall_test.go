@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// This test checks that, after a refresh of all resources, the cluster knows that a service in a guest node runs
-// with new parameters. The guest's host is in maintenance, so the guest is in maintenance too. An administrator
-// changes the service's parameter "items" from "a" to "a,b", and restarts the service by hand. The administrator
-// then refreshes all resources, which also erases the history of the guest's container. The next stop of the
-// service must use the new value. Otherwise, item b would stay active.
+// This test checks that a refresh of all resources makes the cluster accept the new parameters of a service in a guest
+// node. The guest's host is in maintenance, so the guest is in maintenance too. An administrator changes the service's
+// parameter "items" from "a" to "a,b", and restarts the service by hand. The administrator then refreshes all
+// resources, which also erases the history of the guest's container. The next stop of the service must use the new
+// value. Otherwise, item b would stay active.
 func TestGuestServiceStopsWithNewParametersAfterFullRefresh(t *testing.T) {
 	for title, refresh := range map[string]string{
 		"control":       "crm_resource --refresh -r shares",

@@ -51,9 +51,9 @@ func TestPromotionWaitsUntilRemovedReplicaOnRemoteNodeStops(t *testing.T) {
 	})
 }
 
-// This test checks that the cluster reacts to a failed stop or demotion of a clone instance
-// that was removed by lowering clone-max. The fail count of a removed instance gets cleared,
-// and that must not hide the failure.
+// This test removes a clone instance by lowering clone-max, and makes the stop or demotion of that instance fail. The
+// cluster must react to the failure. The fail count of a removed instance gets cleared, and that must not hide the
+// failure.
 func TestClusterReactsIfSurplusCloneInstanceFailsToStopOrDemote(t *testing.T) {
 	const (
 		ready  = "|file top.db.node2" + tellInstancesApart
@@ -81,9 +81,8 @@ func TestRemovedReplicaIsNotForgottenAfterItsHostLeaves(t *testing.T) {
 	runNestedCases(t, map[string]string{"control": held + stopped, "removed": held + removeReplica + stopped})
 }
 
-// This test checks that a deleted primitive is stopped even if its ID resembles the ID of a
-// resource that a bundle generates. The primitive is named "box-ip-db", and must not be
-// mistaken for an IP address of the unmanaged bundle "box".
+// This test checks that a deleted primitive is stopped even if it is named like one of a bundle's implicit resources.
+// The primitive is named "box-ip-db", and must not be mistaken for an IP address of the unmanaged bundle "box".
 func TestDeletedPrimitiveIsNotMistakenForBundleMember(t *testing.T) {
 	script := func(id string) string {
 		return tracedService + serviceBundle + "primitive " + id + " ocf:test:traced|file up." + id + ".*" + unmanageBox +

@@ -60,8 +60,8 @@ func TestManualFencingWorksDuringCIBDaemonOutage(t *testing.T) {
 	}
 }
 
-// This test checks that a request to power a node on is not executed before an earlier request to power the node
-// off. The cluster is allowed to refuse the power-on request instead.
+// This test asks the cluster to power a node off, and then to power it on. The power-on request must not be executed
+// first. The cluster is allowed to refuse the power-on request instead.
 func TestPowerOnDoesNotOvertakePowerOff(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, powerStrip("a", "a", 3))
@@ -88,9 +88,9 @@ func TestPowerOnDoesNotOvertakePowerOff(t *testing.T) {
 	})
 }
 
-// This test checks that a fencing request is merged with an automatic fencing of the same node that is already
-// running. The request must not fence the node a second time after its reboot, even if the DC's CIB daemon is down
-// when the request arrives.
+// This test requests the fencing of a node while the cluster is already fencing that node automatically. The request
+// must be merged with the running operation. The request must not fence the node a second time after its reboot, even
+// if the DC's CIB daemon is down when the request arrives.
 func TestManualRequestIsMergedWithFencingInProgress(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSeparateCIBs(t, fenceDevice+service+preferNode3)

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// This test checks that a node stays cut off from its disks if it was fenced by a fencing level whose first device
-// is a heuristic. The level cuts node3 off from its disks but does not power it off, so the old copy of the
-// service keeps running on node3. The cluster stack on node3 then starts again in maintenance mode. The old copy
-// of the service must not regain access to the disks.
+// This test checks that a fenced node stays cut off from its disks. The first device in the node's fencing level is a
+// heuristic. The level cuts node3 off from its disks but does not power it off, so the old copy of the service keeps
+// running on node3. The cluster stack on node3 then starts again in maintenance mode. The old copy of the service must
+// not regain access to the disks.
 func TestNodeStaysFencedIfFirstDeviceIsHeuristic(t *testing.T) {
 	for title, level := range map[string]string{"control": "other,ping,disk", "fault": "ping,other,disk"} {
 		t.Run(title, func(t *testing.T) {

@@ -45,8 +45,8 @@ func TestRefreshFailsWhileIdleNodeCannotProbe(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster does not wait indefinitely for a start or a probe on a node on which a daemon
-// is down. A daemon of node3 stops while node3 is idle. Node3 stays in the cluster, because the configuration has
+// This test checks that the cluster does not wait indefinitely for a start or a probe if a daemon is down on the
+// action's node. A daemon of node3 stops while node3 is idle. Node3 stays in the cluster, because the configuration has
 // an unmanaged resource. The cluster then needs to run a start or a probe on node3. Node3 must be fenced, and the
 // service must run on node1.
 func TestIdleNodeWithFailedDaemonDoesNotBlockRecovery(t *testing.T) {

@@ -35,9 +35,9 @@ func TestDemotionThatReturnsNotRunningIsRepeatedDespiteExecutorCrash(t *testing.
 	}
 }
 
-// This test checks that the failure of a demotion is not lost if the executor crashes during the demotion. The
-// demote action removes the service's state file, and then fails with "not installed". Without that file, a second
-// demote action would return "not running". That result must not replace the failure.
+// This test checks that the failure of a demotion is not lost if the executor crashes during the demotion. The demote
+// action removes the service's state file, and then fails with "not installed". Without that file, a second demote
+// action would return "not running". That second result must not replace the original failure.
 func TestDemotionFailureSurvivesExecutorCrash(t *testing.T) {
 	c := newHookedCluster(t, "")
 	c.setPromotionScore(3, "100")

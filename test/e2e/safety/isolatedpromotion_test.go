@@ -22,9 +22,9 @@ func (c *cluster) beginDelayedPromotion() {
 	lab.Until(c.t, limit, "the promotion is submitted", c.fileContains("node3.log", "rsc:svc action:promote"))
 }
 
-// This test checks that a node that stops its resources without a DC does not run a promotion that was still waiting
-// for its start delay. Fencing is disabled, and all agents are quick. The node loses its messaging daemon. In the
-// control case, it loses the network instead.
+// This test checks that a node discards a delayed promotion when it has lost the DC and stops its resources by itself.
+// The promotion is still waiting for its start delay at that point. Fencing is disabled, and all agents are quick. The
+// node loses its messaging daemon. In the control case, it loses the network instead.
 func TestIsolatedNodeDropsWaitingPromotion(t *testing.T) {
 	withControl(t, func(t *testing.T, losesDaemon bool) {
 		c := newCluster(t, 3)
@@ -37,7 +37,7 @@ func TestIsolatedNodeDropsWaitingPromotion(t *testing.T) {
 		c.awaitIdle(1)
 		c.beginDelayedPromotion()
 		c.setPromotionScore(1, "10")
-		c.loadConfig(1, "primitive svc ocf:test:hooked") // The promotion of node1 must not be delayed.
+		c.loadConfig(1, "primitive svc ocf:test:hooked") // Remove the start delay for node1's promotion.
 		if losesDaemon {
 			c.signal(3, "messagingd", syscall.SIGTERM)
 		} else {

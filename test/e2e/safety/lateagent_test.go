@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// This test checks that a fence agent is not killed because the controller was paused briefly before it started
-// the agent. The agent needs 5 s, and has a timeout of 7 s. Because of the pause, the controller notices the end
-// of the fencing delay 1 s late. The agent must still be allowed to finish, because a fence device might act even
-// after its agent has been killed.
+// This test pauses the controller briefly before it starts a fence agent. The pause must not cause the agent to be
+// killed. The agent needs 5 s, and has a timeout of 7 s. Because of the pause, the controller notices the end of the
+// fencing delay 1 s late. The agent must still be allowed to finish, because a fence device might act even after its
+// agent has been killed.
 func TestShortPauseDoesNotKillFenceAgent(t *testing.T) {
 	withControl(t, func(t *testing.T, isPaused bool) {
 		c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_delay_base=3s pcmk_reboot_timeout=7s

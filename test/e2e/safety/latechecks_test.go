@@ -99,10 +99,9 @@ func TestDeletingAnUnsetAttributeDoesNotShortenLaterDampening(t *testing.T) {
 	})
 }
 
-// This test checks that a new DC does not accept the result of a fence device that has been moved or disabled
-// since the fencing began. The agent of node3's only device is switching the wrong outlet when an administrator
-// corrects the configuration. The DC's controller then crashes. The service must not be recovered until the
-// correct outlet is off.
+// This test checks that a new DC rejects a fencing result if the device has been moved or disabled since the fencing
+// began. The agent of node3's only device is switching the wrong outlet when an administrator corrects the
+// configuration. The DC's controller then crashes. The service must not be recovered until the correct outlet is off.
 func TestNewDCIgnoresResultOfReconfiguredFenceDevice(t *testing.T) {
 	t.Parallel()
 	for _, title := range []string{"control", "moved", "stopped"} {

@@ -49,9 +49,9 @@ func TestSecondFencingLevelCutsBothPowerSupplies(t *testing.T) {
 	}
 }
 
-// This test checks that the storage ports of node3 stay off after node3 has been fenced by a level that has two
-// fabric switches. This must hold even if the fence agent is not installed on the DC. Node3 is still running, so
-// it must not regain access to its disks.
+// This test fences node3 with a level that has two fabric switches. The storage ports of node3 must stay off afterward.
+// This must hold even if the fence agent is not installed on the DC. Node3 is still running, so it must not regain
+// access to its disks.
 func TestPortsStayOffAfterFencingByTwoFabricSwitches(t *testing.T) {
 	for title, nodes := range map[string][]int{"control": {1, 2, 3}, "DC lacks the agent": {2, 3}} {
 		t.Run(title, func(t *testing.T) {

@@ -88,8 +88,8 @@ func TestLateMigrationFromLostNodeDoesNotDuplicateService(t *testing.T) {
 			"op monitor interval=2s op migrate_to timeout=25s\nlocation host vm 100: node3\n" + tracedService +
 			"location inside svc 200: g\nlocation spare svc 50: node2|file up.svc.vm@node3" +
 			"|load location away vm 500: node1|event migrate_to vm|crm node standby node1|isolate"
-		// The migration completes after 18 s. This is long enough to expose a cluster that fences the source node
-		// without waiting for the migration.
+		// The migration completes after 18 s. A cluster that did not wait for the migration would have fenced the
+		// source node by then, and the test would detect that.
 		arrives = "|sleep 18|sh touch resume"
 		once    = "|sleep 35|copies 1 up.svc.*node[12]"
 	)

@@ -11,10 +11,9 @@ import (
 	"time"
 )
 
-// This test checks that maintenance mode pauses a monitor that was requested just before the
-// maintenance began. A daemon on the monitor's node stalls for two seconds, so the monitor's
-// "pending" entry reaches the CIB only after the maintenance has begun. The monitor has a
-// start delay, so the DC does not wait for its result.
+// This test checks that maintenance mode pauses a monitor that was requested just before the maintenance began. A
+// daemon on the monitor's node stalls for two seconds, so the monitor's "pending" entry reaches the CIB only after the
+// maintenance has begun. The monitor has a start delay, so the DC does not wait for the monitor's result.
 func TestMaintenancePausesMonitorWithLatePendingRecord(t *testing.T) {
 	for title, tc := range map[string]struct{ daemon, delay string }{
 		"control":        {"", "10s"},

@@ -35,10 +35,9 @@ func TestUndoDoesNotRestoreDeletedResourceWhileANodeIsOffline(t *testing.T) {
 	})
 }
 
-// This test checks that a user cannot accidentally reorder a group member that ACLs hide. The
-// group has the members a, d and c, and d is hidden. The user moves only a, to the end of the
-// group. That edit must not place c before d. The command must be refused, and c must still
-// start after d.
+// This test checks that a user cannot accidentally reorder a group member that is hidden by ACLs. The group has the
+// members a, d and c, and d is hidden. The user moves only a, to the end of the group. That edit must not place c
+// before d. The command must be refused, and c must still start after d.
 func TestRestrictedUserCannotReorderHiddenGroupMember(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "group g a d c")

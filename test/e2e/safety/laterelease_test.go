@@ -80,10 +80,9 @@ func TestLateDisconnectRequestDoesNotEndNewRemoteConnection(t *testing.T) {
 	}
 }
 
-// This test checks that a short network outage does not disturb a remote node if the outage
-// interrupts a request to the remote daemon. It covers requests other than the release request
-// that the connection's stop action sends. The outage begins just after the remote daemon has
-// sent its part of the next TLS handshake.
+// This test interrupts a request to the remote daemon with a short network outage. The outage must not disturb the
+// remote node. The test covers requests other than the release request, which is sent when the connection stops. The
+// outage begins just after the remote daemon has sent its part of the next TLS handshake.
 func TestRemoteNodeSurvivesOutageDuringHandshake(t *testing.T) {
 	events := map[string]func(*cluster){
 		"monitor":    func(*cluster) {},

@@ -36,9 +36,9 @@ func (c *cluster) currentDC() int {
 	return int(rest[0] - '0')
 }
 
-// This test checks that a node that was removed and then added again keeps its new CIB entry, even if the DC
-// processes the removal late. While the DC's controller is paused, an administrator removes node4 and defines
-// node4 again with standby=on. Node4 must be in standby when it joins.
+// This test removes a node and adds it again. The node must keep its new CIB entry, even if the DC processes the
+// removal late. While the DC's controller is paused, an administrator removes node4 and defines node4 again with
+// standby=on. Node4 must be in standby when it joins.
 func TestLateRemovalDoesNotDeleteRecreatedNode(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithStoppedNode4(t)

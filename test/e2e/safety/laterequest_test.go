@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that a reboot request is not satisfied by a reboot that happened before the request. The
-// cluster fences the isolated node3, which boots again before the fence agent has returned. An administrator then
-// requests a reboot of node3 while that agent is still running, or in the control case after it has returned. The
-// command must not succeed unless the fence device has run again.
+// This test checks that a reboot request is not satisfied by a reboot that happened before the request. The cluster
+// fences the isolated node3, which boots again before the fence agent has returned. An administrator then requests a
+// reboot of node3 while that agent is still running. In the control case, the request comes after the agent has
+// returned. The command must not succeed unless the fence device has run again.
 func TestRebootRequestIsNotConfirmedByEarlierReboot(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, fenceDevice+service+preferNode3)

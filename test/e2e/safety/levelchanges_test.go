@@ -46,7 +46,7 @@ func TestFencingLevelRerunsReconfiguredDevice(t *testing.T) {
 		"outlets corrected": powerStrip("first", "a", 4) + powerStrip("second", "b", 4),
 	} {
 		t.Run(title, func(t *testing.T) {
-			const delay = " pcmk_delay_base=6s\n" // applies to the second device
+			const delay = " pcmk_delay_base=6s\n" // a parameter for the second device in the fencing level
 			c := outletCluster(t, strings.TrimSpace(before)+delay+"fencing_topology node3: first,second")
 			c.signalProcesses(3, "", syscall.SIGSTOP)
 			c.awaitText("outlets.log", " off ")
@@ -56,8 +56,8 @@ func TestFencingLevelRerunsReconfiguredDevice(t *testing.T) {
 	}
 }
 
-// This test checks that a fencing also uses a device that is added to the fencing level while the level is in
-// progress. The device is added while either the first or the last of the original devices is running.
+// This test adds a device to a fencing level while that level is in progress. The fencing must use the new device too.
+// The device is added while either the first or the last of the original devices is running.
 func TestFencingLevelInProgressUsesNewlyAddedDevice(t *testing.T) {
 	for title, unit := range map[string]string{"first device": "a", "last device": "b"} {
 		t.Run(title, func(t *testing.T) {

@@ -56,8 +56,8 @@ func TestConcurrentFencingLevelEditsKeepAllDevices(t *testing.T) {
 	}
 }
 
-// This test checks that a fencing level without a target is not silently dropped when it is loaded into a CIB file
-// that has no nodes yet. The command must either keep the level or fail.
+// This test loads a fencing level without a target into a CIB file that has no nodes yet. The level must not be dropped
+// silently. The command must either keep the level or fail.
 func TestFencingLevelIsKeptInCIBWithoutNodes(t *testing.T) {
 	for title, levels := range map[string]string{"control": "node3: a,b", "fault": "a,b"} {
 		t.Run(title, func(t *testing.T) {
@@ -76,9 +76,9 @@ func TestFencingLevelIsKeptInCIBWithoutNodes(t *testing.T) {
 	}
 }
 
-// This test checks that dumping the configuration with "crm configure show" and loading the dump preserves a
-// fencing level. The level consists of two fencing-level elements that have the same target and index. Afterward,
-// the two elements must still form one level.
+// This test dumps the configuration with "crm configure show" and loads the dump. A fencing level must survive that
+// round trip. The level consists of two fencing-level elements that have the same target and index. Afterward, the two
+// elements must still form one level.
 func TestDumpAndLoadKeepFencingLevelsWithSameIndex(t *testing.T) {
 	c := outletCluster(t, sharedStrips+"fencing_topology node3: a")
 	c.addFirstLevel("supply-b", "node3", "b")

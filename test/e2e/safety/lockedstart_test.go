@@ -63,10 +63,9 @@ func checkPrerequisiteOutlastsLostService(c *cluster) {
 	c.awaitOutput(1, "crm_mon -1", "OFFLINE: [ node3 ]")
 }
 
-// This test checks that a prerequisite keeps running until a lost node has been fenced,
-// because a dependent service was starting on that node. The cluster uses shutdown-lock. Node3
-// returns from a clean shutdown, and is isolated while it starts the service. While the
-// fencing is in progress, an administrator disables the prerequisite. The control case has
+// This test loses a node on which a service is starting. The service's prerequisite must keep running until that node
+// has been fenced. The cluster uses shutdown-lock. Node3 returns from a clean shutdown, and is isolated while it starts
+// the service. While the fencing is in progress, an administrator disables the prerequisite. The control case has
 // shutdown-lock=false.
 func TestPrerequisiteKeepsRunningUntilNodeWithShutdownLockIsFenced(t *testing.T) {
 	withControl(t, func(t *testing.T, locks bool) {

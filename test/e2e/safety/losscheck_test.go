@@ -10,9 +10,8 @@ import (
 	"time"
 )
 
-// This test checks that no healthy node is fenced when node3 loses most of its incoming packets. This must hold
-// even if the messagingd of node2 has recently restarted, which resets the sequence numbers of its heartbeats to
-// 1.
+// This test checks that no healthy node is fenced when node3 loses most of its incoming packets. This must hold even if
+// the messagingd of node2 has recently restarted. A restart resets the daemon's heartbeat sequence numbers to 1.
 func TestPacketLossDoesNotFenceRecentlyRestartedPeer(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {

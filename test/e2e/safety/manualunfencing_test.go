@@ -37,7 +37,7 @@ esac
 echo "$(date +%T) $unit $action $nodename by $self, service on:" active-* >>ports.log
 `
 
-// portCluster starts three nodes with the given devices, and a service on node3 that takes long to stop.
+// portCluster starts three nodes with the given devices, and runs a service on node3. The service is slow to stop.
 func portCluster(t *testing.T, onAttributes, devices string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// This test checks that a fencing in progress uses a configuration change that is acknowledged during the fencing.
-// This must hold even if the DC (node1) or the node that runs the fence device receives no CIB updates.
+// This test changes the configuration while a fencing is in progress. Once the change is acknowledged, the fencing must
+// use the new configuration. This must hold even if CIB updates do not reach the DC (node1), or do not reach the node
+// that runs the fence device.
 func TestFencingUsesNewConfigurationDespiteCIBDaemonOutage(t *testing.T) {
 	t.Parallel()
 	const broken = "fencing_topology node3: b a\n"
@@ -19,7 +20,7 @@ func TestFencingUsesNewConfigurationDespiteCIBDaemonOutage(t *testing.T) {
 	for title, tc := range map[string]struct {
 		before, after string
 		node          int    // the node whose CIB daemon fails
-		stalled, want string // the device that is running during the change, and the action that has to follow
+		stalled, want string // the device that runs during the change, and the expected next fence action
 	}{
 		"next level":    {wrongOutlet + powerStrip("b", "b", 3) + broken + "location strip a 100: node1", rightOutlet, 1, "b", "a reboot 3"},
 		"running agent": {wrongOutlet + "location strip a 100: node1", rightOutlet, 1, "a", "a reboot 3"},

@@ -119,9 +119,9 @@ location home dbs inf: node4`)
 	}
 }
 
-// mixedSurvivorOfTwo checks that a CIB write that was accepted with quorum survives the return of a fenced node.
-// Node1 fences node2. Node2 then reboots while the network is down, and accepts two writes without quorum.
-// Meanwhile, node1 accepts one write with quorum. The write on node1 must survive when the partitions merge.
+// mixedSurvivorOfTwo checks that a quorate node's CIB write survives the return of a fenced node. Node1 fences node2.
+// Node2 then reboots while the network is down, and accepts two writes without quorum. Meanwhile, node1 accepts one
+// write with quorum. The write on node1 must survive when the partitions merge.
 func mixedSurvivorOfTwo(t *testing.T, old string) {
 	c := newCluster(t, 2)
 	c.startWithSeparateDaemon(1, "cibd")

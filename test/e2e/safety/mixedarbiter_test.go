@@ -49,9 +49,9 @@ func (c *cluster) startInOrder(bins ...string) {
 	c.awaitOnline(nodes...)
 }
 
-// This test checks a rolling upgrade and a rolling downgrade of two nodes and their arbitration server. The
-// service depends on a ticket, and must stop only on the node that is being replaced. A write that the other node
-// accepts during the replacement must survive.
+// This test checks a rolling upgrade and a rolling downgrade of two nodes and their arbitration server. The service
+// depends on a ticket, and must stop only on the node that is being replaced. The other node accepts a CIB write during
+// the replacement, and that write must survive.
 func TestRollingUpgradeAndDowngradeWithArbiter(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {

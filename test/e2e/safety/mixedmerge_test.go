@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// This test checks that an attribute keeps the value that was set while node2 was temporarily downgraded. The
-// cluster counts the updates of each attribute to decide which value is newer, but stops counting while a node
-// runs an older release. A count from before the downgrade must not bring back the old value. A network outage
-// after the upgrade must neither fence a node nor stop an instance.
+// This test checks that an attribute keeps the value that was set while node2 was temporarily downgraded. The cluster
+// counts the updates of each attribute to decide which value is newer, but stops counting while a node runs an older
+// release. The update count from before the downgrade must not make the old value look newer. A network outage after
+// the upgrade must neither fence a node nor stop an instance.
 func TestAttributeUpdateSurvivesDowngradeAndUpgradeOfPeer(t *testing.T) {
 	old := releasePrograms(t)
 	c := clusterWithAttributes(t, 3, "cibd")

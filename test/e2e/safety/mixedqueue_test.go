@@ -26,9 +26,9 @@ monitor) [ -e "$file" ] || exit 7 ;;
 esac
 `
 
-// This test checks that a DC of an older release waits for stops that are queued on a node, instead of fencing
-// that node. The first DC, node1, runs this build. It requests eight stops on node3, whose executor runs only four
-// actions at once. Node1 then loses power, and a node that runs the older release becomes the DC.
+// This test checks that a DC of an older release does not fence a node whose stop actions are still queued. The first
+// DC, node1, runs this build. It requests eight stops on node3, whose executor runs only four actions at once. Node1
+// then loses power, and a node that runs the older release becomes the DC.
 //
 // Stops are queued only on a machine with at most three processors. The test uses the default cluster-delay, so it
 // takes three minutes.

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// holdingAgent is the agent of a fake service that is active from the beginning of its start to the end of its
-// stop. An action waits as long as the file hold-ACTION-RESOURCE-NODE exists.
+// holdingAgent is the agent of a fake service. The service becomes active when its start action begins, and stays
+// active until its stop action ends. An action waits as long as the file hold-ACTION-RESOURCE-NODE exists.
 const holdingAgent = `#!/bin/sh
 cd @DIR@
 id=$OCF_RESOURCE_INSTANCE-${QUORATE_ROOT##*/}
@@ -29,10 +29,10 @@ if [ $1 = stop ]; then rm -f "up-$id"; fi
 echo "end $1 $id" >>holding.log
 `
 
-// This test checks that a DC of an older release waits for an upgraded node to stop a resource after an
-// interrupted start. A group consists of the resources fs and db. The executor of node2 dies while db is starting,
-// and an administrator then puts node2 in standby. Until db has stopped, fs must keep running, and the group must
-// not start elsewhere.
+// This test interrupts the start of a resource on an upgraded node. The DC runs an older release, and must wait until
+// that node has stopped the resource. A group consists of the resources fs and db. The executor of node2 dies while db
+// is starting, and an administrator then puts node2 in standby. Until db has stopped, fs must keep running, and the
+// group must not start elsewhere.
 func TestOlderDCWaitsUntilInterruptedStartIsUndone(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ dc, others string }{

@@ -117,8 +117,8 @@ func TestServiceCanLeaveRemoteNodeNamedAfterAClusterNode(t *testing.T) {
 	}
 }
 
-// This test checks that a lost remote node is fenced, even if the former cluster node of that name was still in the
-// ring when the connection was defined.
+// This test checks that a lost remote node is fenced. The remote node reuses the name of a former cluster node, which
+// was still in the ring when the remote connection was defined.
 func TestRemoteNodeNamedAfterAClusterNodeCanBeFenced(t *testing.T) {
 	t.Parallel()
 	for title, leavesRing := range map[string]bool{"leaves the ring": true, "stays in the ring": false} {

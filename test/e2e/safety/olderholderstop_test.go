@@ -5,10 +5,10 @@ package safety
 
 import "testing"
 
-// This test checks that an upgraded remote node stops a service with the parameters that it was started with, even
-// if an older release holds the connection. A refresh has replaced the record of the start with that of a probe, so
-// the older controller orders the stop with the new parameters. The remote node's executor still knows the old ones.
-// The connection runs on node2. In the control case, that node is upgraded too.
+// This test checks that an upgraded remote node stops a service with the parameters that the service was started with.
+// Node2 hosts the connection and runs an older release. A refresh has overwritten the start's history entry with a
+// probe, so the controller on node2 requests the stop with the new parameters. The remote node's executor still knows
+// the old parameters. In the control case, node2 is upgraded too.
 func TestUpgradedRemoteNodeStopsRefreshedServiceUnderOlderHolder(t *testing.T) {
 	t.Parallel()
 	const steps = "load REMOTE | location c node4 100: node2" + prefersNode4 + "runs a-node4;" +

@@ -80,9 +80,9 @@ func TestErasedCIBDoesNotReplaceCIBFromPacemaker(t *testing.T) {
 	})
 }
 
-// This test checks that a redundant deletion does not shorten the dampening delay of an attribute, which is 10 s.
-// Node1 deletes its value although that value is already gone. Node3 later deletes its own value and sets it again
-// after 4 s. The deletion on node3 must not reach the CIB, because the instance on node3 would then stop.
+// This test checks that a redundant deletion does not shorten an attribute's dampening delay of 10 s. Node1 deletes its
+// value although that value is already gone. Node3 later deletes its own value and sets it again after 4 s. The
+// deletion on node3 must not reach the CIB, because the instance on node3 would then stop.
 func TestRepeatedDeletionDoesNotShortenDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithAttributes(t, 0, "")

@@ -44,8 +44,8 @@ func (c *cluster) restartSlowly(node, peer int, daemons ...string) {
 	c.signalProcesses(peer, "cibd", syscall.SIGCONT)
 }
 
-// This test checks that a restart of the DC's CIB daemon does not raise the fail count again for a failure that
-// has already been recovered.
+// This test restarts the DC's CIB daemon after a resource has recovered from a failure. The restart must not raise the
+// fail count again.
 func TestCIBDaemonRestartDoesNotRaiseFailCount(t *testing.T) {
 	t.Parallel()
 	for title, fault := range map[string]func(*cluster){
@@ -238,7 +238,7 @@ func TestNodeWithoutCurrentCIBDoesNotRevokeWrongSCSIKey(t *testing.T) {
 			c.awaitText("node1.log", "delay=4s")
 			c.run(1, "crm resource param disk set key_value hash")
 			c.awaitText("node1.log", "reservation key has changed")
-			c.pause(5 * time.Second) // Wait for the DC to retry the fencing, which it does after 1, 3 and 7 s.
+			c.pause(5 * time.Second) // Wait for the DC's retries of the fencing, which come after 1, 3 and 7 s.
 			c.signalProcesses(2, "cibd", syscall.SIGSTOP)
 			for daemon := range strings.FieldsSeq(daemons) {
 				c.signalProcesses(1, daemon, syscall.SIGKILL)

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that a node whose CIB daemon is down stops a group in order when maintenance mode ends. Fencing is
-// disabled. The administrator has refreshed the first member long before, except in the control case.
+// This test ends maintenance mode while a node's CIB daemon is down. The node must then stop its group in order.
+// Fencing is disabled. Before the maintenance, the administrator refreshes the group's first member. The control case
+// omits that refresh.
 func TestNodeWithoutCIBKeepsStopOrderAfterMaintenance(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := newCluster(t, 3)

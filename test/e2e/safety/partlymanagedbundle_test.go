@@ -8,9 +8,9 @@ import "testing"
 // appAfterBundle is a service on node2 that needs the service in the bundle "box".
 const appAfterBundle = "primitive app ocf:test:traced params needs=up.svc\nlocation near app inf: node2\norder needs Mandatory: box app"
 
-// This test checks that a resource does not start while the service inside its prerequisite, a bundle, is stopped. Only
-// the primitive of the bundle is unmanaged, and the cluster recreates the container. The cluster does not start the
-// unmanaged primitive, so the new container is empty.
+// In this test, a resource depends on a bundle. The resource must not start while the service inside the bundle is
+// stopped. Only the primitive of the bundle is unmanaged, and the cluster recreates the container. The cluster does not
+// start the unmanaged primitive, so the new container is empty.
 func TestDependentDoesNotStartWhileBundleContainerIsEmpty(t *testing.T) {
 	const (
 		managed   = tracedService + serviceBundle + appAfterBundle

@@ -11,9 +11,9 @@ func awaitsOutput(command, pattern string) string {
 		"quorate " + command + " >output; if grep '" + pattern + "' output; then exit 0; fi; sleep 0.2; done; exit 1"
 }
 
-// This test checks that an old failed start of a connection does not get a healthy remote node fenced. Node4
-// crashes, and boots so slowly that one attempt to connect fails. It then runs its service again. When the cluster
-// node that runs the connection is lost later, another node must take over the connection without fencing node4.
+// This test checks that an earlier failure to start a connection does not get a healthy remote node fenced. Node4
+// crashes, and boots so slowly that one attempt to connect fails. It then runs its service again. When the cluster node
+// that runs the connection is lost later, another node must take over the connection without fencing node4.
 func TestPastConnectionFailureCausesNoFencing(t *testing.T) {
 	const (
 		config = tracedRemote + tracedService + "location far svc 200: node4\n"

@@ -37,9 +37,8 @@ func TestFailedStopCausesFencingDespitePausedController(t *testing.T) {
 	}
 }
 
-// This test checks that a restarted executor does not kill a daemon that a promote action has
-// launched. The promotion finishes while the executor is down, and leaves the daemon running
-// in the agent's own process group.
+// This test checks that a restarted executor does not kill a daemon that was launched by a promote action. The
+// promotion finishes while the executor is down, and leaves the daemon running in the agent's own process group.
 func TestDaemonLaunchedByPromotionSurvivesExecutorOutage(t *testing.T) {
 	c := newHookedCluster(t, hookedClone)
 	c.write("hook-promote-node3", 0o644, awaitResume+

@@ -56,9 +56,9 @@ func TestProbeTimesOutIfAgentIsOnAHungFileSystem(t *testing.T) {
 	})
 }
 
-// This test checks that a service does not run twice after its reload was refused because the agent's meta-data
-// action failed. The changed parameter identifies the service. When the service later moves, the copy that was
-// started with the old value must have been stopped.
+// In this test, a reload is refused because the agent's meta-data action fails. The service must not run twice
+// afterward. The changed parameter identifies the service. When the service later moves, the copy that was started with
+// the old value must have been stopped.
 func TestMetadataFailureDuringReloadDoesNotDuplicateService(t *testing.T) {
 	busy := func(c *cluster) { c.write("busy", 0o644, "") }
 	breaksMetadata := func(c *cluster) {

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// rebindingAgent manages a promotable service that it finds by its port. A reload moves the running service to the new
-// port, and then runs the file after-reload-NODE.
+// rebindingAgent manages a promotable service, and identifies the service by its port. A reload moves the running
+// service to the new port, and then runs the file after-reload-NODE.
 const rebindingAgent = `#!/bin/sh
 cd @DIR@
 node=${QUORATE_ROOT##*/}

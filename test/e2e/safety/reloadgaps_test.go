@@ -104,8 +104,8 @@ func TestChangeToReloadableParameterIsApplied(t *testing.T) {
 	})
 }
 
-// This test checks that a cold start of the cluster nodes does not start a second copy of a service that is never
-// probed on its remote node. The service keeps running on node4 while the cluster nodes are without power.
+// This test checks that a cold start of the cluster nodes does not start a second copy of a service. The service is
+// never probed on the remote node node4. The service keeps running on node4 while the cluster nodes are without power.
 func TestColdStartDoesNotDuplicateUnprobedRemoteService(t *testing.T) {
 	const sticky = "rsc_defaults resource-stickiness=500\n"
 	never, always := configures(sticky+"location far svc resource-discovery=never 1: node4"), configures(sticky+"location far svc 1: node4")

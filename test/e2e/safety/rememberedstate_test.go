@@ -120,9 +120,9 @@ func TestRollbackKeepsLaterAdditionToFencingLevel(t *testing.T) {
 	}
 }
 
-// This test checks that setting a newly introduced parameter on many resources restarts all of them. An upgrade of
-// their agent adds the parameter, and a single commit then sets it on every resource. The cluster must not merely
-// reload any of the resources.
+// This test checks that many resources all restart when a new parameter is set on them. An upgrade of their agent adds
+// the parameter, and a single commit then sets it on every resource. The cluster must not merely reload any of the
+// resources.
 func TestBulkChangeRestartsEveryService(t *testing.T) {
 	defines := func(count int, params string) remoteStep {
 		return func(c *cluster) {

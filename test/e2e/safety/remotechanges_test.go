@@ -238,9 +238,9 @@ func TestServiceRunsAgainAfterContainerOfGuestIsReplaced(t *testing.T) {
 	}
 }
 
-// This test checks that the service of a guest node does not start elsewhere until the guest's replaced container
-// has stopped. The old virtual machine shuts down slowly, and its remote daemon exits while the service is still
-// running.
+// This test checks that the service of a guest node does not start elsewhere until the guest's old container has
+// stopped. That container has been replaced in the configuration. The old virtual machine shuts down slowly, and its
+// remote daemon exits while the service is still running.
 func TestReplacedContainerStopsBeforeServiceMoves(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithExplicitGuest(t)

@@ -11,7 +11,7 @@ const (
 	stepsSlowReturn = "|never VIOLATION|sh echo 3 >slow.start.link" + stepsColdStart + "|sleep 10"
 )
 
-// This test checks that a cold start of the cluster nodes does not start a second copy of a service that keeps
+// This test checks that a cold start of the cluster nodes does not start a second copy of a service. The service keeps
 // running on the remote node node4. The connection to node4 has to wait for a slow prerequisite. Each case uses
 // different constraints.
 func TestServiceAwaitsRemoteNodeAfterColdStart(t *testing.T) {
