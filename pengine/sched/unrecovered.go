@@ -15,10 +15,10 @@ import (
 // withholdDependentsOfUnrecovered blocks the starts and promotions that depend on a failed, unmanaged resource. It
 // reports whether it has blocked any new action, in which case the scheduler must run another round.
 //
-// Two kinds of failure count. One is a failed start, probe, promotion or demotion. The other is a monitor that has
-// unexpectedly found the resource unpromoted. After such a failure, the scheduler assumes that the resource is started
-// or promoted, in order to prevent a second copy. The resource might not really have that role, so its dependents must
-// not rely on it.
+// The function handles two kinds of failure. One is a failed start, probe, promotion or demotion. The other is a
+// monitor that has unexpectedly found the resource unpromoted. After such a failure, the scheduler assumes that the
+// resource is started or promoted, in order to prevent a second copy. The resource might not really have that role, so
+// its dependents must not rely on it.
 func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 	before := len(s.withheld)
 	for _, failure := range s.c.Failed {

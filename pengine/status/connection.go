@@ -104,10 +104,10 @@ func (c *Cluster) extendHolderMaintenance() {
 // ConnectedNode returns the cluster node that currently hosts a connection and can forward actions through it. The
 // result is nil if there is no such node.
 //
-// In particular, it is nil while the connection is migrating, and after its migration has failed. The connection
-// resource then counts as active on two cluster nodes, but neither node is connected. In contrast, a cluster node still
-// counts as connected after the connection's monitor has failed, because the node reconnects when it forwards the next
-// action.
+// In particular, the result is nil while the connection is migrating, and after its migration has failed. The
+// connection resource then counts as active on two cluster nodes, but neither node is connected. In contrast, a cluster
+// node still counts as connected after the connection's monitor has failed, because the node reconnects when it
+// forwards the next action.
 func (c *Cluster) ConnectedNode(conn *Resource) *Node {
 	for _, n := range conn.ActiveOn {
 		ops, start, stop := SortedHistory(c.History(n.Name, conn.ID))
