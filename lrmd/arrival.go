@@ -5,9 +5,9 @@ package lrmd
 
 import "context"
 
-// A MigrationTarget is an [Executor] that can be told about an incoming live migration. On the
-// target node, the first operation of a migration is migrate_from. Without advance notice, the
-// executor would report the resource as stopped until that operation runs.
+// A MigrationTarget is an [Executor] that can be told about an incoming live migration. On the target node, the first
+// operation of a migration is migrate_from. Without advance notice, the executor would report the resource as stopped
+// until migrate_from runs.
 type MigrationTarget interface {
 	// ExpectArrival records that the resource might be active, by adding an [Instance] with an unknown agent. It does
 	// nothing if the resource already has an Instance. The record lasts until a new result shows the resource's state.

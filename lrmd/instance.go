@@ -31,14 +31,14 @@ type Instance struct {
 	// The Reloaded field holds the parameters of the last reload. The field is nil if no
 	// reload has run, and an empty map if the reload had no parameters.
 	//
-	// A later stop or demotion can have different parameters than the reload. This happens if the reload failed, or if
-	// the stop was requested before the reload ended. The stop or demotion must then run twice: once with its own
-	// parameters and once with the parameters of the reload.
+	// A later stop or demotion can have different parameters than the reload. The parameters can differ if the reload
+	// failed, or if the stop was requested before the reload ended. The stop or demotion must then run twice: once with
+	// its own parameters and once with the parameters of the reload.
 	Reloaded map[string]string `json:",omitzero"`
-	// The Probed field holds the parameters of the last probe. The field is set only if it is unclear which parameters
-	// the service is using: those of the probe, or those in the Params field. See [Op.PreferringRecordedParams]. A stop
-	// or demotion must then run twice, once with each set of parameters. The field is nil if there was no such probe,
-	// and an empty map if the probe had no parameters.
+	// The Probed field holds the parameters of the last probe. The field is set only if the service might be using
+	// either the probe's parameters or the parameters in the Params field. See [Op.PreferringRecordedParams]. A stop or
+	// demotion must then run twice, once with each set of parameters. The field is nil if there was no such probe, and
+	// an empty map if the probe had no parameters.
 	Probed map[string]string `json:",omitzero"`
 	// Promoted is set if the resource might be in the promoted role. The field is set when a promotion ends, even
 	// if the promotion failed. It is cleared when an operation shows that the resource is unpromoted or stopped.
@@ -48,9 +48,9 @@ type Instance struct {
 // keepsParams names the meta-attribute that [Op.KeepingParams] sets.
 const keepsParams = "CRM_meta_keeps_parameters"
 
-// KeepingParams returns a copy of op, which must be a probe, with a flag set. The flag tells the executor to keep
-// the parameters that are recorded in the resource's [Instance], instead of replacing them with the probe's
-// parameters. If the probe finds the service running, the reported result also carries the recorded parameters.
+// KeepingParams sets a flag in a copy of op and returns the copy. The operation must be a probe. The flag tells the
+// executor to keep the parameters that are recorded in the resource's [Instance], instead of replacing them with the
+// probe's parameters. If the probe finds the service running, the reported result also carries the recorded parameters.
 //
 // The flag exists because a successful probe does not prove that the service is using the probe's parameters. Use this
 // method only if the service has certainly not been restarted since its parameters were recorded.
@@ -59,12 +59,12 @@ func (op Op) KeepingParams() Op { return op.withFlag(keepsParams) }
 // prefersRecorded names the meta-attribute that [Op.PreferringRecordedParams] sets.
 const prefersRecorded = "CRM_meta_prefers_recorded_parameters"
 
-// PreferringRecordedParams returns a copy of op, which must be a probe, with a flag set. Normally the executor does not
-// repeat a probe that finds the service running. The flag tells the executor to run the probe a second time in that
-// case too. The first run uses the probe's own parameters. The second run uses the parameters that are recorded in the
-// resource's [Instance]. If both runs find the service running, the executor reports the result of the second run. The
-// scheduler then sees that the parameters have changed, and restarts the resource. During that restart, the stop action
-// runs once with each set of parameters.
+// PreferringRecordedParams sets a flag in a copy of op and returns the copy. The operation must be a probe. Normally
+// the executor does not repeat a probe that finds the service running. The flag tells the executor to run the probe a
+// second time in that case too. The first run uses the probe's own parameters. The second run uses the parameters that
+// are recorded in the resource's [Instance]. If both runs find the service running, the executor reports the result of
+// the second run. The scheduler then sees that the parameters have changed, and restarts the resource. During that
+// restart, the stop action runs once with each set of parameters.
 //
 // Use this method when the service might be using either set of parameters.
 func (op Op) PreferringRecordedParams() Op { return op.withFlag(prefersRecorded) }
@@ -86,10 +86,11 @@ func (i Instance) Known() bool { return i.Agent != Agent{} }
 // needed if the service might be using parameters that differ from those of op. If no second run is needed,
 // OtherParams returns nil.
 //
-// The candidates are the Reloaded field, the Probed field and, for a stop that a controller has ordered, the Params
-// field. A controller normally sends those values itself, but one of an older release forgets them in a refresh. Other
-// clients, which do not set CRM_meta_on_node, may choose the parameters freely. OtherParams returns the first candidate
-// that differs from the parameters of op, because an operation is repeated only once.
+// The candidates are the Reloaded field and the Probed field. For a stop that a controller has requested, the Params
+// field is a third candidate. A controller normally sends the values of Params itself, but a controller from an older
+// release forgets them when the resource is refreshed. Clients other than controllers do not set CRM_meta_on_node, and
+// may choose their parameters freely. An operation is repeated only once, so OtherParams returns the first candidate
+// that differs from the parameters of op.
 func (i Instance) OtherParams(op Op) map[string]string {
 	candidates := []map[string]string{i.Reloaded, i.Probed}
 	if op.Action == "stop" && op.Params["CRM_meta_on_node"] != "" && !i.Disowned && !i.Failed {
@@ -103,8 +104,8 @@ func (i Instance) OtherParams(op Op) map[string]string {
 	return nil
 }
 
-// IsKeptBy reports whether the result res leaves the instance's recorded parameters unchanged although res has other
-// parameters. All of the following must be true:
+// IsKeptBy reports whether the instance keeps its recorded parameters after a result that has different parameters. All
+// of the following must be true:
 //   - The result is from a probe that was marked with [Op.KeepingParams].
 //   - The probe used the instance's agent and found the service running.
 //   - The instance has not failed.
@@ -114,9 +115,9 @@ func (i Instance) IsKeptBy(res Result) bool {
 
 // Apply returns op with the instance's agent and parameters. The meta-attributes of op are kept.
 //
-// If the resource belongs to a globally unique clone, its name has the form ID:NUMBER. Apply then also sets the
-// meta-attributes that pass the instance number to the agent. The agent needs that number even after the clone
-// instance has been removed from the configuration.
+// In a globally unique clone, a resource's name has the form ID:NUMBER. For such a resource, Apply also sets the
+// meta-attributes that pass the instance number to the agent. The agent needs that number even after the clone instance
+// has been removed from the configuration.
 func (i Instance) Apply(op Op) Op {
 	params := map[string]string{}
 	maps.Copy(params, i.Params)
@@ -162,8 +163,8 @@ func (m Instances) Disown(resource string) {
 }
 
 // For returns the [Instance] that is recorded for the resource of op, or a zero Instance if none is recorded. It also
-// returns a zero Instance for a monitor if the cluster has stopped tracking the recorded resource (see [Disowner]).
-// Such a monitor belongs to a new resource that has the same name as the recorded one.
+// returns a zero Instance if op is a monitor and the cluster has stopped tracking the recorded resource (see
+// [Disowner]). Such a monitor belongs to a new resource that merely reuses the name.
 func (m Instances) For(op Op) Instance {
 	if i := m[op.Resource]; !i.Disowned || op.Action != "monitor" {
 		return i
@@ -204,8 +205,8 @@ func (m Instances) Observe(res Result) {
 	}
 }
 
-// leavesPromoted reports whether a resource might be in the promoted role after the one-shot operation that
-// produced res. The argument is true if the resource might have been in the promoted role before the operation.
+// leavesPromoted reports whether a resource might be in the promoted role after a one-shot operation with the result
+// res. The boolean argument is true if the resource might have been in that role before the operation.
 func (res Result) leavesPromoted(before bool) bool {
 	if res.Status == StatusPending {
 		return before

@@ -143,8 +143,8 @@ type Snapshot struct {
 	Results   []Result // latest result for each resource, action and interval
 	Recurring []Op
 	InFlight  []Op
-	// Strays lists the resources that might be active but have no operation result that shows their state. The
-	// results were erased by a call to Forget or by a restart of the executor. A reboot empties the list.
+	// Strays lists the resources that might be active but have no operation result that shows their state. A call to
+	// Forget or a restart of the executor has erased the results of these resources. A reboot empties the list.
 	Strays []string
 	// Instances lists all resources that may be active. Executors of older releases leave
 	// it empty.

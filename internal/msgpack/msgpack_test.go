@@ -45,7 +45,7 @@ func encode(t testing.TB, typed bool, v any) []byte {
 }
 
 // This test checks that Decode restores any value that the codec has encoded, with or without the codec's WriteExt
-// option. Decode must reject the encoding if it is truncated at any point.
+// option. Decode must also reject an encoding that is truncated at any point.
 func TestDecodeAcceptsOnlyCompleteInput(t *testing.T) {
 	text := rapid.SampledFrom([]string{
 		"", "a", strings.Repeat("b", 31), strings.Repeat("c", 32), strings.Repeat("d", 255),

@@ -35,7 +35,8 @@ func CompileFold(expr string) (*regexp.Regexp, error) {
 	return regexp.Compile("(?i)" + translate(expr))
 }
 
-// element matches a bracket expression, an escaped character or the beginning of an interval without a minimum.
+// The element pattern matches one of three things: a bracket expression, an escaped character, or the beginning of an
+// interval that has no minimum, such as {,2}.
 var element = lazy.Regexp(`\[\^?]?(?:\[:[a-z]+:]|[^]])*]|\\.|\{,`)
 
 // goForms maps the GNU extensions to Go's syntax. Go does not distinguish the start of a word from its end, so both \<

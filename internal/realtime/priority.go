@@ -53,7 +53,7 @@ func policyOf(tid int) int {
 	return int(policy)
 }
 
-// setScheduler sets a thread's policy. Unlike sched_setattr, the call preserves the nice value.
+// setScheduler sets a thread's policy. Unlike sched_setattr, setScheduler preserves the nice value.
 func setScheduler(tid, policy int, level int32) error {
 	_, _, errno := unix.RawSyscall(unix.SYS_SCHED_SETSCHEDULER, uintptr(tid), uintptr(policy), uintptr(unsafe.Pointer(&level)))
 	if errno != 0 {

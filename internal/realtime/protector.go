@@ -16,7 +16,8 @@ import (
 const (
 	// checkInterval is how often the CPU time is compared with the budget.
 	checkInterval = 250 * time.Millisecond
-	// holdTime is how long the protection lasts after it was last renewed.
+	// holdTime is how long the memory lock and the real-time priority stay in effect after the last call to
+	// [Protector.Renew].
 	holdTime = time.Minute
 )
 
@@ -106,7 +107,7 @@ func (p *Protector) setPriority(raised bool) {
 		p.raised = raised
 		p.log.Debug("changed the scheduling policy", "real_time", raised)
 	case raised:
-		_ = setRealTime(false) // Some threads may have been changed.
+		_ = setRealTime(false) // The priority of some threads may have changed.
 		if p.fixed = errors.Is(err, unix.EPERM); p.fixed {
 			p.log.Warn("cannot enable real-time scheduling; the watchdog may reset this node if the machine is overloaded",
 				"error", err, "remedy", "start the daemon through its systemd unit")
@@ -128,8 +129,8 @@ type listener struct {
 }
 
 // couldBeStarved reports whether this process, at real-time priority, could starve the listening process of CPU time.
-// That is the case if the listening process exists and has no higher priority than a protected process; see
-// [Protector].
+// That is the case if the listening process exists, and its priority does not exceed the priority that a [Protector]
+// sets.
 func (l *listener) couldBeStarved() bool {
 	if l.pid == 0 {
 		l.pid = pidBehind(l.socket)
@@ -139,7 +140,7 @@ func (l *listener) couldBeStarved() bool {
 	}
 	attr, err := unix.SchedGetAttr(l.pid, 0)
 	if err != nil {
-		l.pid = 0 // The process has exited. The next call looks for its successor.
+		l.pid = 0 // The process has exited. The next call looks up the new listening process.
 		return false
 	}
 	return attr.Priority <= priority

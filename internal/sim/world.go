@@ -33,7 +33,7 @@ func (w *World) Rand() *rand.Rand { return w.rng }
 // Steps returns the number of events that have run.
 func (w *World) Steps() uint64 { return w.steps }
 
-// Pending returns the number of scheduled events.
+// Pending returns the number of events that are scheduled to run.
 func (w *World) Pending() int { return len(w.events) }
 
 // Hash returns the hash of all values passed to Mix so far.

@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-// InOwnProcess runs the function body in a new process that runs no other tests. Use it in a top-level test that
-// changes process-wide state, such as a resource limit. In the original test process, such a change could break other
-// tests. The change could also keep that process from writing its log file, which "go test" needs to cache test
-// results.
+// InOwnProcess calls its function argument in a new process, in which no other tests run. Use it in a top-level test
+// that changes process-wide state, such as a resource limit. In the original test process, such a change could break
+// other tests. The change could also keep the original process from writing its log file. Without that file, "go test"
+// cannot cache the test results.
 func InOwnProcess(t *testing.T, body func(*testing.T)) {
 	t.Helper()
 	const variable = "QUORATE_ISOLATED_TEST"

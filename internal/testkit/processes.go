@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// The Instances function filters a list of PIDs, and returns the PIDs of the processes that run the named program.
-// It omits the program's forked children, which have the same name until they call exec.
+// The Instances function filters a list of PIDs, and returns the PIDs of the processes that run the named program. It
+// omits the program's forked children. Such a child has the program's name until the child calls exec.
 func Instances(pids []int, name string) []int {
 	parents := map[int]int{}
 	for _, pid := range pids {

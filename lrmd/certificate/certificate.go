@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The names of the operation parameters that carry a start certificate, which is the
-// evidence that a resource is not running on other nodes.
+// These constants name the operation parameters that carry a start certificate. The certificate is the evidence that a
+// resource is not running on other nodes.
 const (
 	// Param holds the certificate in the format of [Certificate.String].
 	Param = "CRM_meta_start_certificate"
@@ -33,8 +33,8 @@ const (
 	Probed   Kind = "probe-negative" // the probe that found the resource stopped
 	Fenced   Kind = "fenced"         // the fencing operation, if known
 	NeverRan Kind = "never-ran"      // no evidence; the node has no history for the resource
-	// LeaseExpired is used in clusters without fencing. It means that the node is lost and
-	// its deadline for stopping its resources has passed.
+	// LeaseExpired is used in clusters without fencing. It means that the node is lost, and that the deadline by which
+	// the node had to stop its resources has passed.
 	LeaseExpired Kind = "lease-expired"
 	// Waived means that the configuration does not require proof, as with requires=quorum
 	// or on-fail=ignore.

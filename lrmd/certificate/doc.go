@@ -5,9 +5,9 @@
 // node, a certificate states how the cluster knows that the resource is not running on
 // that node. The package does no I/O.
 //
-// When a start is due, the DC builds the certificate from the CIB, without using the transition graph. The
-// controller that executes the start adds a list of the nodes that this controller knows. The executor refuses the
-// start unless the certificate covers every node on that list.
+// When a start is due, the DC builds the certificate from the CIB, without using the transition graph. The controller
+// that executes the start then adds its own list of the cluster's nodes. The executor refuses the start unless the
+// certificate covers every node on that list.
 //
 // This check prevents a bug in planning or executing a transition from starting a resource on a second node.
 // Certificates do not protect against a malicious DC.

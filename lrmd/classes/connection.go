@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/lrmd/link"
 )
 
-// releaseTimeout limits how long the stop action of a connection resource tries to notify the remote node. The stop
-// succeeds even if the remote node does not reply. The stop must not depend on a reply, because the cluster stops the
-// connection resource before it fences a remote node. A dead node never replies, so waiting for a reply would prevent
-// its fencing.
+// releaseTimeout limits the time that the stop action of a connection resource spends on notifying the remote node. The
+// stop succeeds even if the remote node does not reply. The stop must not depend on a reply, because the cluster stops
+// the connection resource before it fences a remote node. A dead node never replies, so waiting for a reply would
+// prevent its fencing.
 const releaseTimeout = time.Second
 
 // remoteAgent implements the ocf:pacemaker:remote agent. Only one cluster node at a time may control a remote node.

@@ -11,9 +11,9 @@ import (
 
 var errGuestDown = errors.New("the guest has stopped")
 
-// The awaitedGuests type tracks the start actions that are waiting to connect to a guest node. The cluster cannot
-// recover a guest while such a start action is waiting. The start action is therefore canceled as soon as a
-// monitor reports that the guest has stopped.
+// The awaitedGuests type tracks each start action that is waiting for a connection to a guest node. The cluster cannot
+// recover a guest while such a start action is waiting. The start action is therefore canceled as soon as a monitor
+// reports that the guest has stopped.
 type awaitedGuests struct {
 	waits sync.Map // maps a guest's resource ID to a context.CancelCauseFunc
 }

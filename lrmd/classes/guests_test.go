@@ -29,7 +29,7 @@ func newGuestHost(t *testing.T, agent, script string) (class ocfClass, key strin
 func TestConnectionAttemptFailsWhenGuestStops(t *testing.T) {
 	class, key := newGuestHost(t, "vm", "exit 7")
 	program(t, key, strings.Repeat("k", 32))
-	monitors := []string{"other", "vm1"} // one monitor runs during each connection attempt
+	monitors := []string{"other", "vm1"} // each connection attempt runs one of these monitors
 	class.connections.dialer.Connect = func(context.Context, string) (net.Conn, error) {
 		if len(monitors) == 0 {
 			t.Fatal("unexpected connection attempt")

@@ -85,8 +85,8 @@ func (f *agentFiles) await(ctx context.Context, req agents.Request) *agents.Resu
 	return &failure
 }
 
-// addHung adds n to the number of timed-out reads of the named agent that are still blocked, and returns the new
-// number.
+// addHung adds n to the named agent's count of hung reads, and returns the new count. A read is hung if it has timed
+// out but is still blocked.
 func (f *agentFiles) addHung(name string, n int) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -118,11 +118,11 @@ func readHead(path string) (head string, found bool) {
 	}
 	defer file.Close()
 	var buffer [256]byte         // the kernel's limit for the line that names an interpreter
-	n, _ := file.Read(buffer[:]) // Running the agent reports any error.
+	n, _ := file.Read(buffer[:]) // An error is reported later, when the agent runs.
 	return string(buffer[:n]), true
 }
 
-// A scriptClass is a class of scripts whose operations time out if the script cannot be read.
+// A scriptClass is an agent class whose agents are scripts. An operation times out if reading its script hangs.
 type scriptClass struct {
 	Class
 	files *agentFiles

@@ -42,8 +42,8 @@ func (t *Table) Gated(gate func(context.Context, agents.Request) error) *Table {
 	})
 }
 
-// A Wrapper is a function that is called in place of an agent and returns the result of the request. To run the
-// real agent, the Wrapper calls its last argument, the function run.
+// A Wrapper is a function that is called in place of an agent and returns the result of the request. The Wrapper's last
+// argument is a function that runs the real agent.
 type Wrapper func(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result
 
 // Wrapped returns a copy of the table that runs all agents through a wrapper. Use the copy only to run agents.

@@ -50,8 +50,8 @@ type Devices struct {
 	// executor can keep running until the node is restarted. Without the fallback, the cluster could neither fence
 	// nodes nor recover resources in these situations.
 	//
-	// A fence agent that the fallback runs has only the privileges of this process. These privileges are
-	// sufficient for fence devices that are reached over the network.
+	// With the fallback, a fence agent has only the privileges of this process. These privileges are sufficient for
+	// fence devices that are reached over the network.
 	Own *fence.Class
 
 	mu           sync.Mutex
@@ -196,8 +196,8 @@ func (d *Devices) waitForExecutor(ctx context.Context) error {
 }
 
 // trackDowntime records whether the executor answered, and returns how long the executor has been unresponsive. The
-// downtime is measured from the first of the recent unanswered calls. Otherwise each step of a fencing operation would
-// wait for the whole executorTimeout again.
+// downtime is measured from the first of the recent unanswered calls, not from the latest one. Otherwise, each step of
+// a fencing operation would wait for the whole executorTimeout again.
 func (d *Devices) trackDowntime(answered bool) time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()

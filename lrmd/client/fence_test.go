@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/lrmd/server"
 )
 
-// recordingAgent is a fence agent that saves its input and hangs if its parameters ask it to.
+// recordingAgent is a fence agent that saves its input. A parameter can make the agent hang.
 const recordingAgent = `#!/bin/sh
 in=$(cat)
 case "$in" in

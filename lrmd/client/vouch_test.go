@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/lrmd/server"
 )
 
-// relaySlowly accepts one connection and forwards it to a Unix socket. It delays each chunk of data that it sends
-// to the socket. The delay argument holds the length of the delay, and can change while the relay is running.
+// relaySlowly accepts one connection and forwards it to a Unix socket. It delays each chunk of data on the way to the
+// socket. The last argument holds the length of the delay, which can change while the relay is running.
 func relaySlowly(from net.Listener, to string, delay *atomic.Int64) {
 	in, err := from.Accept()
 	if err != nil {

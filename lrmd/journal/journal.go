@@ -45,8 +45,8 @@ const (
 
 // An Origin describes what an agent process was started for.
 type Origin struct {
-	// The Run field identifies the execution of the operation that started the process and has not finished yet. The
-	// field is 0 if the executor has already tried to kill the process and failed.
+	// The Run field identifies the unfinished execution of an operation for which the process was started. The field is
+	// 0 if the executor has already tried to kill the process and failed.
 	Run queue.Run `json:"-"`
 	// Changes lists the resources that the process may change. It is empty for a monitor.
 	Changes []string `json:"changes,omitempty"`
@@ -64,19 +64,18 @@ type State struct {
 	// is still running.
 	Kernel string
 	queue.Saved
-	// The Running field lists the agent processes that may still be running. The list can include a process whose
-	// operation has ended, if the process has no entry in Origins. Such a process stays listed until the journal is
-	// rewritten.
+	// The Running field lists the agent processes that may still be running. A process that has no entry in Origins
+	// stays listed until the journal is rewritten, even if its operation has ended.
 	Running []agents.Process
 	// The Origins field describes the processes in Running. Older releases recorded no origins.
 	Origins map[agents.Process]Origin
-	// The Unfinished field lists the operations that have no result yet, without their parameters. The field is
-	// used only if the disk had no room for the full records of these operations. The next executor uses the list
-	// only to find the operations' agent processes.
+	// The Unfinished field lists the operations that have no result yet. The entries omit the operations' parameters.
+	// The field is used only if the disk had no room for the full records of these operations. The next executor uses
+	// the list only to find the operations' agent processes.
 	Unfinished []queue.Pending
 	// The Gap flag is set if the journal has an unreadable line. An incomplete last line does not set the flag. If the
-	// flag is set, the Strays field lists every resource in the journal as possibly running, because the unreadable
-	// line might have recorded the start of any of them.
+	// flag is set, the Strays field lists every resource in the journal as possibly running. The reason is that the
+	// unreadable line might have recorded the start of any resource.
 	Gap bool
 }
 
@@ -238,7 +237,7 @@ func (j *Journal) Started(run queue.Run, p agents.Process) error {
 	return j.append(record{Run: run, Process: &p})
 }
 
-// Ended records that all processes of a run have exited.
+// Ended records that all processes of one execution of an operation have exited.
 func (j *Journal) Ended(run queue.Run) error { return j.append(record{Run: run, Ended: true}) }
 
 var errGap = errors.New("journal: an earlier write failed")

@@ -45,7 +45,8 @@ type Target struct {
 	Hold
 	Address string   // host and port
 	Pins    []string // accepted key fingerprints; empty to use the shared key
-	// Reconnects is set in a [Release] if the cluster is about to start the connection again.
+	// The Reconnects flag applies to a [Release] request. It is true if the cluster is about to start the connection
+	// again.
 	Reconnects bool
 }
 

@@ -35,8 +35,8 @@ const (
 // DoorConfig configures the remote node's side of the connection.
 type DoorConfig struct {
 	Files Files
-	// HoldFile is the file that records which cluster node holds the connection. It must
-	// survive a restart of the daemon, but not a reboot.
+	// HoldFile is the file that records which cluster node controls this remote node. The file must survive a restart
+	// of the daemon, but not a reboot.
 	HoldFile string
 	// The Take function is called for each stream that the connected cluster node opens.
 	Take func(Service, net.Conn)
@@ -60,7 +60,7 @@ type Door struct {
 
 	mu              sync.Mutex
 	hold            Hold       // guarded by mu
-	claimedAt       time.Time  // when the holder began to send its claim, if that is known; guarded by mu
+	claimedAt       time.Time  // when the controlling node began to send its claim, if known; guarded by mu
 	grantedOn       uint64     // sequence number of the connection that last claimed or attached; guarded by mu
 	accepted        uint64     // how many connections have been accepted; guarded by mu
 	session         *Session   // guarded by mu
@@ -75,8 +75,8 @@ type state struct {
 	changed chan struct{}
 }
 
-// NewDoor returns the server for a remote node. It reads from HoldFile which cluster node
-// held the connection before the daemon restarted.
+// NewDoor returns the server for a remote node. It reads HoldFile to learn which cluster node controlled the remote
+// node before the daemon restarted.
 func NewDoor(cfg DoorConfig) *Door {
 	if _, err := cfg.Files.serverConfig(); err != nil {
 		cfg.Log.Warn("no cluster node can connect until this node has a usable key", "error", err)
@@ -86,16 +86,15 @@ func NewDoor(cfg DoorConfig) *Door {
 	return d
 }
 
-// ReadHold reads the file that records which cluster node holds the connection. It returns
-// the zero Hold if the file does not exist.
+// ReadHold reads the file that records which cluster node controls this remote node. It returns the zero Hold if the
+// file does not exist.
 func ReadHold(file string) Hold {
 	text, _ := os.ReadFile(file)
 	node, host, _ := strings.Cut(string(text), "\n")
 	return Hold{Node: node, Host: host}
 }
 
-// WriteHold records in a file which cluster node holds the connection. If h is the zero
-// Hold, it removes the file.
+// WriteHold records in a file which cluster node controls this remote node. If h is the zero Hold, it removes the file.
 func WriteHold(file string, h Hold) error {
 	if h == (Hold{}) {
 		return os.RemoveAll(file)
@@ -106,24 +105,24 @@ func WriteHold(file string, h Hold) error {
 	return atomicfile.WriteFile(file, []byte(h.Node+"\n"+h.Host), 0o644)
 }
 
-// State returns the cluster node that holds the connection, and the session with that cluster node, if any. It
-// also returns a channel that is closed when the holder or the session changes.
+// State returns the cluster node that controls this remote node, and the session with that cluster node, if any. It
+// also returns a channel that is closed when the controlling node or the session changes.
 func (d *Door) State() (Hold, *Session, <-chan struct{}) {
 	s := d.published.Load()
 	return s.hold, s.session, s.changed
 }
 
-// ExpectsClaim reports whether the last release was part of a restart or move of the connection, and has left
-// resources running. The daemon should then wait for the next [Claim] before it exits.
+// ExpectsClaim reports whether the daemon should wait for another [Claim] request before it exits. That is the case if
+// two conditions hold. First, the last [Release] request was sent because the connection is restarting or moving.
+// Second, that request has left resources running.
 func (d *Door) ExpectsClaim() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.expectsClaim
 }
 
-// Closing records that the daemon is shutting down. Once the cluster has
-// released this remote node, the server refuses all further [Claim] requests and the
-// daemon exits, unless [Door.ExpectsClaim] is true.
+// Closing records that the daemon is shutting down. Once the cluster has released this remote node, the server refuses
+// all further [Claim] requests, and the daemon exits. Neither happens while [Door.ExpectsClaim] is true.
 func (d *Door) Closing() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

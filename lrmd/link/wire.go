@@ -15,8 +15,8 @@ import (
 // A Verb is the type of a request from a cluster node to a remote node.
 type Verb string
 
-// The request types. Any cluster node may send Claim. The other requests are accepted only from the cluster node
-// whose Claim was accepted last.
+// The request types. Any cluster node may send Claim. The remote node accepts the other requests only from the cluster
+// node that sent the last successful Claim.
 const (
 	// Claim asks for control of the remote node.
 	Claim Verb = "claim"
@@ -55,8 +55,8 @@ func (r request) began() time.Time {
 }
 
 type answer struct {
-	// The Hold field names the cluster node that controlled the remote node when the remote node handled the
-	// request. The request was granted if this field equals the request's own Hold field.
+	// The Hold field names the cluster node that was in control when the remote node handled the request. The request
+	// was granted if the reply and the request have the same Hold.
 	Hold Hold
 	// Fault explains why the remote node could not execute the request.
 	Fault string

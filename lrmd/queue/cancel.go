@@ -137,10 +137,10 @@ func (c *Core) forget(now time.Duration, name string) {
 			list = append(list, e)
 		}
 	}
-	// Do not cancel a queued stop or demotion, because it might be a retry. The agent of such an operation keeps
-	// running when an executor exits, and the controller then retries the request to learn the agent's result.
-	// Canceling the retry would hide a failure of that agent. Do not cancel a notification either, because no later
-	// transition would repeat it.
+	// Do not cancel a queued stop or demotion, because it might be a retry. When an executor exits, the agent of a stop
+	// or demotion keeps running. The controller then retries the request to learn the agent's result. Canceling the
+	// retry would hide a failure of that agent. Do not cancel a notification either, because no later transition would
+	// repeat it.
 	list = slices.DeleteFunc(list, func(e *entry) bool {
 		return !e.recurs() && (e.op.Action == "stop" || e.op.Action == "demote" || e.op.Action == "notify")
 	})

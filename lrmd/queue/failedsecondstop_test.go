@@ -10,8 +10,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A controller of an older release orders a stop with the configured parameters if a refresh has erased the start. That
-// stop finds nothing and succeeds. The service keeps running if the stop with the parameters of its start then fails.
+// This test checks that a stop fails if only its second run, which uses the parameters of the start, fails. After a
+// refresh has erased the start from the history, a controller from an older release requests the stop with the
+// currently configured parameters. The first run uses those parameters, finds no service and succeeds. If the second
+// run then fails, the service is still running.
 func TestStopFailsIfItFailsWithParametersOfStart(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)

@@ -17,8 +17,8 @@ const uncheckedReason = "the probe cannot determine whether the resource is stil
 
 // minSecondRun is the minimum timeout for the second run of an operation that is repeated with different parameters. If
 // the operation's configured timeout is shorter, that timeout is the minimum instead. The two runs together can thus
-// exceed the configured timeout by up to minSecondRun. The DC waits only for cluster-delay beyond the configured
-// timeout, so minSecondRun is well below the default cluster-delay.
+// exceed the configured timeout by up to minSecondRun. After the configured timeout, the DC waits only for an
+// additional cluster-delay. The value of minSecondRun is therefore well below the default cluster-delay.
 const minSecondRun = 20 * time.Second
 
 // The instances method returns the resources that might be active. It also looks at the Results and Strays fields,
@@ -51,8 +51,8 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 }
 
 // isFailureCleanedUp reports whether an administrator has run a cleanup after a probe or stop of the resource failed.
-// The method recognizes a cleanup by the erased history. A new probe is not proof of a cleanup, because the scheduler
-// also sends one when a failure expires.
+// The method infers a cleanup from the fact that the resource's history has been erased. A new probe is not proof of a
+// cleanup, because the scheduler also sends a probe when a failure expires.
 func (c *Core) isFailureCleanedUp(resource string) bool {
 	probe, hasProbe := c.history[Key{Resource: resource, Action: "monitor"}]
 	wasBelieved := hasProbe && isUnchecked(probe)
@@ -117,9 +117,9 @@ func needsComparison(probe lrmd.Op, res lrmd.Result) bool {
 }
 
 // noteProbedParams saves a probe's parameters in the Probed field of the resource's [lrmd.Instance]. It saves them only
-// if it is unclear whether the service is using the probe's parameters or the previously recorded ones. That is unclear
-// if the service was unmanaged for a while, because an administrator might have restarted it during that time. A later
-// stop must then run once with each set of parameters.
+// if the service might be using either the probe's parameters or the previously recorded ones. That doubt arises if the
+// service was unmanaged for a while, because an administrator might have restarted the service meanwhile. A later stop
+// must then run once with each set of parameters.
 func (c *Core) noteProbedParams(res lrmd.Result) {
 	if i := c.instances[res.Op.Resource]; needsComparison(res.Op, res) {
 		i.Probed = lrmd.InstanceParams(res.Op.Params)

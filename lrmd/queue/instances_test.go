@@ -20,7 +20,7 @@ func operation(action, device string) lrmd.Op {
 	}
 }
 
-// orderedStop returns a stop as a controller sends it.
+// orderedStop returns a stop operation in the form in which a controller sends it.
 func orderedStop(device string) lrmd.Op {
 	op := operation("stop", device)
 	op.Params["CRM_meta_on_node"] = "node1"
@@ -252,7 +252,9 @@ func TestStopIsRepeatedWithParametersOfLastReload(t *testing.T) {
 	}
 }
 
-// A controller of an older release orders a stop with the configured parameters if a refresh has erased the start.
+// This test checks that a stop is repeated with the parameters of the start if the stop request has different
+// parameters. A controller from an older release sends such a request after a refresh has erased the start from the
+// history. That controller uses the currently configured parameters instead.
 func TestStopIsRepeatedWithParametersOfStart(t *testing.T) {
 	for device, want := range map[string]string{"old": "old", "new": "new old"} {
 		c := New(DefaultConfig(1))

@@ -32,7 +32,7 @@ type Core struct {
 	history    map[Key]lrmd.Result
 	requests   requestTracker
 	instances  lrmd.Instances
-	unpromoted map[string]bool // the instances that were last started or demoted by this process
+	unpromoted map[string]bool // the instances that this process has started or demoted, and not promoted since
 	blocked    map[string]int  // number of unkillable processes, by resource
 	out        []Output
 }
@@ -231,7 +231,8 @@ func (c *Core) replace(now time.Duration, e *entry, op lrmd.Op) {
 	case e.phase == queued:
 	case e.phase == delayed && op.StartDelay > 0:
 		c.disarm(e)
-		c.arm(e, min(e.due, now+op.StartDelay)) // Otherwise repeated requests could delay the operation forever.
+		// Keep the earlier due time. Otherwise, repeated requests could delay the operation forever.
+		c.arm(e, min(e.due, now+op.StartDelay))
 	default:
 		c.disarm(e)
 		c.enqueue(now, e)

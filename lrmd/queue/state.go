@@ -18,9 +18,9 @@ import (
 // stopped or crashed.
 const LostReason = "the executor was restarted before the operation ended"
 
-// Restore loads the state of a crashed executor into an empty queue. Unfinished one-shot operations are reported
-// as lost. Recurring operations that have a result resume immediately. A recurring operation that has no result
-// yet waits for its whole start delay again, because the remaining part of the delay is unknown.
+// Restore loads the state of a crashed executor into an empty queue. Unfinished one-shot operations are reported as
+// lost. Recurring operations that have a result resume immediately. If a recurring operation has no result yet, its
+// start delay begins again, because the remaining part of the delay is unknown.
 func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 	c.lastCall = s.LastCall
 	c.instances = s.instances()

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// After a successful reload, the service certainly runs with the parameters of that reload. A stop with other parameters
-// finds nothing, so the service keeps running if the stop with the parameters of the reload then fails.
+// This test checks that a stop fails if its second run fails with the parameters of a successful reload. After such a
+// reload, the service is certainly using the reload's parameters. The first run of the stop uses other parameters, so
+// it finds no service. If the second run then fails, the service is still running.
 func TestStopFailsIfItFailsWithParametersOfSuccessfulReload(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)

@@ -31,9 +31,8 @@ func (c *Core) Abandon(now time.Duration, run Run, res lrmd.Result) (blocked boo
 	return blocked, c.Finished(now, run, res)
 }
 
-// Block prevents a resource's operations from starting until each call to Block has been
-// matched by a call to [Core.Unblock]. An operation that waits longer than its timeout
-// fails.
+// Block prevents a resource's operations from starting. The resource stays blocked until [Core.Unblock] has been called
+// once for each call to Block. An operation that waits longer than its timeout fails.
 func (c *Core) Block(now time.Duration, name string) {
 	c.blocked[name]++
 	r := c.resources[name]

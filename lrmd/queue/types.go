@@ -51,8 +51,8 @@ type Start struct {
 	Run    Run
 	CallID int
 	Op     lrmd.Op
-	// Optional is set for the second run of a stop or demotion. If the executor exits during that second run, the next
-	// executor must not report the outcome of that run as the result of the whole operation.
+	// The Optional flag is set for the second run of a stop or demotion. If the executor exits during the second run,
+	// the next executor must not report that run's outcome as the result of the whole operation.
 	Optional bool
 }
 

@@ -22,8 +22,8 @@ const initEnv = "/etc/pacemaker/pcmk-init.env"
 
 // AsFirstProcess is the main function of the program when it runs as PID 1 of a container. It starts the daemon as a
 // child process and returns the daemon's exit code. The daemon itself cannot be PID 1, because PID 1 must reap all
-// orphaned processes. A daemon that reaps every process would also take the exit statuses of the agents, for which the
-// executor is waiting.
+// orphaned processes. If the daemon reaped every process, it would also consume the exit statuses of the agents, and
+// the executor needs those statuses.
 func AsFirstProcess() int {
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGCHLD)

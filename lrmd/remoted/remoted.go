@@ -193,8 +193,9 @@ func (m *machine) mayRunResources(ctx context.Context) bool {
 
 // drain asks the cluster to move all resources away and waits until the cluster releases this node.
 //
-// A connection that cannot migrate is stopped while it moves, and the resources keep running meanwhile. Such a release
-// does not end the wait. If the daemon exited then, the cluster would have to fence this node.
+// If the node's connection resource cannot migrate, the cluster moves it by stopping and starting it. The stop releases
+// this node while its resources keep running, so drain keeps waiting in that case. If the daemon exited at that point,
+// the cluster would have to fence this node.
 func (m *machine) drain() {
 	m.door.Closing()
 	began := m.env.Clock.Now()

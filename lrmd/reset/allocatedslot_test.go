@@ -22,7 +22,8 @@ func TestSBDFencingFailsIfTheTargetIsNotReadingItsSlot(t *testing.T) {
 				m.stop()
 				m.stop = func() {}
 				if allocates {
-					_ = disks.Allocate(m.t.Context(), clock.Runtime(), m.disk(), "one") // A refusal is safe.
+					// Ignore the error, because it is also safe if the allocation of the slot is refused.
+					_ = disks.Allocate(m.t.Context(), clock.Runtime(), m.disk(), "one")
 				}
 				if m.sendPill() == nil && m.ended.Load() == nil {
 					m.t.Error("the poison pill counts as delivered, but the node still runs its resources")

@@ -14,15 +14,14 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// The other nodes assume that this node resets once its watchdog has not been fed for the watchdog timeout. If the
-// executor exits, that reset could come late or not at all. Closing an armed watchdog device restarts the
-// countdown, and with some drivers even stops the countdown. The software watchdog ends with the executor's
-// process. The executor therefore records the reset deadline each time it feeds the watchdog, and the next
-// executor enforces that deadline.
+// The other nodes assume that this node resets one watchdog timeout after its watchdog was last fed. If the executor
+// exits, that reset could come late or not at all. Closing an armed watchdog device restarts the countdown, and with
+// some drivers even stops the countdown. The software watchdog ends with the executor's process. The executor therefore
+// records the reset deadline each time it feeds the watchdog, and the next executor enforces that deadline.
 //
-// The controller and the SBD watcher share the watchdog. Each of them has its own deadline by which it must ask
-// for the watchdog to be fed again. The executor records these two deadlines as well, so that a restart of the
-// executor makes a reset happen neither later nor earlier.
+// The controller and the SBD watcher share the watchdog. Each of the two must renew its request to feed the watchdog by
+// a separate deadline. The executor records these two deadlines as well, so that a restart of the executor does not
+// change the time of a reset.
 
 const (
 	// deadlineFile holds four numbers, all in nanoseconds:
@@ -50,7 +49,7 @@ func (g *Guard) recordDeadlineLocked() {
 	controller := g.claims[controllerUser]
 	text := fmt.Sprintf("%020d %020d %020d %020d", g.deadline, controller.timeout, controller.deadline, g.claims[sbdUser].deadline)
 	if g.deadline == 0 || overwrite(path, text) != nil {
-		_ = os.Remove(path) // An outdated deadline would reset a healthy node.
+		_ = os.Remove(path) // If an outdated deadline stayed in the file, a healthy node would be reset.
 	}
 }
 
@@ -68,7 +67,7 @@ func overwrite(path, text string) error {
 
 // recordedDeadline reads deadlineFile. The deadline is 0 if there is no valid, recent record.
 func (g *Guard) recordedDeadline() (due time.Duration, c claims) {
-	text, _ := os.ReadFile(g.Paths.Abs(deadlineFile)) // if this fails, so does the parsing
+	text, _ := os.ReadFile(g.Paths.Abs(deadlineFile)) // if reading fails, parsing fails too
 	fields, _ := fmt.Sscanf(string(text), "%d %d %d %d",
 		&due, &c[controllerUser].timeout, &c[controllerUser].deadline, &c[sbdUser].deadline)
 	if fields < 2 || due <= 0 || g.Clock.Now() > due+maxOverdue {
@@ -117,7 +116,8 @@ func (g *Guard) inheritDeadline() (exit func()) {
 		g.disarmForSBDLocked()
 		return g.closeWatchdog
 	}
-	g.deadline, g.claims = due, old // The SBD deadline has no effect unless createWatcher resumes the watcher.
+	// The SBD watcher's deadline has no effect unless createWatcher resumes the previous executor's watcher.
+	g.deadline, g.claims = due, old
 	g.scheduleResetLocked()
 	return g.closeWatchdog
 }
@@ -138,8 +138,8 @@ func (g *Guard) cancelResetLocked() {
 	}
 }
 
-// enforce resets the machine. It must not lock mu, because a call that feeds the watchdog holds mu for as long as
-// the watchdog driver blocks.
+// enforce resets the machine. It must not lock mu, because the goroutine that feeds the watchdog keeps mu locked for as
+// long as the watchdog driver blocks.
 func (g *Guard) enforce() {
 	// Logging blocks if the systemd journal has stopped reading, so start a timer that resets the machine without
 	// waiting for the log. The error is ignored, because there is no fallback if that reset fails.
@@ -167,9 +167,8 @@ func (g *Guard) limitPowerOffLocked(now time.Duration) {
 	g.powerOffLimit = g.Clock.AfterFunc(left, func() { _ = g.End(sbd.Reset) })
 }
 
-// closeWatchdog closes the watchdog device if it is armed, and makes sure that the device still fires at the current
-// deadline. Only the device can enforce that deadline, because this executor is exiting and another one might never
-// start.
+// closeWatchdog closes an armed watchdog device, and makes sure that the device still fires at the current deadline.
+// Only the device can enforce that deadline, because this executor is exiting and another one might never start.
 func (g *Guard) closeWatchdog() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -22,7 +22,7 @@ import (
 
 // detachedFile exists if this node's resources were still running when the node last left the cluster. It tells the
 // executor to free the node's SBD slots at shutdown. A flag in memory is not enough, because the executor might restart
-// before the shutdown. The new executor claims new slots, and must free those too.
+// before the shutdown. A restarted executor allocates new slots for the node, and must free the new slots too.
 const detachedFile = "/run/quorate-sbd-detached"
 
 // leaveLocked records that the cluster no longer relies on this node's SBD watcher. The argument is true if the node
@@ -37,8 +37,8 @@ func (g *Guard) leaveLocked(detached bool) (err error) {
 	return err
 }
 
-// vacateIfDetached frees this node's SBD slots if the node has left the cluster with active resources. Call it
-// after the watchdog has been disarmed, because a hung disk can delay the call.
+// vacateIfDetached frees this node's SBD slots if the node has left the cluster with active resources. Disarm the
+// watchdog before calling this method, because a hung disk can block the method.
 func (g *Guard) vacateIfDetached(ctx context.Context, s sbd.Settings) {
 	g.mu.Lock()
 	reliedOn := g.reliedOn // detachedFile may be stale, because older releases do not remove it when the node rejoins.

@@ -41,7 +41,7 @@ func TestWatchdogResetsNodeDuringForcedReboot(t *testing.T) {
 			m.must(shell(strings.Replace(buildSystemdGuest, "\nfind . |", forcedReboot, 1), "").Wait())
 			shell(systemdGuest, "")
 			m.must(shell("for i in {1..300}; do grep -qs 'Sending SIGTERM' console && exit; sleep 1; done; false", "").Wait())
-			<-time.After(15 * time.Second) // crm cluster init sbd configures a delay of up to 15 s.
+			<-time.After(15 * time.Second) // The command "crm cluster init sbd" configures a delay of up to 15 s.
 			m.must(shell("$BIN/quorate ocf fence_quorate_sbd", "plug=one\naction=reboot\n").Wait())
 			fenced := time.Now()
 			for range 3 {

@@ -33,8 +33,8 @@ type watchedSlots struct {
 	Devices []string
 }
 
-// devicesNotIn returns the devices that are listed in s but not in the argument. If s and the argument have
-// different slot names, it returns all devices of s.
+// devicesNotIn returns the devices that s lists and the argument does not list. If s and the argument have different
+// slot names, the method returns all devices of s.
 func (s watchedSlots) devicesNotIn(other watchedSlots) []string {
 	return slices.DeleteFunc(slices.Clone(s.Devices), func(device string) bool {
 		return strings.EqualFold(s.Name, other.Name) && slices.Contains(other.Devices, device)
@@ -74,7 +74,7 @@ func (g *Guard) vacateFormerSlots(ctx context.Context) {
 
 // recordSlots records the SBD slots that this node monitors. Call it only after the controller has confirmed the slot
 // name, because recording a wrong name is harmful. For example, suppose that node1 is configured with node2's slot name
-// by mistake and records that name. Once the mistake is corrected, node1 would take node2's slots for its own old
+// by mistake and records that name. Once the mistake is corrected, node1 would mistake node2's slots for its own old
 // slots, and would free them.
 func (g *Guard) recordSlots() {
 	g.slotsMu.Lock()

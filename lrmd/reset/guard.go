@@ -52,8 +52,8 @@ type savedState struct {
 	Unchecked []string `json:",omitempty"`
 }
 
-// A refusal records that the watchdog device has rejected a timeout. It applies only while the controller and the SBD
-// watcher share the device. It holds the timeout that the controller requested and the resulting error.
+// A refusal records that the watchdog device has rejected a timeout. The record applies only while the controller and
+// the SBD watcher share the device. It contains the controller's requested timeout and the resulting error.
 type refusal struct {
 	timeout time.Duration
 	err     error
@@ -63,7 +63,7 @@ type refusal struct {
 // which monitors the disks, and the controller. A Guard is safe for concurrent use.
 type Guard struct {
 	Paths paths.Tree
-	Clock clock.Clock // must have the same origin in all executors of one boot
+	Clock clock.Clock // all executors must use the same time origin until the next reboot
 	Log   *slog.Logger
 	// The Watchdog function is normally [Watchdog.Feed], and the End function is normally [Watchdog.End].
 	Watchdog func(timeout time.Duration) (string, error)
@@ -82,7 +82,7 @@ type Guard struct {
 	reliedOn     bool          // guarded by mu; stateFile exists
 	unchecked    []string      // guarded by mu; the unchecked disks that stateFile lists
 	loggedFaults string        // guarded by mu; the faults that were last logged
-	loggedSlot   string        // guarded by mu; the unwatched slot that was last logged
+	loggedSlot   string        // guarded by mu; the slot name in the last logged mismatch
 	// loggedUnsaved is guarded by mu. It is set once a failure to create stateFile has been logged.
 	loggedUnsaved bool
 	resetTimer    clock.Timer // guarded by mu; see [Guard.scheduleResetLocked]
@@ -170,7 +170,8 @@ func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 	g.name, err = g.Watchdog(timeout)
 	switch {
-	case timeout == 0 || errors.Is(err, errBadTimeout): // A device that refuses a timeout is disarmed.
+	// If the device has rejected the timeout, the device is now disarmed.
+	case timeout == 0 || errors.Is(err, errBadTimeout):
 		g.deadline = 0
 	case err == nil:
 		g.deadline, g.lastDeadline = now+timeout, now+timeout
@@ -205,7 +206,8 @@ func (g *Guard) applyReport(s lrmd.Standing) (watcher string, err error) {
 	case s.Left:
 		err = g.leaveLocked(s.Detached)
 	case !g.reliedOn:
-		_ = os.Remove(g.Paths.Abs(detachedFile)) // The file exists only if the last controller left resources active.
+		// The file exists only if the node last left the cluster with active resources.
+		_ = os.Remove(g.Paths.Abs(detachedFile))
 		if !g.becomeReliableLocked() {
 			return "", g.applyLocked(arrived, s.Sound)
 		}
@@ -251,7 +253,7 @@ func (g *Guard) watcherOfLocked(slot string) string {
 }
 
 func (g *Guard) isSBDRunning() bool {
-	pid, _ := os.ReadFile(g.Paths.Abs("/run/sbd.pid")) // if this fails, so does the next read
+	pid, _ := os.ReadFile(g.Paths.Abs("/run/sbd.pid")) // if this fails, the next read fails too
 	name, _ := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/comm")
 	return string(name) == "sbd\n"
 }
@@ -296,7 +298,9 @@ func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(st
 	if err != nil || len(s.Devices) == 0 {
 		return func() {}, err
 	}
-	g.vacateIfDetached(ctx, s) // A crashed executor has not freed its slots, so a pill there would go unread.
+	// If the previous executor crashed, it has not freed this node's slots. Nobody would read a poison pill in those
+	// slots.
+	g.vacateIfDetached(ctx, s)
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	turns, tick := disks.Poll(running, g.Clock, s.Devices, s.Node), g.Clock.NewTimer(sbd.Tick)
 	var wg sync.WaitGroup
@@ -344,7 +348,7 @@ func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 			"remedy", "systemctl restart corosync")
 		return d.Settings, nil
 	default:
-		host, _ := os.Hostname() // Settings rejects an empty name
+		host, _ := os.Hostname() // the Settings function rejects an empty name
 		d.Settings, err = v.Settings(host)
 	}
 	if err != nil {

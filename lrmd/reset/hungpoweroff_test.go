@@ -46,10 +46,10 @@ const (
 		`-append 'console=ttyS0 quiet no_timer_check panic=-1 %s'`
 )
 
-// This test checks that a node is down when fence_quorate_sbd reports success, even if one of the node's SCSI
-// disks hangs. The node is a QEMU guest without a network. QUORATE_QEMU must name a directory into which Debian's
-// kernel, busybox-static and qemu-system-x86 packages have been unpacked. QUORATE_SAFETY must name a directory
-// with the Quorate binaries.
+// This test checks that a node is down when fence_quorate_sbd reports success, even if one of the node's SCSI disks
+// hangs. The node is a QEMU guest without a network. QUORATE_QEMU must name a directory that contains the unpacked
+// Debian packages for the kernel, busybox-static and qemu-system-x86. QUORATE_SAFETY must name a directory with the
+// Quorate binaries.
 //
 // When a power-off begins, Linux 6.12 stops the softdog watchdog, but Linux 6.1 does not. Both versions stop
 // ipmi_watchdog.

@@ -31,9 +31,9 @@ $TREE/bin/busybox insmod $TREE/usr/lib/uml/modules/*/kernel/drivers/watchdog/sof
 $PROGRAM -test.run '^TestHelperRunsInsideUserModeLinux$'
 `
 
-// This test checks that a real kernel watchdog resets the machine. Each test case boots a User-Mode Linux kernel
-// with a read-only view of this machine's files. QUORATE_UML must name a directory into which Debian's
-// user-mode-linux and busybox-static packages have been unpacked.
+// This test checks that a real kernel watchdog resets the machine. Each test case boots a User-Mode Linux kernel with a
+// read-only view of this machine's files. QUORATE_UML must name a directory that contains the unpacked Debian packages
+// user-mode-linux and busybox-static.
 func TestRealKernelWatchdogResetsMachine(t *testing.T) {
 	tree := os.Getenv("QUORATE_UML")
 	if tree == "" {

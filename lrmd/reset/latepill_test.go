@@ -53,7 +53,7 @@ func TestDelayedPoisonPillIsIgnoredAfterFencingCompletes(t *testing.T) {
 					m.moreDisks += ";" + path
 				}
 				m.restart()
-				m.stop() // No controller has run, so the next executor behaves as after a reboot.
+				m.stop() // No controller has run, so the next executor behaves as if the node had rebooted.
 				endStall := m.fenceDuringWriteStall(devices)
 				if !late {
 					endStall()

@@ -46,7 +46,7 @@ func TestPoisonPillIsObeyedAtStartupDespiteStaleSlot(t *testing.T) {
 					survived <- err == nil && m.ended.Load() == nil
 				}()
 				m.advance(time.Second, nil)
-				_ = m.start() // The start fails if the node resets itself.
+				_ = m.start() // The executor's startup fails if the node resets itself.
 				if <-survived {
 					m.advance(time.Minute, nil)
 					m.t.Error("the poison pill counts as delivered, but the node still runs its resources a minute later")

@@ -9,8 +9,8 @@ import (
 	"os"
 )
 
-// ErrRelocated is returned for a node that has its own root directory. Such a node may
-// share the machine with other nodes and must not reset it.
+// ErrRelocated is returned for a node that has its own root directory. Such a node must not reset the machine, because
+// other nodes might be running on the same machine.
 var ErrRelocated = errors.New("reset: refusing to reset the machine, because this node runs in its own root directory and " +
 	"may share the machine with other nodes")
 

@@ -14,9 +14,9 @@ const (
 	sbdUser
 )
 
-// A claim holds the watchdog deadline that the controller or the SBD watcher has requested. The machine must be
-// reset at that deadline unless the requester renews the claim first. The zero value means that no deadline has
-// been requested.
+// The claim type holds the watchdog deadline that the controller or the SBD watcher has requested. The machine must be
+// reset at that deadline unless the requester renews the claim first. The zero value means that no deadline has been
+// requested.
 type claim struct{ timeout, deadline time.Duration }
 
 type claims [2]claim

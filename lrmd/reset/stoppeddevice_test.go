@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// startPCIWatchdogGuest boots the virtual machine that hungReboot describes, but with an emulated PCI watchdog and
+// startPCIWatchdogGuest boots the same virtual machine as the hungReboot script, but with an emulated PCI watchdog and
 // healthy disks. The steps argument holds shell commands for the machine to run. The function returns once those
 // commands have isolated the node from the ring.
 func startPCIWatchdogGuest(t *testing.T, steps string) (read func(string) string) {
@@ -51,9 +51,9 @@ func TestExecutorResetsIsolatedNodeAfterWatchdogFailure(t *testing.T) {
 	}
 }
 
-// This test checks that a node is not reset if its watchdog failed long before the node was cut off from the
-// cluster. The node had announced in the CIB that it would reset itself if it was cut off. It has had time to
-// withdraw that announcement, so no peer expects a reset.
+// This test checks that a node is not reset if it is cut off from the cluster long after its watchdog has failed. The
+// node initially announces in the CIB that it will reset itself if it is cut off. After the watchdog fails, the node
+// has time to withdraw that announcement, so no peer expects a reset.
 func TestIsolatedNodeIsNotResetIfPeersKnowItsWatchdogIsBroken(t *testing.T) {
 	read := startPCIWatchdogGuest(t, "cd /sys/bus/pci/drivers/i6300*; echo 0000* >unbind; sleep 15; isolate; sleep 10; echo survived")
 	if <-time.After(20 * time.Second); !strings.Contains(read("console"), "survived") {

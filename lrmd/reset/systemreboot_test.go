@@ -107,7 +107,8 @@ func TestWatchdogResetsNodeIfStopFailsDuringReboot(t *testing.T) {
 			if tc.watchdogWait == "0" {
 				<-time.After(time.Second)
 				if tc.onFail == "fence" {
-					<-time.After(14 * time.Second) // crm cluster init sbd configures a delay of up to 15 s.
+					// The command "crm cluster init sbd" configures a delay of up to 15 s.
+					<-time.After(14 * time.Second)
 				}
 				m.must(shell("$BIN/quorate ocf fence_quorate_sbd", "plug=one\naction=reboot\n").Wait())
 			} else {

@@ -48,7 +48,8 @@ func TestWatchdogDoesNotFireDuringSBDStartDelay(t *testing.T) {
 		m.Vouch(lrmd.Standing{Left: true})
 		m.mu.Lock()
 		feed := m.Watchdog
-		m.Watchdog = func(time.Duration) (string, error) { return "", nil } // A crashed executor disarms nothing.
+		// An executor that crashes does not disarm the watchdog.
+		m.Watchdog = func(time.Duration) (string, error) { return "", nil }
 		m.mu.Unlock()
 		deadline, err := os.ReadFile(m.tree.Abs(deadlineFile))
 		m.stop()

@@ -47,7 +47,7 @@ type Watchdog struct {
 	Root, Device string
 	Clock        clock.Clock
 	// The Record field is the path of a file that names the armed watchdog device. A restarted executor keeps feeding
-	// the named device even if another device has been configured, because an armed device that is not fed resets the
+	// the named device, even if another device has been configured. Otherwise, the armed device would reset the
 	// machine. The file must not survive a reboot. If the field is empty, no file is written.
 	Record string
 
@@ -159,8 +159,8 @@ func (w *Watchdog) feedTimerLocked(timeout time.Duration) error {
 	return nil
 }
 
-// feedDeviceLocked feeds or disarms the watchdog device. It opens the device even if it
-// only has to disarm it, because a crashed executor may have left the device armed.
+// feedDeviceLocked feeds or disarms the watchdog device. It opens the device even for a request to disarm it. The
+// device might still be armed after a crash of the previous executor.
 func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 	if w.file == nil {
 		f, err := os.OpenFile(path, os.O_WRONLY|unix.O_NONBLOCK, 0)
@@ -181,7 +181,8 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		}
 		// Enable the device explicitly. Opening a device normally arms it, but this executor might have inherited an
 		// open device that the previous executor disabled just before it crashed. An error can be ignored. The same
-		// ioctl enables and disables the device, so a device whose driver lacks the ioctl was never disabled.
+		// ioctl both enables and disables the device. If the driver lacks that ioctl, the device cannot have been
+		// disabled.
 		_, _ = w.ioctl(unix.WDIOC_SETOPTIONS, enableCard)
 		w.timeout = timeout
 		if w.armedDevice() != path {
@@ -220,7 +221,7 @@ func (w *Watchdog) disarmLocked() error {
 	if _, refusal := w.ioctl(unix.WDIOC_SETOPTIONS, disableCard); errors.Is(refusal, unix.EBUSY) {
 		err = errNoWayOut
 	} else {
-		_ = os.Remove(w.Record) // There is no record if the device was not armed.
+		_ = os.Remove(w.Record) // The file does not exist if the device was not armed.
 	}
 	return errors.Join(err, w.closeLocked())
 }

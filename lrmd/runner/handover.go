@@ -37,7 +37,7 @@ func (e *Executor) handoverFile(resource string) string {
 
 func (r remnant) hasAgentEnded() bool { return !exec.IsSupervising(r.subreaper) }
 
-// inheritedRuns returns the operations that an earlier executor started for a resource, if their agents are still
+// inheritedRuns returns the operations on a resource that an earlier executor started and whose agents are still
 // running.
 func (e *Executor) inheritedRuns(resource string) []remnant {
 	return slices.DeleteFunc(e.lingering.of(resource), func(r remnant) bool { return !outlastsExecutor(r.action) || r.hasAgentEnded() })
@@ -96,8 +96,8 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	}
 	// The saved result might be out of date. While no executor was running, leftover processes of an earlier operation
 	// could have changed the resource and then exited. The action that started those processes is unknown, so assume
-	// the worst case. The worst case is a promotion, because its leftover processes can invalidate both the result
-	// "stopped" and the result "unpromoted".
+	// the worst case. The worst case is a promotion, because a promotion's leftover processes can invalidate both the
+	// result "stopped" and the result "unpromoted".
 	saved := c.Run(ctx, req)
 	if !canOverturn("promote", req, saved) {
 		return saved
@@ -105,9 +105,9 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	return resultOfTwoRuns(req, saved, runAgain())
 }
 
-// dropSavedOutcome deletes the saved result of an operation that an earlier executor started for the resource. It does
-// so if req shows that the controller will not repeat that operation. The result is kept if req is one of the
-// following:
+// dropSavedOutcome deletes the saved result of an operation that an earlier executor started for the resource. It
+// deletes the result if req shows that the controller will not repeat that operation. The result is kept if req is one
+// of the following:
 //   - A recurring operation.
 //   - A notification. The controller sends notifications before it repeats the operation.
 //   - A stop, promotion or demotion. Package exec then decides whether the saved result

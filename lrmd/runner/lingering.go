@@ -21,8 +21,8 @@ const (
 	// remnantPoll is how often an operation checks whether the leftover processes of its resource have
 	// exited.
 	remnantPoll = 20 * time.Millisecond
-	// exitGrace is how long to wait for the leftover processes of a failed operation, in case they are about to
-	// exit. It applies to all operations except stops.
+	// exitGrace is how long to wait for the leftover processes of a failed operation, in case they are about to exit.
+	// Every operation except a stop waits this long.
 	exitGrace = time.Second
 )
 
@@ -96,7 +96,7 @@ func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 		// This is the second run of a stop or demotion, so save its result in a separate file. If this executor
 		// exits, the next executor still waits for the agent, but never reports the result of this run.
 		s.Handover += "-optional"
-		_ = os.Remove(s.Handover) // Remove any result that was saved for an earlier executor.
+		_ = os.Remove(s.Handover) // Remove any result left from an operation of an earlier executor.
 	}
 	return s
 }
@@ -145,7 +145,9 @@ func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req age
 // resultOfTwoRuns returns the result of an operation whose agent has run twice. That is normally the second result.
 func resultOfTwoRuns(req agents.Request, first, second agents.Result) agents.Result {
 	if req.Action == "stop" && first.Exit != agents.OK && second.Exit == agents.OK {
-		return first // The failed stop may have deleted files that the second stop needs to find the service.
+		// The second stop's success proves nothing. The failed first stop may have deleted the files that the agent
+		// needs to find the service.
+		return first
 	}
 	return second
 }
@@ -161,7 +163,7 @@ func canOverturn(failedAction string, req agents.Request, res agents.Result) boo
 		return req.Action == "stop" || mayPromote && (req.Action == "demote" || req.Probe())
 	case agents.NotRunning:
 		return req.Probe() || req.Action == "stop" || req.Action == "demote"
-	case agents.NotInstalled, agents.InvalidParam: // For a probe or a stop, these can mean "stopped".
+	case agents.NotInstalled, agents.InvalidParam: // For a probe or a stop, these codes can mean "stopped".
 		return req.Probe() || req.Action == "stop"
 	default:
 		return false

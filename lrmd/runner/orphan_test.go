@@ -84,7 +84,7 @@ func (c orphanCase) run(t *testing.T) {
 	for recorded := false; !recorded; {
 		_ = old.runInLoop(t.Context(), func() {
 			recorded = len(old.procs) > 0
-			old.rewrite() // A rewrite must keep the link between the process and its run.
+			old.rewrite() // Rewriting the journal must preserve which operation started the process.
 		})
 	}
 	next := cfg

@@ -34,19 +34,20 @@ func kernelBoot() string {
 // The argument identifies the executor process (see Boot in [lrmd.Snapshot]).
 func (e *Executor) envMark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 
-// markOfNode returns an environment entry that is set for the child processes of every executor that uses the journal
-// directory dir. The entry makes it possible to find those processes even if the journal is empty because the file
-// system was full. The path alone does not identify the directory, because an executor in a container might use the
-// same path for a different directory. The entry therefore also has the directory's device and inode numbers.
+// markOfNode returns an environment entry that is derived from the journal directory dir. Every executor that uses this
+// directory sets the entry for its child processes. The entry makes it possible to find those processes even if the
+// journal is empty because the file system was full. The path alone does not identify the directory, because an
+// executor in a container might use the same path for a different directory. The entry therefore also has the
+// directory's device and inode numbers.
 func markOfNode(dir string) string {
 	var st syscall.Stat_t
 	_ = syscall.Stat(dir, &st) // This should not fail, because the journal has just been opened in this directory.
 	return fmt.Sprintf("QUORATE_JOURNAL=%d:%d:%s", st.Dev, st.Ino, dir)
 }
 
-// killLeftOvers kills the agents that a crashed executor left running, including agents that had been started but
-// not yet recorded in the journal. It does not kill services that the agents started. It also spares the agents of
-// stops, promotions and demotions that this executor takes over; see [Executor.isHandedOver].
+// killLeftOvers kills the agents that a crashed executor left running, including agents that had been started but not
+// yet recorded in the journal. It does not kill services that the agents started. It also spares an agent if this
+// executor takes over the agent's stop, promotion or demotion; see [Executor.isHandedOver].
 //
 // The agents are killed in parallel, so that the waits for several unkillable agents do not add up. Startup must be
 // quick, because the controller cannot feed the watchdog until the executor has started.

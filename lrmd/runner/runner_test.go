@@ -118,8 +118,9 @@ func TestExecutorDisconnectsOnlySlowClients(t *testing.T) {
 		}
 	}
 	// Before reading from the slow client, wait until the event loop has tried to send it the last result. Reading
-	// earlier would make room in the slow client's queue, and the queue would not overflow. To wait, close the
-	// fast client's watch: Close runs on the event loop, so it returns only after that attempt.
+	// earlier would make room in the slow client's queue, and the queue would not overflow. To wait, close the fast
+	// client's watch: Close runs on the event loop, so it returns only after the event loop has tried to send the
+	// result.
 	if err := fast.Close(); err != nil {
 		t.Fatal(err)
 	}

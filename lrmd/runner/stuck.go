@@ -16,7 +16,7 @@ const stuckPoll = time.Second
 
 // An agentProcess is the process group of an agent.
 type agentProcess struct {
-	process agents.Process // zero if unknown; the agent then never counts as exited
+	process agents.Process // zero if unknown; the agent is then assumed to be still running
 	changes []string       // the resources that are blocked if the agent survives SIGKILL
 }
 
@@ -38,7 +38,7 @@ func (e *Executor) blockLeftOver(p agents.Process, resources []string) {
 	e.block(p, resources)
 }
 
-// block keeps the operations of some resources from running until a process group has exited.
+// The block method prevents operations on the given resources from starting until a process group has exited.
 func (e *Executor) block(p agents.Process, resources []string) {
 	e.stuck = append(e.stuck, agentProcess{process: p, changes: resources})
 	for _, name := range resources {

@@ -53,9 +53,8 @@ type power struct {
 
 func newPower(p Power) power { return power{p, semaphore.NewWeighted(maxFencing)} }
 
-// Fence runs a fence agent. If the caller disconnects, the agent keeps running until it
-// finishes or times out, because killing it in the middle of a reboot could leave the
-// target powered off.
+// Fence runs a fence agent. If the caller disconnects, the agent keeps running until it finishes or times out. Killing
+// the agent in the middle of a reboot could leave the target node powered off.
 func (s *service) Fence(ctx context.Context, req *lrmdv1.FenceRequest) (*lrmdv1.FenceResponse, error) {
 	if req.GetAction() == "" {
 		return &lrmdv1.FenceResponse{}, nil
@@ -122,8 +121,8 @@ func (s *service) Feed(ctx context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.Fe
 // Vouch passes the controller's report on the node's health to the SBD disk watcher.
 //
 // A report that has missed its deadline is refused, because the node might have left the cluster after the report was
-// sent. However, a late report is still passed on if it says that the node has left the cluster. Its Sound field is
-// then set to false.
+// sent. However, a late report is still passed on if it says that the node has left the cluster. The report's Sound
+// field is then set to false.
 func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.VouchResponse, error) {
 	if s.power.Vouch == nil {
 		return &lrmdv1.VouchResponse{}, nil

@@ -15,8 +15,8 @@ import (
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
-// Methods returns the access level that each method requires. Methods that run programs
-// as root or reveal their parameters require administrator access.
+// Methods returns the access level that each method requires. A method requires administrator access if it runs
+// programs as root or reveals the parameters of such programs.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
 		lrmdv1.Executor_Execute_FullMethodName:       ipc.AccessAdmin,

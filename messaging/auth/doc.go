@@ -8,12 +8,12 @@
 // # Keys
 //
 // The content of the key file is never used directly as a key. Instead, HKDF derives a root key from the file's
-// content, the cluster name and the format version. The root key yields the cluster ID that appears in the
-// cleartext header. It also yields an AES-256-GCM key for each run of each sender's daemon. Such a run is called a
-// boot, and is identified by 16 random bytes, the boot ID.
+// content, the cluster name and the format version. The root key yields the cluster ID that appears in the cleartext
+// header. It also yields a new AES-256-GCM key each time that a sender's daemon starts. The time from the daemon's
+// start to its exit is called a boot, and is identified by 16 random bytes, the boot ID.
 //
-// The nonce is a packet counter that each boot keeps, so a nonce is never reused with the same key. The AES key
-// changes every 2³² packets, because the upper half of the counter is an input to the key derivation.
+// The nonce is a packet counter that only increases during a boot, so a nonce is never reused with the same key. The
+// AES key changes every 2³² packets, because the upper half of the counter is an input to the key derivation.
 //
 // # Replay protection
 //

@@ -71,8 +71,8 @@ type Config struct {
 	Speaks protocol.Range
 }
 
-// A Guard encrypts (seals) and decrypts (opens) packets for one run of one node's daemon.
-// It is safe for concurrent use.
+// A Guard encrypts (seals) and decrypts (opens) packets for one node, from the start of the node's daemon until the
+// daemon exits. It is safe for concurrent use.
 type Guard struct {
 	cfg  Config
 	boot BootID
@@ -91,7 +91,7 @@ type Guard struct {
 // A peer is a guard's state for one other node.
 type peer struct {
 	proven    *session
-	unproven  *session // the session of the latest hello whose boot ID is not verified yet
+	unproven  *session // the session of the latest hello that carried an unverified boot ID
 	challenge [challengeLen]byte
 	echo      [challengeLen]byte // the latest challenge received from the peer
 	derived   int                // number of keys derived in the current one-second window
@@ -184,7 +184,7 @@ func NewGuard(cfg Config) (*Guard, error) {
 		cfg.Speaks = protocol.Spoken()
 	}
 	sends, accepts := cfg.Key.clone(), cfg.Key.clone()
-	cfg.Key = Key{} // keep only the clones, which are wiped when no longer used
+	cfg.Key = Key{} // keep only the clones of the key, which are wiped after use
 	g := &Guard{cfg: cfg, sendKey: sends, keys: []Key{accepts}, peers: map[messaging.NodeID]*peer{}, refused: map[Reason]uint64{}}
 	if _, err := io.ReadFull(cfg.Rand, g.boot[:]); err != nil {
 		return nil, fmt.Errorf("auth: generate a boot ID: %w", err)
@@ -192,7 +192,7 @@ func NewGuard(cfg Config) (*Guard, error) {
 	return g, g.nextEpochLocked(0)
 }
 
-// Boot returns the boot ID of this run.
+// Boot returns the Guard's boot ID, a random value that changes each time the daemon starts.
 func (g *Guard) Boot() BootID { return g.boot }
 
 func (g *Guard) nextEpochLocked(epoch uint32) (err error) {

@@ -66,8 +66,8 @@ func (g *Guard) Hello(dst []byte, to messaging.NodeID) ([]byte, error) {
 	return g.Seal(dst, Hello, to, plain[:])
 }
 
-// Proven reports whether the node has answered a challenge from this node. Its packets are
-// accepted only after it has done so.
+// Proven reports whether the given peer has answered a challenge from this node. The peer's packets are accepted only
+// after the peer has answered.
 func (g *Guard) Proven(id messaging.NodeID) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -30,7 +30,7 @@ var ErrKey = errors.New("auth: unusable key")
 // BootLen is the length of a boot id, in bytes.
 const BootLen = 16
 
-// A BootID identifies one run of a node's daemon.
+// A BootID is a random value that a node's daemon chooses each time it starts.
 type BootID [BootLen]byte
 
 // A Key is the key material derived from the cluster's secret.

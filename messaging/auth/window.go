@@ -3,8 +3,8 @@
 
 package auth
 
-// windowBits is the size of the replay window. A packet is rejected if its counter lags
-// further than this behind the highest counter seen.
+// windowBits is the size of the replay window. A packet is rejected if its counter is too far below the highest counter
+// seen to fit in the window.
 const windowBits = 4096
 
 const windowWords = windowBits/64 + 1

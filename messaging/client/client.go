@@ -56,11 +56,10 @@ func New(conn Conn) *Bus {
 	return &Bus{conn: conn, rpc: pb.NewBusClient(conn), errs: wire.Errors(), groups: map[*group]bool{}}
 }
 
-// ReuseMemory turns on the reuse of message buffers for all groups that are joined
-// afterwards. A message's body is then valid only until the next call to Next, just as a
-// body from libcpg is valid only during the callback. This greatly reduces garbage for
-// clients that receive bulk data. ReuseMemory must not be called while the bus is a member
-// of a group.
+// ReuseMemory turns on the reuse of message buffers for all groups that are joined afterwards. A message's body is then
+// valid only until the next call to Next. (Similarly, libcpg keeps a body valid only during the callback.) This greatly
+// reduces garbage for clients that receive bulk data. ReuseMemory must not be called while the bus is a member of a
+// group.
 func (b *Bus) ReuseMemory() { b.reuse = true }
 
 func (b *Bus) err(err error) error {

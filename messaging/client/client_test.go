@@ -73,9 +73,9 @@ func TestBusPassesConformanceTestsWhenBuffersAreReused(t *testing.T) {
 	})
 }
 
-// This test checks that reusing message buffers does not corrupt messages. The body of a message, whatever its
-// size, must stay intact until the next call to Next, no matter how many later messages the client has already
-// received.
+// This test checks that reusing message buffers does not corrupt messages. The body of a message must stay intact until
+// the next call to Next. This must hold for any message size, and even if the client has already received many later
+// messages.
 func TestBufferReuseDoesNotCorruptMessages(t *testing.T) {
 	_, path := serveOne(t)
 	b := dial(t, path)

@@ -61,7 +61,7 @@ type request struct {
 // Join makes the caller a member of a group.
 func (b *Bus) Join(ctx context.Context, name string) (messaging.Group, error) {
 	sctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, cancel) // ctx applies to the stream only until the daemon's first response
+	stop := context.AfterFunc(ctx, cancel) // ctx can cancel the stream only until the daemon first responds
 	g := &group{
 		bus:     b,
 		cancel:  cancel,
@@ -174,7 +174,7 @@ func (g *group) receive() {
 				return
 			}
 		}
-		clear(ds) // do not keep the bodies reachable
+		clear(ds) // let the garbage collector free the message bodies
 	}
 }
 
@@ -300,7 +300,9 @@ func (g *group) endError() error {
 }
 
 func (g *group) enqueue(ctx context.Context, r request) error {
-	if err := g.endError(); err != nil { // check first, because the sending goroutine may outlive the membership
+	// Check for the end of the membership first, because the sending goroutine might still be running after the
+	// membership has ended.
+	if err := g.endError(); err != nil {
 		return err
 	}
 	select {

@@ -20,7 +20,7 @@ const (
 	MaxKeyLen = 255
 )
 
-// maxEntries bounds the number of keys of one map.
+// maxEntries limits the number of keys in one map.
 const maxEntries = 1 << 16
 
 // Errors of the map.

@@ -78,8 +78,8 @@ func (w *Watch) wakeLocked() {
 	}
 }
 
-// Next returns the changes that have occurred after the previous call. If there are none yet, it waits. The first
-// call is an exception and never waits: it returns the keys that already exist, or an empty list.
+// Next returns the changes since the previous call to Next. If there are none yet, it waits. The first call is an
+// exception and never waits: it returns the keys that already exist, or an empty list.
 func (w *Watch) Next(ctx context.Context) ([]messaging.CmapChange, error) {
 	select {
 	case <-ctx.Done():

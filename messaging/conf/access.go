@@ -12,7 +12,7 @@ import (
 	"strconv"
 )
 
-// accessDir is the directory next to corosync.conf whose files contain uidgid sections.
+// accessDir names a directory next to corosync.conf. The files in that directory contain uidgid sections.
 const accessDir = "uidgid.d"
 
 // maxAccessFiles limits the number of files in accessDir.

@@ -101,9 +101,9 @@ func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error)
 	return merged, changes(merged.Entries, fresh.Entries), nil
 }
 
-// keepStartupSettings copies the startup-only keys, which a reload cannot change, from the old
-// section into the new section s. It recurses into subsections, but skips repeatable ones such
-// as interface and node.
+// keepStartupSettings copies the startup-only keys, which a reload cannot change, from the old section into the new
+// section s. It recurses into subsections, but skips the kinds that can appear several times, such as "interface" and
+// "node".
 func keepStartupSettings(s, old *Section, path string) {
 	keepKeys(s, old, path)
 	for _, name := range []string{"totem", "quorum", "logging", "system"} {
@@ -137,9 +137,8 @@ func keepKeys(s, old *Section, path string) {
 	}
 }
 
-// mergedSub merges all subsections of s that have the given name, because repeated
-// subsections are interpreted as one. It returns the merged section, or nil if s has no
-// such subsection.
+// mergedSub finds the subsections of s with the given name and merges them, because repeated subsections are
+// interpreted as one. It returns the merged section, or nil if s has no such subsection.
 func mergedSub(s *Section, name string) *Section {
 	var first *Section
 	s.Subs = slices.DeleteFunc(s.Subs, func(sub *Section) bool {

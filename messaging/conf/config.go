@@ -82,8 +82,8 @@ type Config struct {
 	BlockUnlisted bool
 	ClearHighBit  bool
 	NetMTU        int
-	// KnetMTU is the largest packet size, or 0 if none is set. It takes precedence over NetMTU.
-	// ProbeEvery is the number of seconds between runs of path MTU discovery.
+	// KnetMTU is the largest packet size, or 0 if none is set. It takes precedence over NetMTU. ProbeEvery is the
+	// interval in seconds at which path MTU discovery is repeated.
 	KnetMTU     int
 	ProbeEvery  Number
 	Compression Compression
@@ -105,7 +105,7 @@ type Config struct {
 	root *Section
 }
 
-// Timers holds the protocol's timers and counts as they are given in corosync.conf. If a field is not set, the
+// Timers holds the protocol's timeouts and numeric limits, as configured in corosync.conf. If a field is not set, the
 // protocol uses its default.
 type Timers struct {
 	Token, TokenCoefficient, TokenWarning, TokenRetransmit, Retransmits Number

@@ -90,7 +90,7 @@ type Heuristics struct {
 // A Heuristic is one check with its name.
 type Heuristic struct{ Name, Value string }
 
-// MaxHeuristics bounds the checks of one node.
+// MaxHeuristics limits the number of health checks on one node.
 const MaxHeuristics = 32
 
 // Defaults of the device's timers.
@@ -239,8 +239,8 @@ func (c *Config) ExpectedVotes() uint32 {
 	return sum + c.DeviceVotes()
 }
 
-// addQuorumError reports an error in the quorum section. The error gets the line number of the first of the given
-// keys that is present in the file.
+// addQuorumError reports an error in the quorum section. It looks for the given keys in order, and reports the line
+// number of the first key that it finds in the file.
 func (b *builder) addQuorumError(format string, keys ...string) {
 	line := 1
 	for _, k := range keys {

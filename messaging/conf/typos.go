@@ -66,8 +66,8 @@ func (b *builder) warnAboutTypo(k Key, path string) {
 	}
 }
 
-// isMiscapitalized reports whether an unknown section name is a wrongly capitalized form of totem,
-// nodelist, quorum or one of their subsections. Such a section must not be ignored, because the
+// isMiscapitalized reports whether an unknown section name differs only in case from an essential section's name. The
+// essential sections are totem, nodelist, quorum and their subsections. Such a section must not be ignored, because the
 // node would then start with the wrong membership or quorum settings.
 func isMiscapitalized(path string) bool {
 	lower := strings.ToLower(path)

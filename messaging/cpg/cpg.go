@@ -93,7 +93,7 @@ type Core struct {
 	refused map[messaging.NodeID]bool    // nodes refused in this round
 	groups  map[string]*group
 	where   map[messaging.MemberID]string
-	left    map[string][]messaging.MemberChange // departures to report with each group's next change
+	left    map[string][]messaging.MemberChange // departed members, to report with each group's next membership change
 }
 
 // New creates a process group state machine that does not belong to a ring yet.
@@ -243,8 +243,8 @@ func (c *Core) Deliver(from messaging.NodeID, body []byte) []Action {
 
 // deliverDuringSync handles a message that arrives during a synchronization round. Any message other than a sync
 // message is a protocol violation. A correct node sends other messages only after it has received the last sync message
-// of the round. Because of the total order, every other node also receives that sync message first, and so has ended
-// its own round.
+// of the round. Because of the total order, every other node also receives the last sync message first. Every node has
+// therefore ended the round before a correct node's other messages arrive.
 func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []Action {
 	if !slices.Contains(c.nodes, from) || c.refused[from] {
 		return nil

@@ -31,7 +31,7 @@ type wnode struct {
 	pos    int
 	next   uint64              // next client
 	seen   map[uint64][]string // events of each client, as text
-	spans  map[uint64][]string // like seen, but views include their ring
+	spans  map[uint64][]string // like the field named seen, but each view includes its ring
 	joined map[uint64]bool     // clients that have asked to join and have not asked to leave
 	last   map[uint64][]messaging.MemberID
 	fail   func(string, ...any)
@@ -89,8 +89,8 @@ func (n *wnode) run(as []Action) {
 	}
 }
 
-// check verifies that the member list in a view equals the previous list plus the members
-// that joined, minus those that left.
+// The check method verifies a view's member list. The list must equal the previous list, plus the members that joined,
+// minus the members that left.
 func (n *wnode) check(client uint64, cc *messaging.ConfigChange) {
 	have := slices.Clone(n.last[client])
 	for _, l := range cc.Left {

@@ -181,8 +181,8 @@ func (e *Engine) multicast(o *outgoing) (sent bool) {
 	return sent
 }
 
-// multicastLimit returns the largest payload that reaches all nodes on link l, or 0 if there
-// is no limit.
+// multicastLimit returns the largest payload size that fits the paths to all live nodes on link l, or 0 if there is no
+// limit.
 func (e *Engine) multicastLimit(l int) int {
 	least := 0
 	for id, p := range e.peers {
@@ -368,8 +368,8 @@ const (
 	helloPeriod = 100 * time.Millisecond
 )
 
-// sendHello sends a handshake packet. It sends at most maxHellos per helloPeriod, so that
-// forged packets cannot make this node flood another one.
+// sendHello sends a handshake packet. It sends at most maxHellos per helloPeriod, so that an attacker cannot use forged
+// packets to make this node flood a peer.
 func (e *Engine) sendHello(id messaging.NodeID, l int, to netip.AddrPort) {
 	p := e.peers[id]
 	if p == nil {

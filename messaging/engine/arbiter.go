@@ -49,8 +49,8 @@ func (e *Engine) runArbiter(ctx context.Context) {
 	e.arbitration.start()
 }
 
-// minStallLimit is the minimum time for which a node without a quorum device keeps quorum
-// while its disk hangs. See stallLimit.
+// minStallLimit is the lower bound for stallLimit on a node without a quorum device. Such a node keeps quorum for at
+// least this long while its local disk hangs.
 const minStallLimit = 10 * time.Second
 
 // stallLimit returns how long this node keeps quorum while a write to its local disk hangs. Such a write blocks
@@ -189,9 +189,9 @@ func (e *Engine) onDeviceTimeout() {
 	e.handleQuorumActions(e.votes.DeviceLost())
 }
 
-// trackDecisiveVote records whether this node would lose quorum if the quorum device's vote expired. It does nothing
-// during a ring change. Clients see the previous ring's quorum until the new ring has counted its votes, so the
-// previous answer must stay in place.
+// trackDecisiveVote records whether this node would lose quorum if the quorum device's vote expired. During a ring
+// change, the method keeps the value that it recorded for the previous ring. The reason is that clients see the
+// previous ring's quorum until the new ring has counted its votes.
 func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	if e.countedRing != e.ring {
 		return
@@ -204,8 +204,8 @@ func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	}
 }
 
-// hasDecisiveVoteExpired reports whether the quorum device's vote has expired and the published view depends on that
-// vote for quorum. The caller need not hold the engine's lock.
+// hasDecisiveVoteExpired reports whether two conditions both hold: the published view needs the quorum device's vote
+// for quorum, and that vote has expired. The caller need not hold the engine's lock.
 func (e *Engine) hasDecisiveVoteExpired() bool {
 	arbiter := e.arbitration.decisive.Load()
 	return arbiter != nil && (*arbiter).VoteExpired()

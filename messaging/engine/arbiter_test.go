@@ -96,7 +96,8 @@ type witnessClient struct {
 func (c *witnessClient) Observe(v engine.ArbiterView)   { c.view.Store(&v) }
 func (c *witnessClient) Entries() []messaging.CmapEntry { return nil }
 
-// events returns the changes of the view and the server's messages since the last call.
+// The events method returns the view changes and the server messages that have arrived since the method was last
+// called.
 func (c *witnessClient) events() (out []qdevice.Event) {
 	if v := c.view.Load(); v != nil && v.Stalled {
 		out = append(out, &qdevice.Stalled{})
@@ -171,7 +172,7 @@ const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lm
 //
 // The test enables wait_for_all to show that this option alone does not prevent the split brain. That option affects
 // only a node that has lost quorum, and node 2 might never lose quorum. With a quorum lease, node 2 postpones counting
-// its votes until node 1's lease has expired, and by then node 2 can already have the server's vote.
+// its votes until node 1's lease has expired, and the server's vote can reach node 2 during that wait.
 func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 	withControl(t, func(t *testing.T, lease bool) {
 		options := "wait_for_all: 1\n"

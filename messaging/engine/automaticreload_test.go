@@ -33,11 +33,10 @@ func moveNode(c *engine.Config, id messaging.NodeID, to netip.Addr) {
 // This test checks that an automatic reload does not cause a split brain. A node reloads
 // corosync.conf automatically when its own address changes.
 //
-// The administrator edits the file on all nodes, giving node 3 a new address and changing the
-// quorum device. The address of node 3's machine then changes, so node 3 reloads alone. Unlike
-// a reload by the administrator, this reload does not imply that the absent nodes 1 and 2 are
-// down. At most one side may have quorum. In the control case, node 3 gets the edited file by
-// restarting instead.
+// The administrator edits the file on all nodes, giving node 3 a new address and changing the quorum device. The
+// address of node 3's machine then changes, so node 3 reloads alone. If an administrator starts a reload, the absent
+// nodes are assumed to be down. An automatic reload must not assume that about nodes 1 and 2. At most one side may have
+// quorum. In the control case, node 3 gets the edited file by restarting instead.
 func TestAutomaticReloadAfterAnAddressChangeCausesNoSplitBrain(t *testing.T) {
 	for _, c := range []struct{ name, before, after string }{
 		{"add a server", "", serverSection("203.0.113.1")},
@@ -132,10 +131,9 @@ func removeFourthNode(t *testing.T, isInterrupted bool) *fileLab {
 	return l
 }
 
-// This test checks that all nodes lower their expected votes after the removal of a node, even
-// if the reload that removes the node is interrupted. Only node 3 applies the reload at first.
-// Nodes 1 and 2 apply it once the network has recovered. Node 1 then fails, and nodes 2 and 3
-// must keep quorum. In the control case, the reload is not interrupted.
+// This test interrupts a reload that removes a node, and checks that all remaining nodes still lower their expected
+// votes. Only node 3 applies the reload at first. Nodes 1 and 2 apply it once the network has recovered. Node 1 then
+// fails, and nodes 2 and 3 must keep quorum. In the control case, the reload is not interrupted.
 func TestRemovingANodeLowersExpectedVotesEvenIfReloadIsInterrupted(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -199,10 +197,10 @@ func TestAdministratorCanRestoreQuorumAfterAnInterruptedReload(t *testing.T) {
 	})
 }
 
-// This test checks that all ring members agree on the expected votes, even if one member has
-// applied a reload late. While node 5 is down, node 4 misses a reload and applies it after
-// rejoining. The administrator then raises the expected votes and starts node 5, which must
-// get the same value as node 1. In the control case, node 4 takes part in the reload.
+// This test checks that all ring members agree on the expected votes, even if one member has applied a reload late.
+// While node 5 is down, node 4 misses a reload and applies it after rejoining. The administrator then raises the
+// expected votes and starts node 5, which must get the same expected votes as node 1. In the control case, node 4 takes
+// part in the reload.
 func TestExpectedVotesAgreeAfterALateReload(t *testing.T) {
 	withControl(t, func(t *testing.T, missesReload bool) {
 		l := newDeviceLab(t, 5, "")

@@ -305,8 +305,8 @@ func (b *Bus) WatchQuorum(context.Context) (messaging.QuorumWatch, error) {
 	return &watch{e: b.e, stop: make(chan struct{})}, nil
 }
 
-// expiryRecheck is how often a quorum watch polls for the return of quorum after the lease or the quorum device's
-// vote has expired. Polling stops when the engine publishes the next quorum view.
+// expiryRecheck is a polling interval. After the lease or the quorum device's vote has expired, a quorum watch checks
+// this often whether quorum has returned. Polling stops when the engine publishes the next quorum view.
 const expiryRecheck = 100 * time.Millisecond
 
 type watch struct {
@@ -325,7 +325,7 @@ func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 			w.version, w.quorate = version, v.Quorate
 			return v, nil
 		}
-		// The watch can notice before the engine that the lease or the device's vote has expired. The watch then
+		// The watch can notice an expired lease or an expired device vote before the engine does. The watch then
 		// reports a loss of quorum while the engine's published view is still quorate. In that situation, poll for the
 		// return of quorum. If the lease or the vote is renewed soon, the engine's view never changes, so the watch
 		// gets no notification.

@@ -41,7 +41,7 @@ type Config struct {
 	Links []Link
 
 	Totem totem.Config
-	// TokenWarning is how often a warning is logged while the token does not arrive. 0 disables the warning.
+	// TokenWarning is the interval at which a warning is logged while the token is overdue. 0 disables the warning.
 	TokenWarning time.Duration
 
 	Link   link.Config
@@ -52,8 +52,8 @@ type Config struct {
 
 	Key  auth.Key
 	Rand io.Reader
-	// StrictSource rejects packets whose source address does not belong to the node that
-	// they claim to come from.
+	// If StrictSource is set, the engine rejects a packet unless its source address belongs to the sender that the
+	// packet names.
 	StrictSource bool
 
 	Clock clock.Clock
@@ -89,8 +89,8 @@ type Config struct {
 	// ReopenLogs reopens the log files. It is nil if the daemon has no log files.
 	ReopenLogs func() error
 	Log        *slog.Logger
-	// Announce receives the messages that administrators and their tools expect to find in
-	// corosync's log. If it is nil, they are dropped.
+	// Announce receives corosync's traditional log messages, which administrators and their tools look for. If Announce
+	// is nil, the messages are dropped.
 	Announce func(Announcement)
 }
 

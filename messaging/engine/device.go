@@ -60,8 +60,8 @@ type DeviceConfig struct {
 	Arbiter Arbiter
 	// Timeout is the time after which a vote expires unless it is renewed.
 	Timeout time.Duration
-	// SyncTimeout limits how long the engine waits for the quorum device to answer after a membership change. The
-	// engine waits only if quorum depends on the device's vote.
+	// SyncTimeout limits how long the engine waits for the quorum device's answer to a membership change. The engine
+	// waits only if quorum depends on the device's vote.
 	SyncTimeout time.Duration
 	// Failover is the longest time that a healthy quorum device may take to vote after a ring
 	// change.
@@ -115,14 +115,14 @@ type arbitration struct {
 	// The field named decisive points to the quorum device while this node needs the device's vote for quorum.
 	// Otherwise the field is nil.
 	decisive atomic.Pointer[expiringArbiter]
-	// agreed holds the latest value that was passed to saveAgreedDevice. The mutex below
-	// serializes the goroutines that write this value to disk.
+	// The field named agreed holds the latest value that was passed to saveAgreedDevice. The mutex below serializes the
+	// goroutines that write this value to disk.
 	agreed atomic.Pointer[quorum.DeviceTerms]
 	saving sync.Mutex
 }
 
-// holdSync delays the counting of votes in a new ring until the quorum leases of all lost members have expired. If
-// quorum depends on the quorum device, the counting also waits for the device's answer.
+// holdSync keeps a new ring from counting its votes until the quorum leases of all lost members have expired. If quorum
+// depends on the quorum device, the ring also waits for the device's answer.
 //
 // A ring cannot count its votes until every member has sent a sync message, so the method simply holds back this node's
 // sync message.
@@ -227,8 +227,8 @@ func (e *Engine) renewLease() {
 }
 
 // extendLease renews the quorum lease of the previous ring while a new ring is still counting its votes. This keeps
-// clients from seeing a temporary loss of quorum. The lease is renewed only if the nodes that remain from the previous
-// ring have enough votes for quorum.
+// clients from seeing a temporary loss of quorum. The lease is renewed only if the previous ring's surviving members
+// have enough votes for quorum.
 func (e *Engine) extendLease() {
 	a := &e.arbitration
 	if e.countedRing == e.ring || a.tokens-a.installed < quorum.SettledTokens || !e.votes.KeepsQuorum(a.stayed) {
@@ -266,9 +266,9 @@ func (e *Engine) publishLeaseExpiry() {
 	e.arbitration.expiry.Store(int64(at))
 }
 
-// currentView returns the quorum view. It marks the view as inquorate if the quorum lease has
-// expired, or if quorum depends on a device vote that has expired. The expiry timers are not
-// enough, because they may not have fired yet after this process has been paused.
+// currentView returns the quorum view. It marks the view as inquorate if the quorum lease has expired, or if quorum
+// depends on a device vote that has expired. The method cannot rely on the expiry timers, because they fire late if
+// this process has been paused.
 func (e *Engine) currentView() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
 	// Check the device's vote before reading the view. The opposite order has a race:
 	//

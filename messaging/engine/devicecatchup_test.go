@@ -67,8 +67,8 @@ func TestNoSplitBrainWhenDeviceGainsVotes(t *testing.T) {
 	})
 }
 
-// Node 2 is down, and node 1 cannot reach the arbitration server. This test checks the documented way to give node 1
-// quorum, which is to unregister the device and lower the expected votes.
+// This test checks the documented way to give a lone node quorum: unregister the quorum device and lower the expected
+// votes. In the test, node 2 is down, and node 1 cannot reach the arbitration server.
 func TestLoneNodeCanRegainQuorumByUnregisteringTheQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWitness()

@@ -307,10 +307,10 @@ func TestLoneNodeKeepsQuorumWithNewQuorumDevice(t *testing.T) {
 	})
 }
 
-// This test checks that quorum.cancel_wait_for_all lets a node use a new arbitration server while its peer is
-// absent. Both nodes stop, the server in corosync.conf is changed, and only node 2 starts. Node 2 must not have
-// quorum, because node 1 might still use the old server. The administrator then sets the key to assert that node 1
-// is down, and node 2 must become quorate.
+// This test checks that the cmap key quorum.cancel_wait_for_all lets a node use a new arbitration server while its peer
+// is absent. Both nodes stop, the server in corosync.conf is changed, and only node 2 starts. Node 2 must not have
+// quorum, because node 1 might still use the old server. The administrator then sets the key to assert that node 1 is
+// down, and node 2 must become quorate.
 func TestAdministratorCanActivateNewQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newDeviceLab(t, 2, serverSection("203.0.113.1"))

@@ -82,10 +82,10 @@ func TestNoSplitBrainWhenDeviceReplacesLastManStanding(t *testing.T) {
 	})
 }
 
-// This test checks that setting the expected votes to their current value does not cause a split brain while two
-// nodes use different arbitration servers. Node 2 restarts with a new server, and the network splits. The
-// administrator then sets the expected votes on node 2. At most one side may have quorum. The control case does
-// not set the expected votes.
+// This test checks that there is no split brain if an administrator sets the expected votes while two nodes use
+// different arbitration servers. Node 2 restarts with a new server, and the network splits. The administrator then sets
+// the expected votes on node 2 to their current value. At most one side may have quorum. The control case does not set
+// the expected votes.
 func TestSettingExpectedVotesAfterASplitIsSafe(t *testing.T) {
 	requireLongSuite(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {

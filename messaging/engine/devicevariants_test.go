@@ -208,8 +208,8 @@ func TestReloadCanRemoveAQuorumDeviceThatOneNodeAlreadyDropped(t *testing.T) {
 	})
 }
 
-// This test checks that a reload that adds, replaces or removes the quorum device does not interrupt quorum if all
-// nodes are present.
+// This test adds, replaces or removes the quorum device with a reload while all nodes are present. The reload must not
+// interrupt quorum.
 func TestQuorumSurvivesReloadOfQuorumDevice(t *testing.T) {
 	requireLongSuite(t)
 	for _, c := range deviceChanges {

@@ -17,11 +17,10 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/heuristics"
 )
 
-// This test checks that the leader of the quorum disk reruns its health checks (heuristics) after a network split.
-// The leader is the node that controls the disk's vote, here node 1. The test isolates node 1 and makes its health
-// check fail, so node 2 must get the vote. If node 1 relied on the result from before the split, it would keep the
-// vote and fence node 2, which is healthy. Node 1 would then give up the vote after its next periodic health
-// check.
+// This test checks that the leader of the quorum disk reruns its health checks (heuristics) after a network split. The
+// leader is the node that controls the disk's vote, here node 1. The test isolates node 1 and makes its health check
+// fail, so node 2 must get the vote. If node 1 relied on the result from before the split, it would keep the vote and
+// fence node 2, which is healthy. Node 1 would give up the vote only later, after its next periodic health check.
 func TestLeaderOfQuorumDiskRerunsHeuristicsAfterSplit(t *testing.T) {
 	withControl(t, func(t *testing.T, fails bool) {
 		broken := filepath.Join(t.TempDir(), "broken")

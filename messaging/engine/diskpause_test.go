@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/heuristics"
 )
 
-// A stallingDisk is a node's path to a fake quorum disk. All reads wait until the time in resumeAt.
+// A stallingDisk is a node's path to a fake quorum disk. Every read blocks until the time in the resumeAt field.
 type stallingDisk struct {
 	*memoryDisk
 	resumeAt atomic.Pointer[time.Time]

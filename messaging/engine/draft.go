@@ -34,8 +34,8 @@ type Draft struct {
 	// Compare lists the differences between the local settings and another node's
 	// settings. The other node's settings are given in the format of the Text field.
 	Compare func(node messaging.NodeID, theirs []byte) []string
-	// Report lists the settings that the reload changes. It also lists the edited settings that cannot take effect
-	// until the daemon restarts.
+	// The Report field lists the settings that the reload will change. It also lists the edited settings that cannot
+	// take effect until the daemon restarts.
 	Report messaging.ReloadReport
 	// Publish stores the configuration in cmap.
 	Publish func() error

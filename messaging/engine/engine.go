@@ -72,7 +72,7 @@ type Engine struct {
 	one            []target      // reusable buffer for the paths to one node
 	out            []transport.Datagram
 	arena          []byte // backing memory for the encrypted packets in out
-	vital          bool   // the current event's packets are sent on all links to avoid loss
+	vital          bool   // send the current event's packets on all links, to avoid loss
 	beatBuf        []byte
 	ringMTU        int    // the current size limit of ring packets
 	partID         uint32 // ID of the last packet that was split into parts
@@ -80,8 +80,7 @@ type Engine struct {
 	ring           messaging.RingID
 	ringSet        []messaging.NodeID
 	protocol       protocol.Version // the protocol version of the current ring
-	// countedRing identifies the last ring for which quorum was calculated, and countedSet
-	// lists the members of that ring.
+	// countedRing identifies the last ring for which quorum was calculated. countedSet lists that ring's members.
 	countedRing messaging.RingID
 	countedSet  []messaging.NodeID
 	pendingOps  map[uint64]chan error // operations whose callers are waiting for the result

@@ -43,9 +43,9 @@ func expectOneEvent(t testing.TB, groups []messaging.Group, f func(messaging.Eve
 	}
 }
 
-// isChange reports whether ev is a membership change that results in the given number of
-// members. If joined is not 0, exactly one member must have joined, for that reason. If joined
-// is 0, no member may have joined. The left argument works the same way for members that left.
+// isChange reports whether ev is a membership change that results in the given number of members. The arguments
+// "joined" and "left" give the expected reasons. A nonzero reason means that exactly one member must have joined or
+// left, respectively, with that reason. A reason of 0 means that the corresponding list must be empty.
 func isChange(ev messaging.Event, members int, joined, left messaging.Reason) bool {
 	cc, ok := ev.(*messaging.ConfigChange)
 	if !ok || len(cc.Members) != members {

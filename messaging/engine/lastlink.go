@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// losesLastLink reports whether the next configuration could disconnect a peer, which would then be fenced. The next
-// configuration must keep at least one good link to the peer. If the peer has no good link, the engine sends on all
-// links that are up. The next configuration must then keep all of those links.
+// losesLastLink reports whether the next configuration could disconnect a peer. A disconnected peer would be fenced.
+// The next configuration must keep at least one good link to the peer. If the peer has no good link, the engine sends
+// on all links that are up. The next configuration must then keep all of those links.
 //
 // If the configuration changes a link's addresses, the link normally counts as removed, because the new addresses might
 // be on a faulty network. The link counts as kept only if it is the only link, or if all links to the peer are good.

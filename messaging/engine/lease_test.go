@@ -96,8 +96,8 @@ func measurePartition(t *testing.T, lease time.Duration) (lost, acted time.Durat
 	return x.at.Sub(cut), y.at.Sub(cut)
 }
 
-// This test checks that the quorum lease makes a partitioned node lose quorum before the other nodes see a
-// membership without that node.
+// This test checks the order of events under a quorum lease. A partitioned node must lose quorum before the other nodes
+// see a membership that excludes the partitioned node.
 func TestIsolatedNodeLosesQuorumBeforePeersReact(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, lease := range []time.Duration{700 * time.Millisecond, 1200 * time.Millisecond, 3 * time.Second} {
@@ -148,8 +148,8 @@ func (a *manualArbiter) Run(ctx context.Context, poll engine.Poll) error {
 	return nil
 }
 
-// This test checks that, when one of two nodes fails, the surviving node reports the membership change only after
-// the quorum device has answered or timed out.
+// This test makes one of two nodes fail. The surviving node must not report the membership change until the quorum
+// device has answered or timed out.
 func TestMembershipChangeWaitsForQuorumDevice(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
@@ -219,8 +219,8 @@ func (s *blockingArbiter) Observe(engine.ArbiterView) {
 	}
 }
 
-// This test checks that a daemon does not report quorum after a pause that was longer than its quorum lease, even
-// if the daemon's timers have not fired yet.
+// This test pauses a daemon for longer than its quorum lease. Afterwards, the daemon must not report quorum, even if
+// its timers have not fired yet.
 func TestDaemonLosesQuorumAfterLongPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &blockingArbiter{make(chan chan struct{}, 1)}

@@ -30,8 +30,8 @@ func newEngineLock() engineLock {
 	return engineLock{free: make(chan struct{}, 1), in: make(chan any, queueLen), failed: make(chan struct{}, 1)}
 }
 
-// post handles an event now, or enqueues it. It blocks while the channel is full, so the
-// caller must not hold a lock that the engine needs.
+// The post method handles an event now, or adds the event to a queue. It blocks while the queue is full, so the caller
+// must not hold a lock that the engine needs.
 func (e *Engine) post(ev any) {
 	if !e.tryHandleInline(ev) {
 		_ = e.enqueue(context.Background(), ev)
@@ -63,7 +63,7 @@ func (e *Engine) tryHandleInline(ev any) bool {
 	return true
 }
 
-// acquire acquires the engine's lock.
+// The acquire method waits for the engine's lock and takes it.
 func (t *engineLock) acquire() { <-t.free }
 func (t *engineLock) release() { t.free <- struct{}{} }
 
@@ -111,7 +111,7 @@ func (e *Engine) serve(ctx context.Context) {
 	}
 }
 
-// call runs f while holding the engine's lock, and waits for f to finish.
+// The call method runs f while holding the engine's lock, and waits for f to finish.
 func (e *Engine) call(ctx context.Context, f func()) error {
 	if e.tryHandleInline(f) {
 		return nil
@@ -136,8 +136,8 @@ func (e *Engine) Healthy(ctx context.Context) error {
 	return e.call(ctx, func() {})
 }
 
-// dumpOnPanic writes a flight recording if handling an event panics outside the goroutine
-// that called Run. It then panics again with the same value.
+// dumpOnPanic writes a flight recording if an event handler panics in a goroutine other than the one that called Run.
+// It then panics again with the same value.
 func (e *Engine) dumpOnPanic() {
 	if p := recover(); p != nil {
 		e.dump(fmt.Sprintf("panic: %v", p), false)

@@ -7,9 +7,8 @@ package engine
 // restarted.
 type portKeeper interface{ KeepPorts(keep bool) }
 
-// keepPortsIfUseful decides whether this daemon's UDP ports should stay open if the daemon
-// crashes. It picks the option that makes the peers wait longer before they declare this node
-// dead:
+// keepPortsIfUseful decides whether this daemon's UDP ports should stay open if the daemon crashes. It chooses
+// whichever option gives this node more time before the peers declare it dead:
 //
 //   - If the ports are closed, the peers wait for Link.RefusedSilence.
 //   - If the ports are open but silent, the peers wait for Link.NodeLimit, which depends

@@ -22,18 +22,18 @@ const (
 	eventOverhead   = 64 // bytes added to the size of each event's body
 )
 
-// These constants limit the memory that a slow reader keeps in use. A message body normally points into a large receive
-// buffer, and so keeps the whole buffer from being freed. Once a queue holds longQueue events, each further body is
-// therefore copied out of its receive buffer. Bodies that are larger than maxCopiedBody bytes are not copied.
+// These constants limit the memory that is tied up by a slow reader's queue. A message body normally points into a
+// large receive buffer, and so keeps the whole buffer from being freed. Once a queue holds longQueue events, each
+// further body is therefore copied out of its receive buffer. Bodies that are larger than maxCopiedBody bytes are not
+// copied.
 const (
 	longQueue     = 1024
 	maxCopiedBody = 8 << 10
 )
 
-// These constants throttle a group member that sends faster than it reads. Each send waits while
-// the member has more than throttleEvents unread events, or more than throttleBytes unread bytes.
-// The wait ends after throttleTimeout, so a member that never reads is eventually disconnected
-// instead of blocking forever.
+// These constants throttle a group member that sends faster than it reads. Each attempt to send a message waits while
+// the member has more than throttleEvents unread events, or more than throttleBytes unread bytes. The wait ends after
+// throttleTimeout, so a member that never reads is eventually disconnected instead of blocking forever.
 const (
 	throttleEvents  = 2048
 	throttleBytes   = 8 << 20

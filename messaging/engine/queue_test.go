@@ -12,8 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The messages queued for a slow reader must not pin the packet buffers in which they
-// arrived.
+// This test checks that a slow reader's queued messages do not keep their packet buffers in memory.
 func TestQueuedMessagesDoNotPinPacketBuffers(t *testing.T) {
 	q := newEventQueue()
 	var batches [][]byte

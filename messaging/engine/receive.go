@@ -144,8 +144,8 @@ func (e *Engine) senderOf(p *rxPacket) *peer {
 	return e.addPeer(p.recv.From, map[int]netip.Addr{p.link: p.src.Addr()})
 }
 
-// These constants keep a flood of rejected packets from flooding the log. For each combination of reason and
-// source, the engine logs at most one rejection in the interval refusalEvery.
+// These constants limit how often rejected packets are logged. For each combination of reason and source, the engine
+// logs at most one rejection in the interval refusalEvery.
 const (
 	refusalEvery  = 10 * time.Second
 	maxRefusalLog = 256

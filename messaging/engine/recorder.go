@@ -24,7 +24,7 @@ import (
 // dumpKey is the cmap key that triggers a dump of the flight recorder, as in corosync.
 const dumpKey = "runtime.blackbox.dump_flight_data"
 
-// Recording files have the same kind of name as the files that corosync's black box writes.
+// Recording files are named in the same way as corosync's black box files.
 const (
 	dumpName = "fdata"
 	// maxDumps is the number of recordings that are kept.
@@ -110,7 +110,8 @@ func (e *Engine) writeDump(file []byte) (string, error) {
 	return path, dropDumps(dir)
 }
 
-// dropDumps deletes all but the newest maxDumps recordings. Their names sort by time.
+// dropDumps deletes all but the newest maxDumps recordings. Sorting the file names puts the recordings in chronological
+// order.
 func dropDumps(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -178,9 +178,8 @@ func (e *Engine) applyMissedReload(a *reload.Behind, d *Draft, err error) {
 	}
 }
 
-// rereadInterval limits how often the configuration is reread to look for a new key. The limit
-// is needed because anyone can trigger a reread by sending a packet with an unknown key
-// ID.
+// rereadInterval limits how often the configuration is reread to look for a new key. The limit is needed because anyone
+// can make this node reread the configuration by sending a packet with an unknown key ID.
 const rereadInterval = 5 * time.Second
 
 // onUnknownKey is called when a packet arrives that is encrypted with an unknown key. The cluster might have

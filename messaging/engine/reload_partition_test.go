@@ -15,9 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// This test checks that a node cannot rejoin the ring if a reload removed it from the nodelist while it was
-// partitioned. The other nodes must refuse the removed node, although they accepted its key and address until the
-// reload.
+// This test partitions a node, and then removes it from the nodelist with a reload. The node must not be able to rejoin
+// the ring. The other nodes must refuse the removed node, although they accepted its key and address until the reload.
 func TestRemovedNodeCannotRejoinAfterPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)

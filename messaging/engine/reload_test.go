@@ -71,7 +71,7 @@ type fileLab struct {
 	t     testing.TB
 	mu    sync.Mutex
 	files map[messaging.NodeID]configFile    // guarded by mu
-	gates map[messaging.NodeID]chan any      // guarded by mu; a node waits on its channel when it reads its file
+	gates map[messaging.NodeID]chan any      // guarded by mu; reading a node's file blocks on that node's channel
 	bases map[messaging.NodeID]engine.Config // guarded by mu; the configurations that the nodes started with
 }
 
@@ -519,9 +519,9 @@ func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 	})
 }
 
-// This test checks that a reload that changes all addresses survives the loss of its final message, which is node
-// 2's approval. Node 3 misses that message and stays on its old address, while nodes 1 and 2 switch to their new
-// addresses. Nodes 1 and 2 must still be able to retransmit the message to node 3.
+// This test checks that a reload survives the loss of its final message, which is node 2's approval. The reload changes
+// the addresses of all nodes. Node 3 misses that message and stays on its old address, while nodes 1 and 2 switch to
+// their new addresses. Nodes 1 and 2 must still be able to retransmit the message to node 3.
 func TestReloadChangesAddressesEvenIfItsLastMessageIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)

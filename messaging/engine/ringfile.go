@@ -32,8 +32,8 @@ func NewRingFile(dir string, self messaging.NodeID, wall func() time.Time) *Ring
 }
 
 // Load reads the ring sequence number. If the file is missing or damaged, Load derives a number from the current time
-// instead of starting at zero, because a ring ID must never be reused. A newly installed node uses the current time
-// too, because Load cannot distinguish it from a node whose disk was replaced.
+// instead of starting at zero, because a ring ID must never be reused. Load also uses the current time on a newly
+// installed node, because such a node looks the same as a node whose disk was replaced.
 func (f *RingFile) Load() (uint64, error) {
 	b, err := os.ReadFile(f.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -5,8 +5,8 @@ package engine
 
 import "github.com/quorate/quorate/messaging/totem"
 
-// ringsAhead is how many ring numbers the engine reserves on disk at startup. The Totem state machine does not ask for
-// more numbers right after a reservation of this size, so startup needs only one disk write.
+// ringsAhead is how many ring numbers the engine reserves on disk at startup. The value is large enough that the Totem
+// state machine does not immediately ask for more numbers. Startup therefore needs only one disk write.
 const ringsAhead = 1 << 13
 
 // A ringSave tracks the writing of ring numbers to disk. Writes run one at a time in a

@@ -30,8 +30,8 @@ func withControl(t *testing.T, scenario func(t *testing.T, decisive bool)) {
 	t.Run("fault", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, true) }) })
 }
 
-// votingLab starts a cluster whose quorum settings are parsed from a corosync.conf with the
-// given lines in its quorum section.
+// votingLab starts a cluster with the given quorum settings. It writes the given lines into the quorum section of a
+// corosync.conf, and parses that file.
 func votingLab(t *testing.T, count int, options string, tune func(*engine.Config)) *conformance.Lab {
 	t.Helper()
 	text := "totem {\nversion: 2\ncluster_name: lab\n}\nquorum {\nprovider: corosync_votequorum\n" + options + "\n}\nnodelist {\n"
@@ -193,9 +193,9 @@ func testMissedLowering(t *testing.T, option string) {
 	})
 }
 
-// This test checks that, with allow_downscale, the clean shutdown of a node in a minority partition does not make
-// that partition quorate. The cluster has expected_votes set to 3, but has grown to seven nodes. It splits into
-// partitions of four and three nodes. The test then shuts down a node in the smaller partition.
+// This test checks that allow_downscale does not give quorum to a minority partition when one of the partition's nodes
+// shuts down cleanly. The cluster has expected_votes set to 3, but has grown to seven nodes. It splits into partitions
+// of four and three nodes. The test then shuts down a node in the smaller partition.
 func TestCleanShutdownDoesNotMakeMinorityQuorate(t *testing.T) {
 	skipIfShort(t)
 	withControl(t, func(t *testing.T, clean bool) {

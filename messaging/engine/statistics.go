@@ -24,7 +24,7 @@ const statsPrefix = "stats."
 // maxSchedMisses is the number of scheduling delays that stats.schedmiss lists.
 const maxSchedMisses = 10
 
-// schedMiss describes a scheduling delay of this process that was long enough for a warning.
+// A schedMiss records that this process was not scheduled for so long that a warning was logged.
 type schedMiss struct {
 	at    time.Time
 	delay time.Duration
@@ -251,7 +251,7 @@ func (c *linkCounters) sum() (out packetCounters) {
 type packetCounters struct {
 	rxPackets, rxBytes uint64
 	txPackets, txBytes uint64
-	// These fields count the sends that failed and the sends that had to be retried.
+	// These fields count the send calls that failed and the send calls that had to be retried.
 	txErrors, txRetries uint64
 }
 

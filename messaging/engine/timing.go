@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Only one in every sampleInterval calls is timed. Timing every call would be too expensive,
-// because reading the clock costs about as much as encrypting a small packet.
+// sampleInterval is the sampling rate for timing measurements: one call out of this many is timed. Timing every call
+// would be too expensive, because reading the clock costs about as much as encrypting a small packet.
 const sampleInterval = 64
 
 // A timing accumulates the durations of calls. It is safe for concurrent use.

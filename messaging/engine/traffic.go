@@ -30,12 +30,12 @@ type trafficStats struct {
 	warned  time.Duration              // number of warnings since the last token
 	taken   uint64                     // number of tokens that the core accepted
 	gaps    tokengap.Record            // the intervals between accepted tokens
-	advised time.Duration              // when a token timeout was last suggested, or 0
+	advised time.Duration              // when the log last suggested a longer token timeout, or 0
 	// These fields are a snapshot of two counters, consensus timeouts and send errors, taken when the current ring
 	// was formed.
 	consensus, errors uint64
-	// services counts all delivered messages by kind. ownServices counts only the
-	// messages that this node sent.
+	// The services field counts all delivered messages by kind. The ownServices field counts only the messages that
+	// this node sent.
 	services, ownServices [serviceKinds]uint64
 }
 
@@ -190,8 +190,8 @@ var opKinds = map[uint8]serviceKind{
 }
 
 // A corosyncService describes how to present Quorate's message counters as the cmap statistics of one corosync service,
-// such as cpg. Corosync has one counter for each numbered message type of a service. The entry messages[n] lists the
-// kinds of Quorate messages that are added to corosync's counter for type n.
+// such as cpg. Corosync has one counter for each numbered message type of a service. Corosync's counter for type n is
+// the sum of Quorate's counters for the message kinds in messages[n].
 type corosyncService struct {
 	id       uint64
 	name     string

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// protocolPrefix is the prefix of the cmap keys that show the ring's protocol version and
-// the versions that each node supports. The keys are computed on demand.
+// protocolPrefix is the prefix of the cmap keys about protocol versions. The keys show which version the ring uses, and
+// which versions each node supports. They are computed on demand.
 const protocolPrefix = "runtime.protocol."
 
 func (e *Engine) protocolEntries() []messaging.CmapEntry {

@@ -39,7 +39,7 @@ type operation struct {
 	Op    uint8
 	Node  messaging.NodeID
 	Value uint32
-	Ask   uint64 // request ID, with which the sending node finds the waiting caller
+	Ask   uint64 // request ID; the sending node uses it to find the waiting caller
 	// Ring is used by opWindow. It is the sequence number of the ring that the operation
 	// applies to.
 	Ring uint64

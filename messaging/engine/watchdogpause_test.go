@@ -27,8 +27,8 @@ const pauseToken = 10 * time.Second
 type pauseCase struct {
 	first, second string
 	after         time.Duration // the time between the events
-	// ignoresDeafFlag simulates an older release, which ignores the heartbeat flag by which a
-	// peer reports that it receives no packets.
+	// ignoresDeafFlag simulates an older release. A peer that receives no packets reports this fault with a flag in its
+	// heartbeats, and the older release ignores that flag.
 	ignoresDeafFlag bool
 }
 
@@ -83,7 +83,8 @@ func (p pauseCase) measurePause(t *testing.T) (pause time.Duration) {
 	return pause
 }
 
-// check fails the test if the ring pauses for longer than a watchdog lease, which lasts token + 2 × consensus + 1 s.
+// The check method fails the test if the ring pauses for longer than a watchdog lease, which lasts token + 2 ×
+// consensus + 1 s.
 func (p pauseCase) check(t *testing.T) {
 	t.Run(fmt.Sprintf("%s then %s after %v", p.first, p.second, p.after), func(t *testing.T) {
 		const lease = pauseToken + 2*(pauseToken*6/5) + time.Second
@@ -105,10 +106,9 @@ func TestRingRecoversFromTwoNodeFailuresBeforeWatchdogsFire(t *testing.T) {
 	}
 }
 
-// This test checks that a second membership change does not prolong the removal of a deaf
-// node, which is a node that sends packets but receives none. A deaf node normally reports its
-// fault in its heartbeats. If the other nodes miss or ignore the report, the removal takes so
-// long that their watchdog leases almost expire.
+// This test checks that a second membership change does not prolong the removal of a deaf node. A deaf node sends
+// packets but receives none. A deaf node normally reports its fault in its heartbeats. If the other nodes miss or
+// ignore the report, the removal takes so long that their watchdog leases almost expire.
 func TestMembershipChangeDoesNotDelayEvictingANodeThatCannotReceive(t *testing.T) {
 	for second, after := range map[string]time.Duration{"start": 31 * time.Second, "stop": 31 * time.Second, "off": 21 * time.Second} {
 		pauseCase{first: "deaf", second: second, after: after, ignoresDeafFlag: true}.check(t)

@@ -10,9 +10,9 @@ const BeatLen = 17
 
 // A Beat is the content of a heartbeat on one link.
 type Beat struct {
-	// These flags describe how well the sender of the heartbeat receives the recipient's
-	// packets on this link. Hears is set if the packets arrive at all. Well is set if, in
-	// addition, almost no heartbeats are lost.
+	// These flags describe how well the sender of the heartbeat receives the recipient's packets on this link. The
+	// Hears flag is set if the packets arrive at all. The Well flag is set if, in addition, almost no heartbeats are
+	// lost.
 	Hears, Well bool
 	// Group is set if the sender also receives the recipient's multicast packets on this
 	// link.

@@ -66,8 +66,7 @@ const (
 	RestartGrace = 1100 * time.Millisecond
 	// MinIntervals is the minimum number of heartbeat intervals that Config.Limit must cover.
 	MinIntervals = 3
-	// These constants are the percentages of the token timeout from which the defaults of
-	// Config.Limit and Config.NodeLimit are computed.
+	// The defaults of Config.Limit and Config.NodeLimit are computed from these percentages of the token timeout.
 	linkLimitPercent = 60
 	nodeLimitPercent = 90
 	// maxDelayPercent is the default Config.MaxDelay as a percentage of the token timeout. The rest of the token

@@ -14,8 +14,9 @@ import (
 // none. A deaf node reports its condition with a flag in its heartbeats.
 
 // announceDeafness starts a short period in which this node reports that it is deaf. During that period, its heartbeats
-// carry the [Beat.Deaf] flag as long as all peers are down. The period covers several heartbeats, because a peer
-// ignores the flag at first if the peer has only just begun to hear this node again. See believesDeafness.
+// carry the [Beat.Deaf] flag as long as all peers are down. The period covers several heartbeats, because a peer can
+// ignore the first ones. A peer does not trust the flag just after it has begun to hear this node again. See
+// believesDeafness.
 func (c *Core) announceDeafness() { c.deafUntil = c.now + 3*c.unusualSilence() }
 
 // isDeaf reports whether outgoing heartbeats should carry the flag [Beat.Deaf], which makes the recipient declare this
@@ -42,8 +43,8 @@ func (c *Core) onDeafPeer(id messaging.NodeID) []Action {
 	return []Action{&PeerDown{id, "receiving too few packets, according to its heartbeats"}}
 }
 
-// longGap returns the length from which an interruption can make a healthy peer report that it no longer hears this
-// node. An interruption is a pause of this process or a network outage.
+// longGap returns the threshold for a long interruption. An interruption is a pause of this process or a network
+// outage. If it lasts at least this long, a healthy peer might report that it no longer hears this node.
 func (c *Core) longGap() time.Duration { return max(c.cfg.NodeLimit/2, c.maxNormalSilence()) }
 
 // tickSteadiness updates, for each peer, how long its packets have been arriving without

@@ -36,8 +36,8 @@ type roundTrips struct {
 
 func (c *Config) checksDelay() bool { return c.CheckLoss && c.MaxDelay > 0 }
 
-// slowDelay returns the round-trip time at which a link counts as slow. tickDelayCheck treats
-// a peer as healthy only if its round trips are shorter than this.
+// slowDelay returns the round-trip time at which a link counts as slow. tickDelayCheck treats a peer as healthy only if
+// its round trips are shorter than slowDelay.
 //
 // The value is far below MaxDelay, so that a wide margin separates healthy peers from peers that are too slow. The
 // margin matters if this node's own network port causes the delay. All peers then have similar round-trip times, and
@@ -93,7 +93,7 @@ func (c *Core) isPrompt(id messaging.NodeID) bool {
 
 // tickDelayCheck declares slow peers down. A peer is "prompt" if its round trips are short, and "late" if they have
 // taken at least Config.MaxDelay for too long. If there is a late peer, the method counts this node and the prompt
-// peers. The outcome depends on their share of the cluster:
+// peers. The outcome depends on what share of the cluster those nodes make up:
 //
 //   - More than half: the slow peers are declared down.
 //   - Exactly half: the slow peers are declared down only if some late peer has been slow

@@ -12,10 +12,9 @@ import (
 // Multicast to a peer can fail while unicast still works:
 //
 //  1. A switch does IGMP snooping, but the network has no IGMP querier.
-//  2. The switch learns the group members when they join and forgets them a few minutes
-//     later.
-//  3. From then on it drops all packets to the group, while the token, which is
-//     unicast, keeps circulating.
+//  2. The switch learns about each group member when the member joins. A few minutes later, the switch forgets the
+//     member.
+//  3. From then on, the switch drops all packets to the group. The token is sent by unicast, so it keeps circulating.
 //
 // Each node therefore sends a heartbeat to the multicast group in every interval. In its unicast heartbeats, the
 // node tells each peer whether that peer's multicast packets are arriving. A peer is not considered reachable by
@@ -48,8 +47,8 @@ type reach struct {
 }
 
 const (
-	// A peer's multicast counts as lost after groupIntervals heartbeat intervals without a
-	// multicast packet.
+	// groupIntervals is how many heartbeat intervals may pass without a multicast packet from a peer. After that many
+	// intervals, multicast from the peer is considered broken.
 	groupIntervals = 3
 	// changeIntervals is how many heartbeat intervals a change in multicast reachability
 	// must last before it is reported. The delay is needed because several heartbeats in a

@@ -85,11 +85,12 @@ type peerState struct {
 	paths [MaxLinks]*path
 	up    bool
 	check lossCheck
-	// steady is how long packets from the peer have been arriving without a long gap; see [Core.believesDeafness].
+	// The field named steady is how long packets from the peer have been arriving without a long gap; see
+	// [Core.believesDeafness].
 	steady time.Duration
-	// isUnproven is set if the peer was heard during a loss check, but has not passed a loss check since. A loss check
-	// is a measurement of the peer's packet loss. If the peer goes down in this state, a single packet does not bring
-	// it back up. The peer must first pass a loss check.
+	// isUnproven is set if this node has begun to measure the peer's packet loss (a "loss check") and has heard the
+	// peer, but the peer has not passed a loss check since. If the peer goes down in this state, a single packet does
+	// not bring it back up. The peer must first pass a loss check.
 	isUnproven bool
 	// isLate is set while the peer is down because of Config.MaxDelay.
 	isLate bool
@@ -112,9 +113,9 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// returned is the remaining time of a grace period in which silent peers are not declared dead. The period starts
-	// when a peer is heard again just before it would have timed out. That suggests that a network outage has just
-	// ended, so the packets of the other peers get a little more time to arrive.
+	// The field named returned is the remaining time of a grace period in which silent peers are not declared dead. The
+	// period starts when a peer is heard again just before it would have timed out. Such a late packet suggests that a
+	// network outage has just ended, so this node waits a little longer for the other peers.
 	returned time.Duration
 	// The field named silent is the time that has passed since this node last sent a multicast heartbeat.
 	silent time.Duration
@@ -183,7 +184,9 @@ func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 	if !p.up {
 		p.up, p.in, p.trips = true, quality{}, roundTrips{}
 		if !ps.up {
-			p.sample = lossSample{} // If the peer stayed up, the link's outage counts as loss.
+			// Reset the loss statistics only if the peer was down. If the peer stayed up, the link's outage counts as
+			// packet loss.
+			p.sample = lossSample{}
 		}
 		p.mtu.startSearch()
 		out = append(out, &LinkChange{peer, link, true})
@@ -277,9 +280,9 @@ func (c *Core) Sent(peer messaging.NodeID, link int) {
 	}
 }
 
-// Settled reports whether the caller can skip [Core.Heard] and [Core.Sent] for a link to a peer. The first result
-// is true if calling Core.Heard would have no effect. The second result is true if calling Core.Sent would have no
-// effect. Typically, each method has an effect only the first time that it is called after a tick.
+// Settled reports whether the caller can skip [Core.Heard] and [Core.Sent] for a link to a peer. The first result is
+// true if calling Core.Heard would have no effect. The second result is true if calling Core.Sent would have no effect.
+// Typically, only the first call to each method after a tick has an effect.
 func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {
 	p, ps := c.path(peer, link), c.peers[peer]
 	if p == nil {
@@ -347,7 +350,8 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 		out = append(out, c.newHeartbeat(id, p, size))
 	}
 	if size > checkProbeSize && p.mtu.missing > 1 {
-		out = append(out, c.newHeartbeat(id, p, checkProbeSize)) // If only this probe is answered, the large one was lost.
+		// Send a small probe after the large one. If the peer answers only the small probe, the large probe was lost.
+		out = append(out, c.newHeartbeat(id, p, checkProbeSize))
 	}
 	return c.sendSearchProbes(id, p, step, out)
 }

@@ -95,7 +95,7 @@ func (s *lossSample) passes(isUp bool) bool {
 
 // A lossCheck holds one peer's state in the current loss check.
 type lossCheck struct {
-	isOpen    bool          // the peer has yet to pass
+	isOpen    bool          // the peer has not passed the check yet
 	wasHeard  bool          // a packet has arrived since the check began
 	wasSilent bool          // the peer has been silent for half of Config.NodeLimit during the check
 	probed    time.Duration // how long this node has been sending probes to the peer
@@ -234,7 +234,8 @@ func (c *Core) endLossCheck(out []Action) []Action {
 	switch {
 	case slices.ContainsFunc(c.order, c.isSilent):
 		if slices.ContainsFunc(c.order, c.isBarelyHeard) {
-			out = c.dropLossyPeers(out) // The silence of a peer might also be caused by packet loss.
+			// Another peer is losing packets, so the silent peer might be a victim of packet loss too.
+			out = c.dropLossyPeers(out)
 		}
 	case !c.hasLossyPeer(limit):
 	case !c.isRechecking && (hasGoodPeer || len(c.order)-len(c.Down()) == 1):
@@ -256,9 +257,9 @@ func (c *Core) endLossCheck(out []Action) []Action {
 	return out
 }
 
-// dropLossyPeers declares the peers with heavy packet loss down. A peer that has not passed
-// the loss check is declared down if half of its heartbeats were lost, or if it was silent for
-// half of Config.NodeLimit.
+// dropLossyPeers declares the peers with heavy packet loss down. It considers only the peers that have not passed the
+// loss check. Such a peer is declared down if half of its heartbeats were lost, or if it was silent for half of
+// Config.NodeLimit.
 //
 // These thresholds are deliberately low. If packets from several peers are lost, the fault is probably on the local
 // node. The other nodes can identify the local node as faulty only if it reports all affected peers as down. With

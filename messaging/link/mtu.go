@@ -109,8 +109,8 @@ func (c *Core) sendSearchProbes(id messaging.NodeID, p *path, step time.Duration
 	return out
 }
 
-// dueConfirmationSize returns the size of the probe that is due to confirm the current
-// path MTU, or 0 if none is due.
+// dueConfirmationSize returns the size of the next probe if it is time to confirm the current path MTU. Otherwise it
+// returns 0.
 func (c *Core) dueConfirmationSize(p *path, step time.Duration) int {
 	m := &p.mtu
 	if c.cfg.MTU == 0 || !p.up {
@@ -150,9 +150,8 @@ func (c *Core) onProbeReply(p *path, size int) {
 	}
 }
 
-// TooBig records a report from the local kernel or a router that packets larger than the
-// given size cannot be sent. The report may be forged, so TooBig also starts a new search
-// for the path MTU.
+// TooBig records that packets larger than the given size cannot be sent, as reported by the local kernel or a router.
+// The report may be forged, so TooBig also starts a new search for the path MTU.
 func (c *Core) TooBig(peer messaging.NodeID, link, size int) {
 	p := c.path(peer, link)
 	if p == nil || c.cfg.MTU == 0 || size >= p.mtu.size {

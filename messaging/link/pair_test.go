@@ -76,8 +76,8 @@ func (p *pair) run(d time.Duration) {
 }
 
 // This test applies random faults and repairs to the links between two nodes, but always leaves one link working.
-// Neither node may ever report its peer as down. Soon after the last change, both nodes must send on the working
-// links that the link mode selects, and must know the path MTU of those links.
+// Neither node may ever report its peer as down. Soon after the last change, both nodes must send on the right links:
+// those that work and are selected by the link mode. Both nodes must also know the path MTU of those links.
 func TestLinkSelectionAfterFaultsAndRepairs(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)

@@ -66,8 +66,8 @@ type quality struct {
 }
 
 // recordHeartbeat records the sequence number of a received heartbeat, and updates the link's quality. The link can
-// become good only after a minimum number of heartbeats, whether they were received or lost. The parameter "least" sets
-// that minimum.
+// count as good only after the peer has sent a minimum number of heartbeats, including any lost ones. The last
+// parameter sets that minimum.
 func (q *quality) recordHeartbeat(seq uint32, least int) {
 	step := int32(seq - q.last)
 	switch {

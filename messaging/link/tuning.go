@@ -20,7 +20,7 @@ type Tuning struct {
 	Beats, Samples int
 }
 
-// interval and limit return the effective Interval and Limit of link l.
+// The methods interval and limit return the effective Interval and Limit of link l.
 func (c *Config) interval(l int) time.Duration { return cmp.Or(c.Tuned[l].Interval, c.Interval) }
 func (c *Config) limit(l int) time.Duration    { return cmp.Or(c.Tuned[l].Limit, c.Limit) }
 

@@ -116,9 +116,9 @@ func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 	}
 }
 
-// setSocketAccess makes the socket accessible to all users, or restricts access again. Granting access also makes
-// the socket's directory searchable by all users. The directory stays searchable when access is restricted again.
-// That is safe, because each socket in the directory has its own permissions.
+// setSocketAccess makes the socket accessible to all users, or restricts access again. Granting access also makes the
+// socket's directory searchable by all users. The directory stays searchable when access is restricted again. A
+// searchable directory is safe, because each socket in the directory has its own permissions.
 func setSocketAccess(path string, all bool) error {
 	mode := os.FileMode(closedSocket)
 	if all {

@@ -135,7 +135,8 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 	checkLimit := d.Heuristics.Timeout.Millis(cfg.Device.Timeout / 2)
 	cfg.Device.Failover = core.Failover()
 	if len(checks.Checks) > 0 {
-		// A failing leader of the quorum disk might not resign until its heuristics time out.
+		// Allow time for the heuristics to time out, because a failing leader of the quorum disk might not resign until
+		// then.
 		cfg.Device.Failover += checkLimit
 	}
 	if cfg.Device.Failover > cfg.Device.SyncTimeout {

@@ -109,8 +109,8 @@ func (r *Reader) refreshSource(ctx context.Context) (Source, error) {
 }
 
 // checkAddresses rejects a new local address if the machine does not have it, because the node would become
-// unreachable. The function always accepts an address that the link is already using, even if the machine lacks that
-// address now. The network interface might be down only temporarily.
+// unreachable. The function always accepts an address that the link is already using. The machine might lack that
+// address only because a network interface is temporarily down.
 func checkAddresses(m conf.Machine, c *conf.Config, running []engine.Link, cfg *engine.Config) error {
 	for _, l := range cfg.Links {
 		isSameLink := func(r engine.Link) bool { return r.Number == l.Number && r.Local == l.Local }

@@ -47,8 +47,8 @@ func Publish(c *conf.Config, cfg *engine.Config, m *cmap.Map) error {
 	return m.Replace(configPrefixes, es)
 }
 
-// effectiveTimerEntries returns cmap entries for the timers and counts that are in
-// effect, whether they were configured or are defaults.
+// effectiveTimerEntries returns cmap entries for the protocol's effective timeouts and numeric limits. It includes both
+// configured values and defaults.
 func effectiveTimerEntries(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	t := cfg.Totem
 	t.Derive()

@@ -35,8 +35,8 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 	return l
 }
 
-// linkTuning converts an interface section of corosync.conf to settings for the link monitor. Quorate's heartbeats
-// replace both the pings and the pongs of knet, so knet's ping and pong settings apply to heartbeats.
+// linkTuning converts an interface section of corosync.conf to settings for the link monitor. Quorate sends heartbeats
+// instead of knet's ping and pong packets, so the settings for those packets apply to heartbeats.
 func linkTuning(f conf.Interface, l *link.Config) link.Tuning {
 	t := link.Tuning{
 		Interval: f.PingInterval.Millis(0), Limit: f.PingTimeout.Millis(0),

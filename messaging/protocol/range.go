@@ -30,10 +30,9 @@ func (r Range) And(o Range) Range { return Range{max(r.Oldest, o.Oldest), min(r.
 // String formats the range, for example as "1..2".
 func (r Range) String() string { return fmt.Sprintf("%d..%d", r.Oldest, r.Newest) }
 
-// Refusal explains why a remote node is incompatible with the local node, which supports
-// the versions in r. The message says which of the two needs an upgrade. Callers put the
-// remote node's name in front of the message. The message is empty if the two version
-// ranges overlap.
+// Refusal returns a message that explains why a remote node is incompatible with the local node. The range r holds the
+// local node's versions. The message says which of the two nodes needs an upgrade. Callers put the remote node's name
+// in front of the message. The message is empty if the two version ranges overlap.
 func (r Range) Refusal(name string, theirs Range) string {
 	return r.RefusalOf("messaging protocol", name, theirs)
 }

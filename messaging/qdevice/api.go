@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LeaseFactor sets how long the arbitration server's vote stays valid, as a number of heartbeat intervals. The
-// vote is renewed whenever the server answers a request. The new validity period counts from when the node sent
-// the request, not from when the answer arrived.
+// LeaseFactor is the number of heartbeat intervals for which the arbitration server's vote stays valid. The vote is
+// renewed whenever the server answers a request. The new validity period counts from when the node sent the request,
+// not from when the answer arrived.
 const LeaseFactor = 1.25
 
 // Limits and defaults.
@@ -52,8 +52,8 @@ type Config struct {
 	// until the server has accepted the node.
 	Connect   time.Duration
 	Heartbeat time.Duration
-	// The Checks field selects when heuristics run. If it is [On], Interval is the time between two
-	// runs.
+	// The Checks field selects when heuristics run. If it is [On], the heuristics are repeated periodically, and the
+	// Interval field sets the period.
 	Checks   Mode
 	Interval time.Duration
 }
@@ -139,8 +139,8 @@ type Send struct{ Message *qnet.Message }
 // for that connection.
 type HangUp struct{ Reason string }
 
-// A Check action runs the heuristics. The Sync field is set if a membership change is
-// waiting for the result.
+// A Check action asks the caller to run the heuristics. The Sync field is set if a membership change is waiting for the
+// result.
 type Check struct {
 	Run  uint64
 	Sync bool

@@ -52,7 +52,7 @@ type Core struct {
 	next    time.Duration // when the next heuristics run is due
 }
 
-// results holds the outcomes of the latest heuristics runs, for the status tool.
+// The results field holds the most recent outcomes of the heuristics, for the status tool.
 type results struct{ latest, regular, membership qnet.Heuristics }
 
 // New creates a client state machine that is not connected yet.
@@ -102,9 +102,8 @@ func (c *Core) leaseExpiry() time.Duration {
 	return c.leased + time.Duration(LeaseFactor*float64(c.cfg.Heartbeat))
 }
 
-// VoteExpiry returns the time at which this node's vote expires if the server answers no further
-// requests. After that time, the server may give the vote to another partition. The result is 0 if
-// there is no connection.
+// VoteExpiry returns the time at which this node's vote expires if the server answers no further requests. Once the
+// vote has expired, the server may give the vote to another partition. The result is 0 if there is no connection.
 func (c *Core) VoteExpiry() time.Duration {
 	if c.phase != connected {
 		return 0
@@ -252,7 +251,7 @@ func (c *Core) onQuorum(ev *Quorum) {
 	}
 }
 
-// startHeuristics starts a heuristics run. The result of any earlier run in progress is ignored.
+// startHeuristics starts the heuristics. If they are already running, the result of that earlier run is ignored.
 func (c *Core) startHeuristics(sync bool) {
 	c.run++
 	c.running = true

@@ -11,8 +11,8 @@ import (
 
 // Limits and defaults.
 const (
-	// SilentFactor is how many heartbeat intervals a client may be silent before
-	// it counts as gone.
+	// SilentFactor sets the timeout for a silent client, as a number of heartbeat intervals. After that timeout, the
+	// client counts as gone.
 	SilentFactor = 1.5
 	// MaxClients is the default limit on the number of connections.
 	MaxClients = 1024

@@ -34,9 +34,9 @@ func (k *cluster) byNode(id uint32) *client {
 	return k.clients[i]
 }
 
-// earliestGrant returns the earliest time at which the server may grant its vote. Before that time, a disconnected node
-// might still be using an earlier grant. A restarted server does not remember its earlier grants, so the result also
-// includes a waiting period after the server's start.
+// earliestGrant returns the earliest time at which the server may grant its vote. Until then, a disconnected node might
+// still be using a vote that it was granted earlier. A restarted server does not remember its earlier grants, so the
+// result also includes a waiting period after the server's start.
 func (k *cluster) earliestGrant(c *Core) (until time.Duration) {
 	for _, cl := range k.clients {
 		until = max(until, c.start+cl.maxSilence())
@@ -51,9 +51,8 @@ func (k *cluster) earliestGrant(c *Core) (until time.Duration) {
 	return until
 }
 
-// decide chooses the partition that gets the vote, and withdraws the vote from the other
-// partitions. It does so only if the clients' reports are consistent, and reports whether
-// it made a decision.
+// decide chooses the partition that gets the vote, and withdraws the vote from the other partitions. It makes no
+// decision unless the information from the clients is consistent. The result is true if it made a decision.
 func (c *Core) decide(k *cluster) (decided bool) {
 	if len(k.clients) == 0 {
 		return false
@@ -136,9 +135,9 @@ func (r *clientReports) matches(other *clientReports) bool {
 // contenders returns the partitions that compete for the vote. The boolean result is false if
 // their nodelists differ. Two kinds of partitions are left out:
 //
-//   - Partitions with an outdated nodelist. The reference is the nodelist of the nodes that last got the vote, and it
-//     applies only while one of those nodes is connected. This rule keeps a node that was removed from the cluster from
-//     getting the vote or blocking other nodes.
+//   - Partitions with an outdated nodelist. A nodelist is outdated if it differs from the nodelist of the nodes that
+//     last got the vote. The comparison is made only while one of those nodes is connected. This rule keeps a node that
+//     was removed from the cluster from getting the vote or blocking other nodes.
 //   - With ffsplit, partitions that have fewer than half of the configured nodes.
 func contenders(k *cluster) (parts []*partition, ok bool) {
 	parts = partitions(k)

@@ -41,8 +41,8 @@ type Config struct {
 	// Timeout/2.
 	Timeout time.Duration
 	Checks  *heuristics.Runner
-	// CheckLimit is the timeout of a periodic run of the heuristics. SyncCheckLimit is the
-	// timeout of a run during a membership change.
+	// CheckLimit is the timeout for the heuristics when they run periodically. SyncCheckLimit is their timeout during a
+	// membership change.
 	CheckLimit, SyncCheckLimit time.Duration
 	Clock                      clock.Clock
 	Log                        *slog.Logger

@@ -28,8 +28,8 @@ type Config struct {
 	Nodes   []uint32 // all nodes, including this one
 	Cluster string
 	Boot    uint64 // must differ for each start of the daemon
-	// Interval is the time between writes of a node's slot. Misses is the number of
-	// missed writes after which a node counts as gone.
+	// Each node regularly writes to its own slot on the disk. Interval is the time between these writes. Misses is the
+	// number of missed writes after which a node counts as gone.
 	Interval time.Duration
 	Misses   int
 }
@@ -42,8 +42,8 @@ func (c *Config) leaseDuration() time.Duration { return c.Interval * time.Durati
 // comment calls this limit D.
 func (c *Config) maxIOTime() time.Duration { return c.leaseDuration() / 4 }
 
-// takeoverDelay returns how long a node must see the leader block unchanged before taking
-// over. By then, the old leader's lease has certainly expired.
+// takeoverDelay returns how long the leader block must stay unchanged before a node may take over as leader. After this
+// delay, the old leader's lease has certainly expired.
 func (c *Config) takeoverDelay() time.Duration {
 	t := c.leaseDuration() + c.maxIOTime()
 	return t + t/driftDivisor
@@ -85,8 +85,8 @@ type Core struct {
 	claimed uint64        // Seq of the pending claim, or 0
 	claimAt time.Duration // start of the claim's write
 	verify  time.Duration // earliest time to verify the claim; 0 while it is being written
-	// yieldsUntil is the time until which this node leaves the leadership of the quorum disk to other members. The
-	// field is set when this node's disk access has been too slow to claim or keep the leadership.
+	// yieldsUntil is the end of a period in which this node does not try to become the quorum disk's leader. The field
+	// is set when this node's disk access has been too slow to claim or keep the leadership.
 	yieldsUntil time.Duration
 }
 
@@ -165,9 +165,9 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 }
 
 // earliestTakeover returns the earliest time at which a node of another partition can become the quorum disk's leader.
-// To take over, that node must write a claim to the leader block and then wait for 2 × maxIOTime. Any such claim was
-// written after the last time that the local node read the block and found no claim. The result is therefore the time
-// of that read plus 2 × maxIOTime.
+// To take over, that node must write a claim to the leader block and then wait for 2 × maxIOTime. The local node last
+// found the block without a claim at some time t, so any claim was written after t. The result is therefore t + 2 ×
+// maxIOTime.
 func (c *Core) earliestTakeover() time.Duration {
 	unclaimedAt, r := c.lastRead, &c.leader.rec
 	isClaim := c.leader.ok && !r.Lead && r.Node != 0
@@ -280,9 +280,9 @@ func (c *Core) updateBlock(s *blockState, ev *Read, block int, kind uint8) {
 	// one.
 	maxGap := 2 * c.cfg.maxIOTime()
 	if kind == kindSlot {
-		// The reads of a node's slot may be further apart than the reads of the leader block. With the shorter limit, a
-		// single slow read would make the leader evict healthy nodes. The longer limit is safe for slots, because a
-		// slot cannot give a node the disk's vote. Only the leader block can.
+		// Allow a longer gap between two reads for a node's slot than for the leader block. With the leader block's
+		// limit, a single slow read would make the leader evict healthy nodes. The longer limit is safe for slots,
+		// because a slot cannot give a node the disk's vote. Only the leader block can.
 		maxGap = c.cfg.leaseDuration()
 	}
 	if c.reads == 0 || c.now-c.lastRead >= maxGap {
@@ -309,8 +309,9 @@ func (c *Core) updateLeadership(started time.Duration) {
 		}
 		c.claimed = 0
 		if !c.pass || c.isOutnumbered() {
-			// Give up the claim. A larger partition can go unnoticed until now: if the disk was unresponsive for a
-			// while, that partition's nodes might have written their slots only after this node made its claim.
+			// Give up the claim to the leadership, because another partition is larger. This node might not have seen
+			// that partition earlier. If the disk was unresponsive for a while, the partition's nodes might have
+			// written their slots only after this node wrote its claim.
 			return
 		}
 		c.leading, c.until = true, c.claimAt+c.cfg.leaseDuration()
@@ -388,9 +389,9 @@ func (c *Core) isOutnumbered() bool {
 // still form a larger partition than this node's. Those nodes count even if they have not
 // noticed the split yet.
 //
-// While the result is true, the quorum disk's leader does not use the disk's vote for its new ring. Otherwise the
-// leader could become quorate and fence the other side, and then have to resign because the other side is larger. The
-// wait always ends within [Config.Failover].
+// While the result is true, the quorum disk's leader does not use the disk's vote for its new ring. Otherwise, the
+// leader could become quorate and fence the other side. The leader would then have to resign anyway, because the other
+// side is larger. The wait always ends within [Config.Failover].
 func (c *Core) mayBeOutnumberedSoon() bool {
 	if c.now-c.ringAt >= c.cfg.Failover()-2*c.cfg.Interval {
 		return false
@@ -453,7 +454,7 @@ func (c *Core) yields() bool { return c.now < c.yieldsUntil }
 
 // onWriteDone handles the completion of a write.
 func (c *Core) onWriteDone(ev *Wrote) {
-	// A node that has yielded the leadership keeps yielding while its writes take more than a third of maxIOTime. Such
+	// This node keeps leaving the leadership to other nodes while its writes take more than a third of maxIOTime. Such
 	// a slow node cannot become the leader anyway. To claim the leadership, a node must complete three operations (one
 	// read and two writes) within maxIOTime.
 	if c.yields() && c.now-ev.Start > c.cfg.maxIOTime()/3 {
@@ -508,8 +509,8 @@ func (c *Core) decideVote() {
 		})
 	}
 	// If this node has just joined the leader's partition, the leader block still lists the members of the leader's
-	// previous ring. This node is then missing from the list only because the list is outdated. Do not treat that as a
-	// refusal of the disk's vote.
+	// previous ring. This node is then missing from the list only because the list is outdated. Do not treat the
+	// omission as a refusal of the disk's vote.
 	merging := l.rec.RingSeq < c.ring.Seq && slices.Contains(c.ring.Members, l.rec.Node)
 	switch {
 	case c.evicted || !l.rec.Members.has(c.index) && !merging:

@@ -403,11 +403,11 @@ func TestSurvivorGetsVoteAfterLeaseExpires(t *testing.T) {
 	})
 }
 
-// This test checks that a delayed write from a dead quorum disk leader does not renew the leader's lease. The
-// cluster is split into {1, 2} and {3, 4}. Node 1, the leader, dies while one of its writes is in flight. Node 2
-// stops reading the disk, and node 3 becomes the new leader. After that, node 1's write reaches the disk, and node
-// 2 resumes reading. To node 2, the write looks like a lease renewal by node 1. Node 2 must nevertheless not get
-// the vote.
+// This test checks that a delayed write does not renew the lease of the quorum disk's leader after the leader has died.
+// The cluster is split into {1, 2} and {3, 4}. Node 1, the leader, dies while one of its writes is in flight. Node 2
+// stops reading the disk, and node 3 becomes the new leader. After that, node 1's write reaches the disk, and node 2
+// resumes reading. To node 2, the write looks like a lease renewal by node 1. Node 2 must nevertheless not get the
+// vote.
 func TestDelayedWriteDoesNotRenewLease(t *testing.T) {
 	runSeeds(t, 50, func(w *simulation) {
 		w.populate(4)

@@ -19,11 +19,11 @@
 //   - A node may claim the leadership once it has seen the leader block unchanged for T + D, plus a
 //     margin for clock drift. Its last read and the write of its claim together must take at most
 //     D. The node then waits for 2D, and becomes the leader if the block still holds its claim.
-//   - Every other node compares consecutive reads of the leader block. If the block has changed,
-//     the node trusts the leader for T from the start of the earlier read. The two reads must be
-//     less than 2D apart, because the change could be a delayed write from a former leader. The
-//     current leader's claim was on the disk for 2D before any such write. A node that reads often
-//     enough has therefore seen the claim and its higher term number, and ignores the delayed write.
+//   - Every other node compares consecutive reads of the leader block. If the block has changed, the node trusts the
+//     leader for T from the start of the earlier read. The two reads must be less than 2D apart, because the change
+//     could be a delayed write from a former leader. Before such a delayed write arrived, the current leader's claim
+//     had been on the disk for 2D. A node that reads often enough has therefore seen the claim and its higher term
+//     number, and ignores the delayed write.
 //
 // These rules ensure that all nodes stop trusting a leader before the next leader takes over. A partly written
 // (torn) block fails its checksum, and does not count as a write by any node. A node gets no vote from a disk that

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// This test checks that an isolated leader of the quorum disk waits only for a limited time before it uses the
-// disk's vote. Node 1, the leader, is cut off from nodes 2 and 3, which keep writing to the disk but never form a
-// new ring. At first node 1 must not use the vote, because nodes 2 and 3 might form a larger partition. Node 1
-// must stop waiting and use the vote within Config.Failover.
+// This test checks that an isolated leader of the quorum disk does not wait forever before it uses the disk's vote.
+// Node 1, the leader, is cut off from nodes 2 and 3, which keep writing to the disk but never form a new ring. At first
+// node 1 must not use the vote, because nodes 2 and 3 might form a larger partition. Node 1 must stop waiting and use
+// the vote within Config.Failover.
 func TestIsolatedLeaderEventuallyUsesTheQuorumDiskVote(t *testing.T) {
 	runSeeds(t, 3, func(w *simulation) {
 		w.calm = true

@@ -108,8 +108,8 @@ type Runner struct {
 	running atomic.Int32 // the number of checks that have not returned
 }
 
-// maxRunning limits the number of unfinished checks. Checks can pile up across runs, because a
-// program that is blocked in uninterruptible I/O cannot be killed at the timeout.
+// maxRunning limits the number of unfinished checks. Unfinished checks can pile up over time, because a program that is
+// blocked in uninterruptible I/O cannot be killed at the timeout.
 const maxRunning = 4 * MaxChecks
 
 // Run runs all checks with the given timeout and reports whether all of them passed. It does not wait for a check that

@@ -75,7 +75,7 @@ func checkRevoked(dir string, c *x509.Certificate) error {
 	return err
 }
 
-// expiryWarning is how long before a certificate's expiry the warnings about it begin.
+// expiryWarning is the remaining validity of a certificate at which expiry warnings begin.
 const expiryWarning = 90 * 24 * time.Hour
 
 // Expires looks in a TLS configuration for a certificate that expires soon. It returns that

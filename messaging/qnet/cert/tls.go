@@ -49,8 +49,8 @@ func LoadNode(dir string) (*tls.Config, error) {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair},
 		// Skip Go's standard certificate verification, and verify the certificate in VerifyConnection instead. The
-		// standard verification ignores the common name. It would therefore reject a corosync-qnetd certificate,
-		// which has no other name.
+		// standard verification ignores the common name. It would therefore reject a corosync-qnetd certificate, which
+		// has only a common name.
 		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection does it
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if err := verify(s, root); err != nil {

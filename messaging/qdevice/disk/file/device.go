@@ -33,9 +33,9 @@ type Config struct {
 	// Timeout is how long the engine keeps the device's vote without a renewal. The device renews
 	// the vote every Timeout/2.
 	Timeout time.Duration
-	// The Checks field lists the heuristics. CheckEvery is the time between two runs, and
-	// CheckLimit is the timeout of a run. The heuristics also run after each membership change. If
-	// the list is empty, the heuristics count as passed.
+	// The Checks field lists the heuristics. CheckEvery is the interval at which they are repeated, and CheckLimit is
+	// their timeout. The heuristics also run after each membership change. If the list is empty, the heuristics count
+	// as passed.
 	Checks                 *heuristics.Runner
 	CheckEvery, CheckLimit time.Duration
 	Clock                  clock.Clock
@@ -61,9 +61,8 @@ type Device struct {
 	poll engine.Poll
 	ring messaging.RingID
 	vote *disk.Vote
-	// The checked channel carries the results of the heuristics. Each ring has its own channel, so
-	// that the result of a run that began before a membership change is not applied to the new
-	// ring.
+	// The checked channel carries the results of the heuristics. Each ring has its own channel, so that heuristics that
+	// were started for an old ring cannot affect the new ring.
 	checked    chan bool
 	stopChecks context.CancelFunc
 }
@@ -294,8 +293,8 @@ func (d *Device) useDisk(ctx context.Context) error {
 	return nil
 }
 
-// restartChecks cancels any heuristics run in progress. It starts a new run immediately, and
-// repeats the run periodically.
+// restartChecks cancels the heuristics if they are running. It then runs them again immediately, and repeats them
+// periodically.
 func (d *Device) restartChecks(ctx context.Context) {
 	if d.stopChecks != nil {
 		d.stopChecks()
