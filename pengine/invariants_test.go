@@ -63,7 +63,7 @@ func checkManaged(w *walk, a *graph.Action, r *status.Resource) string {
 // active. As in Pacemaker, there are four exceptions:
 //   - A live migration to a guest does not wait for the guest.
 //   - A resource with requires=nothing does not wait for a remote node.
-//   - A resource may start again on a guest that is in standby because of a failure.
+//   - If a failure has put a guest in standby, a resource may still start again on that guest.
 //   - Without fencing, a remote node counts as connected even if the host of its connection is lost.
 func checkNode(w *walk, a *graph.Action, r *status.Resource) string {
 	if !isActivation(a) && (a.Kind != graph.RscOp || a.Operation != "promote") {
@@ -101,10 +101,9 @@ func checkBan(w *walk, a *graph.Action, r *status.Resource) string {
 		return ""
 	}
 	for x := r; x != nil; x = x.Parent {
-		// Check the bans of the resource and of each ancestor, except for a bundle. A ban on a
-		// bundle applies only to the bundle's containers, not to the resource inside them.
-		// Note also that a ban that names the resource inside a clone applies only to the
-		// clone's first instance.
+		// Check the bans of the resource and of each ancestor, except for a bundle. A ban on a bundle applies only to
+		// the bundle's containers, not to the resource inside them. If a ban names the resource inside a clone, the ban
+		// applies only to the clone's first instance.
 		if w.plan.bans[x.ID][a.OnNode] && x.Variant != status.BundleVariant {
 			return r.ID + " is banned from " + a.OnNode
 		}

@@ -66,7 +66,7 @@ func TestMigrationObeysStartAndStopOrderings(t *testing.T) {
 				awaited := []string{first}
 				if strings.HasPrefix(a.name, "vm") && first == "stop" {
 					if then == "stop" {
-						continue // Resource "a" depends on "b" here, and follows it.
+						continue // In this case, resource "a" depends on "b", and moves when "b" moves.
 					}
 					awaited = []string{"migrate_from"}
 				}

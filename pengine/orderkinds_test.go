@@ -168,10 +168,10 @@ func TestDependentIsStoppedWhileRequiredInstanceMoves(t *testing.T) {
 	}
 }
 
-// This test checks that a resource is stopped while the only clone instance that it depends on restarts. The
-// ordering is: first resource "c", then clone "a", then resource "b". Clone "a" has only one started or promoted
-// instance, and "b" runs on a different node than that instance. The test makes "c" fail, which restarts "a".
-// Resource "b" must not be active during that restart.
+// This test checks a resource that depends on a clone with a single instance. The resource must be stopped while that
+// instance restarts. The ordering is: first resource "c", then clone "a", then resource "b". Clone "a" has only one
+// started or promoted instance, and "b" runs on a different node than that instance. The test makes "c" fail, which
+// restarts "a". Resource "b" must not be active during that restart.
 //
 // The test is repeated for every order in which the three resources can appear in the configuration.
 func TestDependentIsStoppedWhileRequiredInstanceRestarts(t *testing.T) {

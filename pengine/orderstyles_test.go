@@ -67,8 +67,7 @@ func TestDependentKeepsRunningWhileEnoughInstancesRemain(t *testing.T) {
 	}
 }
 
-// This test checks that clone instances that can never start do not make a dependent resource
-// restart.
+// This test checks that a dependent resource does not restart merely because some clone instances can never start.
 //
 // The ordering is: first clone "c", then the interleaved clone "a", then resource "b". Clone
 // "c" is started or promoted on only one node, so "a" cannot start on the other nodes. The

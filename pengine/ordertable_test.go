@@ -68,7 +68,7 @@ func (p *orderedPair) migrateHalfway() {
 	}
 }
 
-// The took method reports whether any step of the simulated transition matches a regular expression.
+// The "took" method reports whether any step of the simulated transition matches a regular expression.
 func (w *walk) took(pattern string) bool {
 	return slices.ContainsFunc(w.trace, regexp.MustCompile(pattern).MatchString)
 }
@@ -77,8 +77,8 @@ func (w *walk) took(pattern string) bool {
 // then restarts "a".
 const beforeFirst = `<rsc_order id="c-first" first="c" then="a"/><rsc_location id="prefer-c" rsc="c" node="node1" score="50"/>`
 
-// orderTriggers returns, by name, the events that exercise an ordering between resources of the given
-// kinds. Examples are a failure and a move of the first resource.
+// orderTriggers returns a map of named events. Each event exercises an ordering between resources of the given kinds.
+// Examples are a failure and a move of the first resource.
 func orderTriggers(a, b resourceKind) map[string]func(*orderedPair) {
 	fail := func(p *orderedPair) { p.failOnFirstNode(a.last) }
 	triggers := map[string]func(*orderedPair){

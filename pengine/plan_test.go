@@ -21,7 +21,7 @@ type constraintModel struct {
 	antiColocations []pairConstraint
 	orders          []pairConstraint // orderings: resource b must start after resource a
 	tickets         map[string][]string
-	startNodes      map[string][]string // nodes on which the graph starts a resource, by history ID
+	startNodes      map[string][]string // maps a resource's history ID to the nodes where the graph starts it
 	promoting       map[string][]string
 	leaving         map[placement]bool
 	migrated        map[placement]bool

@@ -227,9 +227,8 @@ func TestReplanningLeavesCIBUnchanged(t *testing.T) {
 	}
 }
 
-// This test checks that a clone instance that received a pre-notification also receives the matching
-// post-notification. The post-notification is required even if replanning has dropped the announced action from
-// the plan.
+// This test checks that each pre-notification to a clone instance is followed by the matching post-notification. The
+// post-notification is required even if replanning has dropped the announced action from the plan.
 func TestPostNotificationsSurviveReplanning(t *testing.T) {
 	for name, event := range map[string]edit{
 		"nothing happens":                   func(*etree.Element) {},
@@ -262,7 +261,7 @@ func TestDelayedMonitorIsScheduledOnce(t *testing.T) {
 		for len(d.inFlight) > 0 {
 			id := d.runningIDs()[0]
 			if d.inFlight[id].StartsLater() {
-				delete(d.inFlight, id) // the node runs the monitor later without the DC
+				delete(d.inFlight, id) // the node will run the monitor later, and the DC does not wait for it
 				continue
 			}
 			d.completeAction(id, false)

@@ -14,9 +14,9 @@
 // The server waits until each of those nodes has acknowledged the withdrawal or has timed out. Second, the server
 // grants the vote to the winning partition. Two partitions therefore never have the vote at once.
 //
-// This guarantee requires that a client stop using the vote in time when the server does not answer. The time
-// limit is [SilentFactor] heartbeat intervals, counted from when the client sent the last request that got an
-// answer.
+// This guarantee also depends on the clients. If the server does not answer, a client must stop using the vote within a
+// time limit. The time limit is [SilentFactor] heartbeat intervals, counted from when the client sent the last request
+// that got an answer.
 //
 // Subpackage serve provides the sockets and TLS.
 package qnetd

@@ -11,10 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// This test checks that nodes that were removed from a cluster cannot keep the remaining nodes from getting the
-// vote. The cluster consists of nodes 1 and 2. The removed nodes 3 and 4 connect to the server with their old
-// four-node nodelist. Then node 2 fails. Node 1 must get the vote for its new ring, and nodes 3 and 4 must not get
-// it.
+// This test checks that a cluster still gets the vote if some of its former nodes connect to the server. The cluster
+// consists of nodes 1 and 2. The removed nodes 3 and 4 connect to the server with their old four-node nodelist. Then
+// node 2 fails. Node 1 must get the vote for its new ring, and nodes 3 and 4 must not get it.
 func TestRemovedNodesDoNotBlockArbitration(t *testing.T) {
 	for _, algorithm := range []qnet.Algorithm{qnet.FFSplit, qnet.LMS} {
 		t.Run(algorithm.String(), func(t *testing.T) {

@@ -263,9 +263,9 @@ func (c *Core) warnIfNodelistDiffers(cl *client) {
 	}
 }
 
-// The reconsider method decides again which partition gets the vote, after a client has sent a report. The
-// decision goes to the clients in separate "vote info" messages. The return value is only a status for the direct
-// reply to the report: AskLater, WaitForReply or NoChange.
+// The reconsider method is called after a client has sent a report. It decides again which partition gets the vote. The
+// decision goes to the clients in separate "vote info" messages. The return value is only a status for the direct reply
+// to the report: AskLater, WaitForReply or NoChange.
 func (c *Core) reconsider(cl *client) qnet.Vote {
 	switch {
 	case !cl.hasReported():

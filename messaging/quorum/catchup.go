@@ -5,10 +5,9 @@ package quorum
 
 import "slices"
 
-// This file handles "catching up", in which a node reloads its configuration without a request
-// from an administrator, typically because it has missed a reload. A reload by an
-// administrator counts as an assertion that the absent nodes are down. A node that is catching
-// up must assume that they are still running.
+// This file handles "catching up", in which a node reloads its configuration on its own initiative. A node typically
+// catches up because it has missed a cluster-wide reload. A reload by an administrator counts as an assertion that the
+// absent nodes are down. A node that is catching up must assume that they are still running.
 
 // An origin says why the quorum settings change.
 type origin uint8

@@ -32,9 +32,8 @@ type Config struct {
 	NodeVotes map[messaging.NodeID]uint32
 	// ExpectedVotes is the total of the votes of all nodes and the device.
 	ExpectedVotes uint32
-	// TwoNode makes one node of a two-node cluster quorate on its own. It implies WaitForAll,
-	// unless WaitForAll is explicitly disabled. TwoNode must not be set if more than two nodes are
-	// configured.
+	// TwoNode lets either node of a two-node cluster be quorate on its own. It implies WaitForAll, unless WaitForAll is
+	// explicitly disabled. TwoNode must not be set if more than two nodes are configured.
 	TwoNode bool
 	// WaitForAll withholds quorum after startup until all nodes have been seen at the
 	// same time.
@@ -155,10 +154,9 @@ type Info struct {
 	// tie breaker.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// Base determines which nodes may vote after the expected votes have been lowered. It is
-	// the sequence number of the last ring that changed the set of voting nodes, or 0 if the
-	// set has never changed. A ring changes the set by lowering the expected votes, or by
-	// admitting another voter while they are lowered.
+	// Base determines which nodes may vote after the expected votes have been lowered. It is the sequence number of the
+	// last ring that changed the set of voting nodes, or 0 if the set has never changed. The set changes when a ring
+	// lowers the expected votes. It also changes when a ring admits another voter after such a reduction.
 	//
 	// The expected votes do not include a node that was absent from ring Base. The votes of
 	// such a node are ignored until it has rejoined a quorate ring.

@@ -197,9 +197,9 @@ func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 		}
 		n := *c.nodes[id]
 		if n.info.Memory != nil && c.informed && !c.round.uninformed {
-			// A member that has restarted announces Memory.Informed as false when the ring forms. That announcement is
-			// outdated by now. All members have since confirmed a quorum rule, and a member that has confirmed the
-			// current rule counts as informed.
+			// Treat the member as informed (see Memory.Informed). If the member had just restarted when the ring
+			// formed, it announced itself as uninformed. That announcement is outdated, because all members have since
+			// confirmed the current quorum rule.
 			memory := *n.info.Memory
 			memory.Informed = true
 			n.info.Memory = &memory

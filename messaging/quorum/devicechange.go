@@ -13,9 +13,9 @@ import (
 // This file keeps quorum safe while the quorum device is being added, replaced or removed. If two nodes use
 // different devices, each node can get the vote of its own device, and two partitions can be quorate at once.
 //
-// To prevent that, a node with a changed device keeps a list of "unconfirmed" nodes, which might still use the
-// former device. While an unconfirmed node is absent, the local partition might need more votes than usual. It is
-// quorate only if the absent nodes could not reach quorum even with the former device's votes.
+// To prevent that, a node with a changed device keeps a list of "unconfirmed" nodes, which might still use the former
+// device. While an unconfirmed node is absent, the local partition might need more votes than usual. The local
+// partition is then quorate only if the absent nodes, together with the former device, have too few votes for quorum.
 
 // DeviceTerms describes the quorum device that a node uses. The zero value means that the device is unknown, for
 // example because the node runs an older Quorate release that does not announce its device.
@@ -23,8 +23,8 @@ type DeviceTerms struct {
 	// ID identifies the quorum device's configuration: the arbitration server or quorum disk, the number of votes
 	// and the algorithm. "No quorum device" has its own ID.
 	ID uint64
-	// Votes is normally the number of votes that the device has. Other nodes use the number to judge whether the
-	// announcing node could be quorate in another partition.
+	// Votes is normally the number of votes that the device has. Other nodes use the number to judge whether the node
+	// that sent it could be quorate in another partition.
 	//
 	// A node with last_man_standing or allow_downscale announces MaxVotes instead. Such a node can be quorate even when
 	// it is alone, and the high number makes the other nodes take that possibility into account.
@@ -164,8 +164,8 @@ func (c *Core) confirmAbsentNodes() {
 func (c *Core) saveAgreedDevice(out []Action) []Action {
 	d, terms := &c.deviceChange, c.cfg.deviceTerms()
 	if c.peersMayShrink {
-		// Other nodes might lower the expected votes. Saving MaxVotes makes this node keep its safeguards against that
-		// after a restart (see shrinkingpeers.go).
+		// Other nodes might lower the expected votes. This node needs safeguards against such a reduction (see
+		// shrinkingpeers.go). Save MaxVotes, so that the safeguards stay on after a restart.
 		terms.Votes = MaxVotes
 	}
 	if terms.ID == 0 || d.agreed == terms || len(d.unconfirmed) > 0 || d.agreed.ID == 0 && len(c.members) == 1 && !c.quorate {

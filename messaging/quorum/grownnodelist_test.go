@@ -47,7 +47,7 @@ func TestNoSplitBrainWhileNodelistGrows(t *testing.T) {
 // A growth is a test case in which nodes are added to a three-node cluster.
 type growth struct {
 	size      messaging.NodeID
-	restarted int // a bit for each member that restarts with the longer nodelist
+	restarted int // bit mask of the members that restart with the longer nodelist
 	split     int // bit mask of the nodes on the side that gets the device's vote
 	reloads   bool
 	device    Device

@@ -9,10 +9,10 @@ import "time"
 // token. The other nodes can wait for the lease to expire, and can then safely act without
 // that node. The zero value is a disabled lease, which is always valid.
 //
-// Each arrival of the token renews the lease, but the renewed lease counts from the previous
-// arrival. Suppose that a node receives the token at time t1 and again at time t2. This proves
-// that every other member was in the ring at some time after t1, but not that it still is at
-// t2. The lease therefore counts from t1.
+// Each arrival of the token renews the lease, but the renewed lease counts from the previous arrival. Suppose that a
+// node receives the token at time t1 and again at time t2. The token's return proves that every other member was in the
+// ring at some time after t1. It does not prove that those members are still in the ring at t2. The lease therefore
+// counts from t1.
 //
 // This rule lets a node compute when the other members' leases expire. If the node last
 // received the token at time t, every other member's lease started at t or earlier. All of
@@ -39,7 +39,7 @@ type Lease struct {
 	//   - late is when the node's lease in that ring began.
 	gone, lateAlone bool
 	late            time.Duration
-	// The field named act is the earliest time at which this node may use a new ring's quorum. Before that time, a
+	// The "act" field holds the earliest time at which this node may use a new ring's quorum. Before that time, a
 	// disconnected member might still have a valid lease and consider itself quorate.
 	act time.Duration
 }
@@ -86,7 +86,7 @@ func (l *Lease) Token(now time.Duration) { l.before, l.last = l.last, now }
 //
 // The method also saves the time at which the old ring's last token arrived. If the next ring lacks some of the old
 // members, that time determines when their leases expire. The method saves the time even if this node never saw the old
-// ring become quorate. Other members might have seen that, and might therefore hold leases.
+// ring become quorate. The ring might have become quorate on other members, which would then hold leases.
 func (l *Lease) Part() {
 	if l.gone {
 		return

@@ -82,8 +82,7 @@ func TestLeaseStaysValidWhileRingIsIdle(t *testing.T) {
 	l := NewLease(600*time.Millisecond, 0)
 	l.Install(0, false, false)
 	l.View()
-	// Deliver a token every 200 ms. With this lease length, that is the longest interval between tokens that an
-	// idle ring may have.
+	// Deliver a token every 200 ms. With this lease length, an idle ring must deliver the token at least that often.
 	for now := time.Duration(0); now < 10*time.Second; now += 200 * time.Millisecond {
 		if !l.Valid(now) {
 			t.Fatalf("lapsed at %v", now)

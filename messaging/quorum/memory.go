@@ -118,8 +118,8 @@ func (c *Core) adoptLatestRules(latest Info) {
 }
 
 // restrictVoters creates a quorum [Rule] that keeps newly configured nodes from voting. It acts only if three
-// conditions hold. The cluster has no rule yet, and this partition is quorate. In addition, the votes in some member's
-// nodelist add up to more than the partition's expected votes.
+// conditions hold. First, the cluster has no rule yet. Second, this partition is quorate. Third, the votes in some
+// member's nodelist add up to more than the partition's expected votes.
 //
 // This situation arises when an administrator adds nodes to the configuration file, and one member restarts before
 // the cluster reloads the file. Without a rule, the restarted member and the added nodes could form a quorate

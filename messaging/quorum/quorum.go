@@ -26,9 +26,9 @@ type Core struct {
 	window     bool   // the last_man_standing window is running
 	device     Flags  // this node's current device flags, which may not be announced yet
 	between    bool   // the ring has changed and the members' Info is pending
-	ring       uint64 // number of this view's ring
+	ring       uint64 // sequence number of the ring whose votes were last counted
 	full       uint32 // expected votes as configured
-	settling   bool   // after a reload, the expected votes may drop to the configured value
+	settling   bool   // a reload has allowed the expected votes to drop to the configured value
 	reloadedBy origin // the origin of the last reload
 
 	// The following fields are announced to the other members. For their meaning, see the fields
@@ -214,10 +214,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
 		// This node has no quorum rule, so adopt the sender's rule, if there is one.
 		//
-		// The sender can be the only member with a rule if it reloaded its configuration later than the other members.
-		// Its rule is then outdated, because the rule contains the votes from before the reload. Only the member with
-		// the lowest ID can propose a replacement (see proposeIfNeeded), and that member must first know of the
-		// outdated rule.
+		// This happens if the sender reloaded its configuration later than the other members. The sender's rule then
+		// contains the votes from before the reload, and must be replaced. Only the member with the lowest ID can
+		// propose a replacement (see proposeIfNeeded), and that member must first know of the outdated rule.
 		c.rule = in.Memory.Rule
 	}
 	out = c.finishCatchingUp(out)

@@ -50,8 +50,8 @@ func (c *Core) SetExpected(v uint32) []Action {
 // a second quorate partition. The method waives that requirement if the request implies that the absent nodes are down.
 // A request implies this in two cases:
 //
-//   - An administrator lowers the expected votes. This case does not cover a node that lowers the expected votes while
-//     it catches up with a missed reload.
+//   - An administrator lowers the expected votes. A node that is catching up with a missed reload does not count as an
+//     administrator.
 //   - The new value does not exceed the total votes of the current members.
 func (c *Core) setExpected(out []Action, v uint32, by origin) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected

@@ -74,8 +74,8 @@ func (c *Core) wantedRule() Rule {
 }
 
 // wantedVoters returns the Voters map for a new quorum rule: the nodes whose votes count, and how many votes each has.
-// The map always covers the current members. The map includes absent nodes only if the sum of all its votes then stays
-// within the expected votes.
+// The map always covers the current members. Absent nodes are included only if the votes in the map then add up to at
+// most the expected votes.
 func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	present, _ := c.nodeVotes()
 	listed, previous := c.withMemberVotes(c.cfg.NodeVotes), c.withMemberVotes(c.rule.Voters)

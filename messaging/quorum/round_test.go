@@ -216,10 +216,10 @@ func TestAdministratorCanMakeRestartedNodesQuorate(t *testing.T) {
 	}
 }
 
-// This test checks that, during a rolling upgrade, an upgraded node accepts a change that an older Quorate release
-// has made to the expected votes. While node 2 is down for the upgrade, node 1 lowers the expected votes to one.
-// Node 1 runs the older release, which does not record the change in a quorum [Rule]. Node 2 must nevertheless
-// accept the change when it rejoins.
+// This test checks a rolling upgrade in which an older Quorate release changes the expected votes. An upgraded node
+// must accept the change. While node 2 is down for the upgrade, node 1 lowers the expected votes to one. Node 1 runs
+// the older release, which does not record the change in a quorum [Rule]. Node 2 must nevertheless accept the change
+// when it rejoins.
 func TestUpgradedNodeAcceptsLoweredExpectedVotes(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}, 2)

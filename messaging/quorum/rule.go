@@ -47,7 +47,7 @@ func (r Rule) hasSameTerms(other Rule) bool {
 }
 
 // newerRule returns the more recent of two quorum rules. If their IDs are equal, it returns the rule with more expected
-// votes, and after that the rule with more voters.
+// votes. If the expected votes are equal too, it returns the rule with more voters.
 func newerRule(a, b Rule) Rule {
 	if cmp.Or(a.ID.compare(b.ID), cmp.Compare(a.Expected, b.Expected), cmp.Compare(len(a.Voters), len(b.Voters))) < 0 {
 		return b

@@ -73,8 +73,8 @@ func TestUpgradedNodeIgnoresOutdatedTieBreaker(t *testing.T) {
 	}
 }
 
-// The weighted function returns the configuration of one node in a cluster whose nodes can have different numbers
-// of votes. The votes parameter lists the votes of node 1, node 2 and so on.
+// The helper "weighted" returns the configuration of one node in a cluster whose nodes can have different numbers of
+// votes. The votes parameter lists the votes of node 1, node 2 and so on.
 func weighted(self messaging.NodeID, votes ...uint32) Config {
 	cfg := Config{Self: self, Votes: votes[self-1], NodeVotes: map[messaging.NodeID]uint32{}}
 	for i, v := range votes {

@@ -13,13 +13,12 @@ import (
 // the two options that lower ("shrink") the expected votes. Both options are read only at
 // startup, so the nodes differ during the rolling restart that adds or removes an option.
 //
-// A node without the options then needs the same safeguards as its shrinking peers: it uses
-// wait_for_all and quorum rules, and ignores the votes of freshly restarted nodes. The node
-// keeps the safeguards, even across restarts, until it has seen all nodes in one ring and none
-// of them has either option.
+// A node without the options then needs the same safeguards as its shrinking peers: it uses wait_for_all and quorum
+// rules, and ignores the votes of freshly restarted nodes. The node keeps the safeguards, even across restarts, until
+// it has seen a ring that contains all nodes and in which no node has either option.
 //
-// Any majority of the nodes contains at least one node that knows that the safeguards are needed. To lower the expected
-// votes, a majority must confirm the change. Every node in that majority has then seen a peer with last_man_standing or
+// Every majority learns that the safeguards are needed, for the following reason. To lower the expected votes, a
+// majority must confirm the change. Every node in that majority has then seen a peer with last_man_standing or
 // allow_downscale. Any other majority includes at least one of those nodes, and that node informs the other members.
 
 // stoppedShrinking reports whether last_man_standing or allow_downscale has just been removed.
@@ -30,7 +29,8 @@ func (c *Config) stoppedShrinking() bool {
 	return c.AgreedDevice == DeviceTerms{ID: c.DeviceID, Votes: MaxVotes} && c.deviceTerms().Votes != MaxVotes
 }
 
-// PeersMayShrink reports whether another node may use last_man_standing or allow_downscale, although this node does not.
+// PeersMayShrink reports whether another node might be using last_man_standing or allow_downscale while this node uses
+// neither option.
 func (c *Core) PeersMayShrink() bool { return c.peersMayShrink }
 
 // waitsForAll reports whether wait_for_all is in effect.
@@ -75,10 +75,9 @@ func (c *Core) noteShrinkingPeers() {
 	}
 }
 
-// confirmEndOfShrinking clears peersMayShrink unless some other member may still use
-// last_man_standing or allow_downscale. A member with an older Quorate release does not
-// announce its options, so it is assumed to use them. The caller must make sure that no node
-// is running outside the ring.
+// confirmEndOfShrinking clears peersMayShrink unless some other member might still be using last_man_standing or
+// allow_downscale. A member with an older Quorate release does not announce its options, so it is assumed to use them.
+// The caller must make sure that no node is running outside the ring.
 func (c *Core) confirmEndOfShrinking() {
 	c.peersMayShrink = c.peersMayShrink && slices.ContainsFunc(c.members, func(id messaging.NodeID) bool {
 		theirs := c.nodes[id].info.Device

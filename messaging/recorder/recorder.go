@@ -52,7 +52,7 @@ type segment struct {
 
 // A bodyRef points to the body of a large event, so that the segment need not copy the body.
 type bodyRef struct {
-	at   int // offset in records where the body belongs
+	at   int // the body's position in segment.records
 	body []byte
 }
 
@@ -79,7 +79,7 @@ const (
 	maxGrowth      = 2
 )
 
-// Due reports whether the caller must call Begin before the next event.
+// Due reports whether it is time for a new segment. If so, the caller must call Begin before the next event.
 func (r *Recorder) Due() bool {
 	return r != nil && (!r.began || r.new.size >= min(max(r.size, snapshotFactor*len(r.new.state)), maxGrowth*r.size))
 }

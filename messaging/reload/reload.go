@@ -140,7 +140,7 @@ type Core struct {
 	count   uint64
 
 	asked *Round // the round that a local caller is waiting for
-	own   Result // the result of reading this node's file for Core.asked
+	own   Result // this node's configuration file, as read for the reload in Core.asked
 	open  *Round // the round whose Prepare has been delivered
 	votes map[messaging.NodeID]Message
 	catch *Stamp // the configuration that this node is catching up with
@@ -375,7 +375,7 @@ func (c *Core) Catching(b Behind) bool {
 // matches the peer's newer configuration.
 func (c *Core) Follow(b Behind, res Result) []Action {
 	if !c.Catching(b) {
-		return nil // a round or a ring change intervened
+		return nil // another reload or a ring change has happened in the meantime
 	}
 	c.catch = nil
 	if len(res.Faults) > 0 || !bytes.Equal(res.Digest[:], b.Stamp.Digest) {
@@ -385,5 +385,5 @@ func (c *Core) Follow(b Behind, res Result) []Action {
 	return []Action{&Commit{b.Stamp.Number}}
 }
 
-// Open reports whether a round is in progress on this node.
+// Open reports whether a reload attempt is in progress on this node.
 func (c *Core) Open() bool { return c.open != nil || c.asked != nil }

@@ -252,7 +252,7 @@ func TestReloadIsAppliedOnAllMembersOrNone(t *testing.T) {
 					delete(c.waiting, id)
 					c.runActions(id, c.cores[id].Expired(w.Round))
 				}
-			case 8: // a new ring with the same members aborts an open round
+			case 8: // a new ring aborts the reload in progress, even if the members are the same
 				seq++
 				c.install(messaging.RingID{Rep: 1, Seq: seq}, all)
 			}

@@ -59,8 +59,8 @@ func Methods() ipc.MethodTable {
 	}
 }
 
-// New returns a gRPC server. The server calls the open function to create an engine client
-// for each connecting process.
+// New returns a gRPC server. The server uses the callback "open" to create an engine client for each connecting
+// process.
 func New(open func(pid uint32) Bus, log *slog.Logger, options ...ipc.Option) *ipc.Server {
 	s := ipc.NewServer(Methods(), wire.Errors(), log, options...)
 	pb.RegisterBusServer(s, &service{open: open, shared: open(0), isAdmin: s.Administers})

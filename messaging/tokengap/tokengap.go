@@ -5,8 +5,8 @@ package tokengap
 
 import "time"
 
-// Hours is the number of recent hours for which a [Record] keeps each hour's longest gap
-// between tokens.
+// Hours is the length of a [Record]'s history, in hours. For each hour, the Record keeps the longest gap between
+// tokens.
 const Hours = 24
 
 // A Gap is a period without the token: its length and the time at which it ended.
@@ -20,7 +20,7 @@ type Record struct {
 	last             time.Duration
 	waiting          bool          // the node has been waiting for a token since Record.last
 	abandonedGap     time.Duration // the gap that caused the ring to be abandoned
-	longestSinceTake time.Duration // the longest gap since the last Take
+	longestSinceTake time.Duration // the longest gap since the last call of Record.Take
 }
 
 // Token records that a token was accepted.
@@ -66,7 +66,7 @@ func hourOf(t time.Duration) int { return int(t / time.Hour) }
 // Worst returns the longest gap, or a zero Gap if there was none.
 func (r *Record) Worst() Gap { return r.worst }
 
-// Take returns the longest gap since the previous call.
+// Take returns the longest gap between tokens since Take was last called.
 func (r *Record) Take() time.Duration {
 	gap := r.longestSinceTake
 	r.longestSinceTake = 0

@@ -21,9 +21,9 @@ type Event interface{ event() }
 // if it has never persisted one. Ring IDs must never be reused. If the saved number was
 // lost, pass a value that only increases, such as the Unix time shifted left by 8 bits.
 //
-// A node must write a ring's sequence number to disk before it joins that ring. The field Durable lets the node
-// join its first ring without waiting for this write. To use the field, write a number well above SavedRingSeq to
-// disk before sending the Start event, and set Durable to that number. Otherwise, leave Durable at 0.
+// A node must write a ring's sequence number to disk before it joins that ring. The field Durable lets the node join
+// its first ring without waiting for this write. To use the field, choose a number well above SavedRingSeq. Write that
+// number to disk, set Durable to it, and then send the Start event. Otherwise, leave Durable at 0.
 type Start struct{ SavedRingSeq, Durable uint64 }
 
 // A Recv event carries a packet from another node. The caller must already have decrypted the packet and

@@ -42,7 +42,7 @@ import (
 // covers several retries, because a member that was evicted by mistake would be fenced.
 const minAdmissionWait = 3 * time.Second
 
-// A report is another node's latest list of the nodes that it cannot hear.
+// A report is the latest connectivity report from a peer. It lists the nodes that the peer cannot hear.
 type report struct {
 	node messaging.NodeID
 	deaf nodeSet
@@ -87,8 +87,8 @@ func (c *Core) deniedNodes() (set nodeSet) {
 }
 
 // requestReports asks all nodes for fresh connectivity reports. It is called when a joining node is refused because of
-// a broken connection. The refusal might be based on an outdated report. That happens if the connection has recovered
-// but the report of the recovery was lost.
+// a broken connection. The refusal might be based on an outdated report. For example, the connection might have
+// recovered, and the packet with the updated report might have been lost.
 func (c *Core) requestReports() {
 	if c.now-c.asked < c.cfg.Token && c.asked > 0 {
 		return
@@ -222,9 +222,9 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	}
 	settled := c.trackUnreachable(from)
 	helpsBoth := len(best) > len(c.memb) && (len(best) > len(others) || others.subsetOf(best))
-	// Record which joining nodes are refused. If the merge would not benefit both rings, all joining nodes are refused.
-	// This ring's merge detect packets list the refused nodes, so that those nodes stop trying to join. A refused node
-	// cannot always work out the refusal itself, because it might lack some of the connectivity reports.
+	// Remember which of the joining nodes are refused. If the merge would not benefit both rings, all joining nodes are
+	// refused. This ring's merge detect packets list the refused nodes, so that those nodes stop trying to join. A
+	// refused node cannot always work out the refusal itself, because it might lack some of the connectivity reports.
 	refused := all.minus(c.memb)
 	if helpsBoth {
 		refused = refused.minus(best)

@@ -62,8 +62,8 @@ func commitNodes(ct *wire.Commit) nodeSet {
 	return nodes
 }
 
-// enterCommit agrees to the ring, records this node's progress on its old ring in the
-// commit token, and forwards the token.
+// enterCommit accepts the proposed ring. It writes into the commit token which messages of the old ring this node has
+// received, and then forwards the token.
 func (c *Core) enterCommit(ct *wire.Commit) {
 	ct.Speaks = ct.Speaks.And(c.cfg.Speaks)
 	if !ct.Speaks.Valid() {

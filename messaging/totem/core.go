@@ -32,8 +32,8 @@ type Core struct {
 	state         State
 	timers        [numTimers]timer
 	lastStep      time.Duration // time of the last step, for detecting pauses
-	flushUntil    time.Duration // until this time, JOINs are dropped because of a pause
-	forgiven      time.Duration // how far process pauses have extended the current token timeout
+	flushUntil    time.Duration // after a process pause, JOIN packets are dropped until this time
+	forgiven      time.Duration // time added to the current token timeout because this process was paused
 	graceUsed     bool          // the token timeout was already extended once after a process pause
 	patient       bool          // Config.Patience has been added to the current token timeout
 
@@ -48,14 +48,14 @@ type Core struct {
 	transMemb     nodeSet // members of the installed ring that move on to the new ring
 	proc, failed  nodeSet
 	consensus     nodeSet       // nodes whose JOIN matches ours
-	silence       silence       // how long the candidates have sent no JOIN
-	announced     nodeSet       // nodes that announced that they are leaving
+	silence       silence       // how long each candidate has gone without sending a JOIN
+	announced     nodeSet       // nodes that have announced their departure
 	suspects      nodeSet       // nodes that the link layer considers dead
 	maxRingSeq    uint64        // highest ring sequence number seen
 	reserved      uint64        // highest ring number that the caller was asked to write to disk
 	durable       uint64        // highest ring number known to be on disk
 	diskWait      int           // how often the protocol has waited for a ring number to reach the disk
-	reports       reports       // which nodes the other nodes cannot hear
+	reports       reports       // each peer's list of the nodes that it cannot hear
 	doubts        []doubt       // newcomers without full connectivity
 	asked         time.Duration // when this node last requested connectivity reports
 	answered      time.Duration // when this node last answered a request for its connectivity report
@@ -86,7 +86,7 @@ type Core struct {
 	storedSeq uint64        // Seq of the stored token
 	passedAt  time.Duration // when the stored token was first sent
 	arrived   bool          // the stored token is known to have arrived
-	lossy     int           // fast token retransmission stays on for this many more token visits
+	lossy     int           // remaining token visits with the shortened retransmission interval
 	loop      []byte        // a token that this node sends to itself
 	flow      flow
 

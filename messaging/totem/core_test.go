@@ -161,7 +161,7 @@ func TestSmallMessagesDoNotStarveRegularQueue(t *testing.T) {
 	c.waitSync = true // keep the messages queued
 	c.Step(s.w.Now(), &Submit{Body: make([]byte, 5000)})
 	c.waitSync = false
-	flow, packets, size := uint64(0), 0, c.payloadSize()-10 // each fills a packet
+	flow, packets, size := uint64(0), 0, c.payloadSize()-10 // each message fills a packet
 	for waits := c.queue.Bytes(); c.queue.Bytes() == waits; packets++ {
 		for c.Quick(flow+1, size) {
 			flow++

@@ -36,7 +36,7 @@ func (f *flow) sendAllowance(t *wire.Token, backlog int, cfg *Config) int {
 	return n
 }
 
-// update writes into the token how many packets this node has sent.
+// update records in the token how many packets this node has sent.
 func (f *flow) update(t *wire.Token, sent int) {
 	if f.again {
 		sent += f.sent

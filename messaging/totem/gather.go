@@ -98,10 +98,10 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 		if nodeSet(j.Failed).has(c.self) || (c.memb.has(from) && j.RingSeq < c.ring.Seq) {
 			return
 		}
-		// A node that has restarted sends JOIN packets with a higher ring number. The local node must write that
-		// number to its own disk before the two nodes can form a ring. Until the write completes, ignore those
-		// JOIN packets, so that the current ring keeps running. The restarted node keeps retrying, and is admitted
-		// after the write.
+		// A node that has restarted sends JOIN packets with a higher ring number. The local node must write that number
+		// to its own disk before the two nodes can form a ring. Until that write has completed, ignore the JOIN
+		// packets, so that the current ring keeps running. The restarted node keeps retrying, and is admitted after the
+		// write.
 		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.isBlocked(from, c.now) ||
 			!c.tryAdmit(from, nodeSet(j.Proc).minus(j.Failed))) {
 			return
@@ -218,9 +218,9 @@ func (c *Core) checkConsensus() {
 // onConsensusTimeout restarts the membership negotiation without the nodes that have not
 // agreed in time.
 //
-// If all nodes have agreed, the commit token might merely be late, so the method first waits
-// for one more token timeout. It waits only once: the again argument is true when the method
-// is called at the end of that wait.
+// If all nodes have agreed, the commit token might merely be late, so the method first waits for one more token
+// timeout. The method waits only once. When the extra wait ends, the method is called with the argument "again" set to
+// true.
 func (c *Core) onConsensusTimeout(why string, again bool) {
 	if c.state != Gather {
 		return

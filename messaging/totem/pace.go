@@ -21,7 +21,7 @@ const (
 type pace struct {
 	burst      int           // the limit, or 0 if there is no recent measurement
 	measuredAt time.Duration // when burst was set
-	shortest   time.Duration // the shortest rotation after a burst, or 0
+	shortest   time.Duration // duration of the fastest token rotation after a burst, or 0
 }
 
 // limit returns how many packets this node may send in one visit.

@@ -18,7 +18,7 @@ import (
 // the local node faulty, and would put the local node in backoff. The two nodes could take turns refusing each
 // other forever.
 const (
-	penaltyFree   = 4               // evictions per penaltyWindow without backoff
+	penaltyFree   = 4               // number of evictions within penaltyWindow that cause no backoff
 	penaltyWindow = 2 * time.Minute // measured from the first eviction
 	penaltyMax    = 20 * time.Second
 )
@@ -56,9 +56,9 @@ func (p *penalties) recordEviction(n messaging.NodeID, now, unit time.Duration) 
 	}
 }
 
-// cancelEviction removes a recent eviction of node n from the count that determines the node's backoff. It is
-// called when the link layer reports that the node is down. Backoff is meant for nodes with faulty connections, so
-// a node that has simply crashed may rejoin at once.
+// cancelEviction stops a recent eviction of node n from counting toward the node's backoff. It is called when the link
+// layer reports that the node is down. Backoff is meant for nodes with faulty connections, so a node that has simply
+// crashed may rejoin at once.
 func (p penalties) cancelEviction(n messaging.NodeID, now, moment time.Duration) {
 	for i := range p {
 		if e := &p[i]; e.node == n && e.last != 0 && now-e.last <= moment {

@@ -41,7 +41,7 @@ func (s *silence) beginRound(now time.Duration, others nodeSet) {
 	}
 }
 
-// heard records a JOIN packet from a node.
+// heard notes that a node has sent a JOIN packet.
 func (s *silence) heard(n messaging.NodeID) { delete(s.since, n) }
 
 // overdue returns the candidates for the next ring that have sent no JOIN packet for the given time or longer. It

@@ -157,10 +157,10 @@ func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 	case c.state == Recovery && m.Ring == c.next.ring:
 		s = c.next
 	default:
-		// Drop a data packet from another ring. Do not try to merge with that ring, because the packet might be
-		// stale. In addition, a merge can succeed only if that ring's representative (its member with the lowest
-		// ID) is reachable, and a data packet does not prove that. A merge begins only when the representative's
-		// merge detect packet arrives; see sendMergeDetect.
+		// Drop a data packet from another ring. Do not try to merge with that ring, because the packet might be stale.
+		// In addition, a merge can succeed only if the other ring's representative (its member with the lowest ID) is
+		// reachable. A data packet does not prove that the representative is reachable. A merge begins only when the
+		// representative's merge detect packet arrives; see sendMergeDetect.
 		c.stats.Foreign++
 		return
 	}

@@ -107,14 +107,13 @@ func (c *Core) detectPause() {
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// minPauseAllowance helps to determine how far the token timeout is extended after this process was paused. The
-// extension equals the length of the pause, up to a limit. The limit is minPauseAllowance or one token timeout,
-// whichever is longer.
+// minPauseAllowance applies after this process was paused. The token timeout is then extended by the length of the
+// pause, up to a limit. The limit is minPauseAllowance or one token timeout, whichever is longer.
 //
-// The value is several seconds, because suspending or migrating a virtual machine takes that
-// long. If all nodes run on one host and are paused together, the extension keeps their ring
-// intact. If only one node is paused, the extension does no harm. The other nodes form a new
-// ring, and the paused node learns of that ring from their packets when it resumes.
+// minPauseAllowance is several seconds, because suspending or migrating a virtual machine takes that long. If all nodes
+// run on one host and are paused together, the extension keeps their ring intact. If only one node is paused, the
+// extension does no harm. The other nodes form a new ring, and the paused node learns of that ring from their packets
+// when it resumes.
 const minPauseAllowance = 4 * time.Second
 
 // extendTokenTimeout extends the token timeout after this process was paused, because a paused process cannot

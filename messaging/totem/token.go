@@ -99,9 +99,9 @@ func (c *Core) acceptToken(t *wire.Token) {
 // that it can send without waiting:
 //
 //   - Normally, that is the node that sent the most recent message.
-//   - If two nodes take turns sending, such as a client and a server, the node whose
-//     turn is next gets to hold the token first.
-//   - If no message has been sent on the ring yet, it is the member with the lowest ID.
+//   - If two nodes take turns sending, such as a client and a server, the node that is expected to send next has the
+//     first chance to hold the token.
+//   - If no message has been sent on the ring yet, the member with the lowest ID holds the token.
 //
 // A node that is the only sender (see Core.isSoleSender) holds the token right away, without
 // waiting for the ring to become idle.
@@ -160,10 +160,10 @@ func (c *Core) isSoleSender(t *wire.Token) bool {
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyIdleRotations applies to an idle ring on which some member is missing messages. On such a ring, the token must
-// make this many rotations before a node may hold it. The token has to keep moving because the member needs it to
-// request a retransmission. The member waits briefly before it makes the request. The number is high because, on a fast
-// network, the token makes many rotations during that wait.
+// lossyIdleRotations is the number of rotations that the token must make on an idle ring before a node may hold it.
+// This number applies only if some member is missing messages. The token has to keep moving because the member needs it
+// to request a retransmission. The member waits briefly before it makes the request. The number is high because, on a
+// fast network, the token makes many rotations during that wait.
 const lossyIdleRotations = 30
 
 // firstHold is how long a node holds the token when the ring first becomes idle. The hold time doubles with each
@@ -350,9 +350,9 @@ func (c *Core) sendStored() {
 //
 // A network that has lost one packet is likely to lose more. After a retransmission, a node therefore divides its
 // interval by lossyRetransmitFactor. It returns to the normal interval after lossyVisits token visits without a
-// retransmission. The short interval can also expire while another node is merely holding the token. If a
-// retransmission might have this cause, the node does not treat it as a sign of packet loss. A ring without packet loss
-// always uses the normal interval.
+// retransmission. The short interval can also expire while another node is merely holding the token. The node does not
+// treat a retransmission as a sign of packet loss if a held token could explain it. A ring without packet loss always
+// uses the normal interval.
 const (
 	lossyRetransmitFactor = 8
 	lossyVisits           = 32

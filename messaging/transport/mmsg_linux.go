@@ -92,9 +92,8 @@ func (s *sender) try(fd uintptr) bool {
 	return !s.wait || s.errno != unix.EAGAIN
 }
 
-// send sends messages and returns how many were sent before the first failure. The boolean
-// parameter is true if the call should block while the socket is full. Otherwise a full socket
-// causes the error EAGAIN.
+// send transmits messages and returns how many were sent before the first failure. The boolean parameter is true if the
+// call should block while the socket is full. Otherwise a full socket causes the error EAGAIN.
 func (s *sender) send(ms []message, wait bool) (int, error) {
 	s.wait = wait
 	parts := 0
@@ -123,7 +122,7 @@ func (s *sender) send(ms []message, wait bool) (int, error) {
 		iovs, ctl = iovs[len(m.parts):], ctl[segmentSpace:]
 	}
 	err := s.raw.Write(s.call)
-	clear(s.iovs) // do not keep the packets reachable
+	clear(s.iovs) // let the garbage collector free the packets
 	if err == nil && s.errno != 0 {
 		err = s.errno
 	}

@@ -104,8 +104,7 @@ func setOptions(fd int, v4, group bool) error {
 	return errors.Join(errs...)
 }
 
-// enlargeBuffers requests large socket buffers, exceeding the system limit if the process is
-// allowed to.
+// enlargeBuffers requests large socket buffers, and overrides the system limit if the process has permission to do so.
 func enlargeBuffers(c *net.UDPConn) {
 	_ = c.SetReadBuffer(socketBytes)
 	_ = c.SetWriteBuffer(socketBytes)

@@ -26,7 +26,7 @@ type Datagram struct {
 // socket and must not block on the network.
 type Handler interface {
 	Receive(batch []Packet)
-	// Refused reports a "port unreachable" error from dst.
+	// Refused is called when a "port unreachable" error arrives from dst.
 	Refused(link int, dst netip.Addr)
 	// TooBig reports that the local kernel or a router drops packets to dst if they exceed
 	// the given size. The size includes all headers.
@@ -59,7 +59,7 @@ type Rewirer interface {
 type Stats struct {
 	TxPackets, TxBytes, TxErrors uint64
 	RxPackets, RxBytes, RxErrors uint64
-	// Failed counts the send errors for each path that had any.
+	// Failed counts the send errors on each path. Paths without errors are omitted.
 	Failed map[Path]Failures
 }
 

@@ -27,8 +27,8 @@ const (
 	socketBytes = 8 << 20 // socket buffer size per direction
 	// sendTimeout limits how long a full socket may block the sender.
 	sendTimeout = 200 * time.Millisecond
-	// sendRetries limits how often a send is retried after an ICMP error. The kernel can fail a send with an ICMP error
-	// that was caused by an earlier packet.
+	// sendRetries limits how often a send is retried after an ICMP error. A retry is needed because the kernel can
+	// return an earlier packet's ICMP error for the current send.
 	sendRetries = 4
 	// rejoinEvery is the interval at which multicast groups are rejoined, in case their
 	// interface was deleted and recreated.
@@ -77,10 +77,10 @@ type socket struct {
 	addrs   map[netip.AddrPort]socketName
 	rejoin  func() error
 	closed  chan struct{}
-	// drainMu is held while a goroutine drains the socket's error queue. Senders wait for this
-	// mutex, because sends keep failing until the queue is empty. Each time an error is read
-	// from the queue, the kernel makes the next queued error the socket's pending error. A
-	// pending error fails the next send, whatever its destination.
+	// drainMu is held while a goroutine drains the socket's error queue. Senders wait for this mutex, because sends
+	// keep failing until the queue is empty. Each time an error is read from the queue, the kernel makes the next
+	// queued error the socket's pending error. A pending error makes the next send fail, even if that send goes to a
+	// different destination.
 	drainMu sync.Mutex
 }
 
@@ -162,11 +162,11 @@ func (u *UDP) listen(l LinkConfig, at netip.AddrPort, group bool) (*socket, erro
 	return s, nil
 }
 
-// packetRun holds all packets for one destination in one call to Send.
+// A packetRun holds the packets that one call of Send transmits to the same destination.
 type packetRun struct {
 	to      netip.AddrPort
 	packets [][]byte
-	last    int // index of its last datagram in the batch
+	last    int // position in the batch of the last datagram for this destination
 }
 
 // Send transmits datagrams on a best-effort basis. Datagrams to the same destination stay in order and are sent
@@ -371,7 +371,7 @@ func splitMessages(ms []message) []message {
 	return out
 }
 
-// receive reads batches until the wire is closed.
+// receive reads batches of packets until the wire is closed.
 func (u *UDP) receive(s *socket) {
 	defer u.wg.Done()
 	r := newReceiver(s.raw, readSize, bufferSize)

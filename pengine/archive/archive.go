@@ -56,7 +56,7 @@ const (
 // An Item is a scheduler input to archive.
 type Item struct {
 	Series Series
-	Most   int       // maximum files in the series; 0 disables it, negative means [Most]
+	Most   int       // maximum files in the series; 0 disables the series, and a negative value means [Most]
 	CIB    []byte    // XML text; must not be modified afterward
 	Graph  []byte    // the resulting transition graph
 	At     time.Time // the current time that was passed to the scheduler
@@ -109,11 +109,11 @@ func New(dir string, clk clock.Clock, log *slog.Logger) (*Archive, error) {
 	return a, nil
 }
 
-// volatileAttrs matches those attributes of the root element that change even if the cluster's
-// state stays the same.
+// volatileAttrs matches the root element's volatile attributes. Their values change even if the cluster's state stays
+// the same.
 var volatileAttrs = lazy.Regexp(` (admin_epoch|epoch|num_updates|cib-last-written|update-[a-z]+|execution-date|transition_id)="[^"]*"`)
 
-// fingerprint returns a hash of XML documents that ignores their volatile attributes.
+// fingerprint hashes XML documents. It ignores their volatile attributes.
 func fingerprint(texts ...[]byte) [sha256.Size]byte {
 	h := sha256.New()
 	for _, text := range texts {

@@ -244,8 +244,8 @@ func (x *search) addDefinitionChange(r *status.Resource, node string) {
 	})
 }
 
-// explainPlacement finds out why a resource is placed on a node. It records why the resource
-// prefers that node and what keeps the resource off the other nodes.
+// explainPlacement finds out why a resource is placed on a node. It records why the resource prefers that node. It also
+// records what keeps the resource off the other nodes.
 func (x *search) explainPlacement(t *sched.ResourceTrace, node string) {
 	if x.explainIfUnmanaged(t) {
 		return

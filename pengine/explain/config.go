@@ -76,8 +76,8 @@ func (x *search) constraintsBetween(tag string, a, b *status.Resource) []string 
 	return out
 }
 
-// findConstraint returns the constraint that has the given ID or contains a rule or set with
-// that ID.
+// findConstraint returns the constraint with the given ID. If the ID belongs to a rule or a resource set,
+// findConstraint returns the enclosing constraint.
 func (x *search) findConstraint(id string) *constraint {
 	for i := range x.constraints {
 		if k := &x.constraints[i]; k.id == id || document.ByID(k.e, "", id) != nil {
@@ -112,8 +112,8 @@ func findMetaOwner(r *status.Resource, name string) *status.Resource {
 	return r
 }
 
-// ruleEdits returns edits that might change the result of a constraint's rule on the given node. Each edit changes one
-// of the node attributes that the rule tests.
+// ruleEdits returns edits that might make a constraint's rule evaluate differently on the given node. Each edit changes
+// one of the node attributes that the rule tests.
 func (x *search) ruleEdits(k *constraint, node *status.Node) []Edit {
 	var out []Edit
 	for e := range document.All(k.e, "expression") {

@@ -21,8 +21,8 @@ const corpusDir = "../../../shared/conformance/scheduler"
 // These are the minimum success rates, in percent, that the corpus test requires.
 const (
 	wantHold    = 95 // answers in which every change has the predicted effect
-	wantCauses  = 95 // questions that get a cause
-	wantChanges = 90 // questions that get a change
+	wantCauses  = 95 // questions whose answer names a cause
+	wantChanges = 90 // questions whose answer suggests a change
 )
 
 // The corpus test asks only a sample of the possible questions. It asks one question out of every sampleEvery, or

@@ -45,8 +45,8 @@ type Edit struct {
 	Lifetime string
 }
 
-// editTable maps each type of edit to the function that applies it. The function reports whether it
-// changed the CIB.
+// editTable holds one function for each type of edit. The function applies the edit and reports whether it changed the
+// CIB.
 var editTable = map[EditKind]func(Edit, *etree.Element) bool{
 	RemoveConstraint: Edit.removeConstraint,
 	SetScore:         Edit.setScore,
@@ -168,8 +168,8 @@ func (e Edit) setOption(cib *etree.Element) bool {
 	return setPair(config, "cluster_property_set", e.Name, e.Value)
 }
 
-// oldOptions maps deprecated option names to current ones. Setting an option removes its deprecated
-// name so that the two cannot conflict.
+// oldOptions maps deprecated option names to current ones. When an edit sets an option, it removes any value under the
+// deprecated name, so that the two values cannot conflict.
 var oldOptions = map[string]string{
 	"stonith-enabled":       "fencing-enabled",
 	"stop-orphan-resources": "stop-removed-resources",

@@ -74,7 +74,7 @@ type Explainer struct {
 	constraints []constraint
 }
 
-// search holds the state that is needed to answer one question.
+// A search holds the state that is needed to answer one question.
 type search struct {
 	*Explainer
 
@@ -86,14 +86,14 @@ type search struct {
 	trials   int
 }
 
-// finding is a cause together with the edits that might remove it.
+// A finding is a cause together with the edits that might remove it.
 type finding struct {
 	Cause
 	edits []Edit
 }
 
-// New runs the scheduler on the input with tracing enabled. It does not modify the input, and the
-// caller must not modify it while the Explainer is in use.
+// New creates an Explainer by running the scheduler on the input, with tracing enabled. It does not modify the input,
+// and the caller must not modify it while the Explainer is in use.
 func New(in sched.Input) (*Explainer, error) {
 	in.Trace, in.Scores, in.Utilization = true, false, false
 	base, err := sched.Schedule(in)

@@ -220,10 +220,9 @@ func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, 
 	x.addUtilizationCause(t.Resource, p.Node)
 }
 
-// suggestHigherScore suggests raising the score of a location constraint. The user has asked why a resource does not
-// run on a certain node, and the new score makes that node beat the scheduler's choice. The argument p holds the
-// resource's scores on the node in the question. The argument "best" holds its scores on the node that the scheduler
-// chose.
+// suggestHigherScore suggests raising the score of a location constraint. Suppose that the user asks why a resource
+// does not run on node A, and that the scheduler chose node B. The suggested score makes A beat B. The argument p holds
+// the resource's scores on A, and the argument "best" holds its scores on B.
 func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	need := best.Score - p.Score + 1
 	for i := range p.Steps {

@@ -30,7 +30,7 @@ func (c *Change) Single() bool { return len(c.Edits) == 1 }
 //   - single edits that remove a cause
 //   - single edits that override all causes
 //   - combinations of edits
-//   - edits that only lift a ban or make the resource managed
+//   - edits that merely lift a ban, or merely return the resource to managed mode
 func (x *search) suggestChanges() []Change {
 	edits := x.candidateEdits()
 	out := x.trySingleEdits(edits, false)
@@ -167,8 +167,8 @@ func (x *search) scheduleWithEdits(edits ...Edit) *view {
 	return newView(r)
 }
 
-// changesToManage returns changes that make the queried resource managed again. Such a change
-// is suggested even if it does not affect where the resource runs.
+// changesToManage suggests changes that let the cluster manage the queried resource again. Such a change is suggested
+// even if it does not affect where the resource runs.
 func (x *search) changesToManage(edits []Edit) []Change {
 	isManaged := func(s *subject) bool {
 		return !slices.ContainsFunc(s.prims,
@@ -193,8 +193,8 @@ func (x *search) changesToManage(edits []Edit) []Change {
 	return out
 }
 
-// changesToLiftBan returns changes that lift the queried resource's ban from the node in the user's question. Such a
-// change is suggested even if the scheduler would still choose another node.
+// changesToLiftBan suggests changes for a resource that is banned from the node in the user's question. Each change
+// lifts the ban. Such a change is suggested even if the scheduler would still choose another node.
 func (x *search) changesToLiftBan(edits []Edit) []Change {
 	banned := func(v *view, s *subject) bool {
 		for _, t := range s.prims {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// view is the result of a scheduler run, indexed by resource ID.
+// A view holds the result of a scheduler run, indexed by resource ID.
 type view struct {
 	result  *sched.Result
 	c       *status.Cluster
@@ -110,8 +110,8 @@ func (v *view) outcome(r *status.Resource, assigned string) Fate {
 	return f
 }
 
-// subject is the resource that a question asks about. It is either one primitive or a set of
-// equivalent clone instances.
+// A subject is the resource that a question asks about. It is either one primitive or a set of equivalent clone
+// instances.
 type subject struct {
 	name      string // the name by which the user refers to the subject
 	anonymous bool   // the instances are interchangeable

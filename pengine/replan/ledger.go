@@ -208,10 +208,10 @@ func (a *trackedAction) markPromotion(cib *etree.Element) {
 	}
 }
 
-// hideArrival hides the effect that a running migrate_to has on the target node. The CIB has a list of possibly
-// active resources for each node, and hideArrival removes the migrating resource from the target node's list. If
-// the resource stayed on the list, the scheduler would plan to probe the target node first. The new plan could
-// then not take over the running migration.
+// hideArrival keeps the scheduler from seeing how a running migrate_to affects the target node. The CIB has a list of
+// possibly active resources for each node, and hideArrival removes the migrating resource from the target node's list.
+// If the resource stayed on the list, the scheduler would plan to probe the target node first. The new plan could then
+// not take over the running migration.
 //
 // Removing the resource from the list is safe even if the new plan does not continue the migration. In that case,
 // the new plan waits for the result of the migrate_to. The scheduler then runs again, and sees the unmodified

@@ -132,8 +132,8 @@ type merger struct {
 	carried  []int
 }
 
-// carryOver copies a synapse from the previous transition into the plan. It also copies the
-// unfinished synapses that this synapse waits for.
+// carryOver copies one of the previous transition's synapses into the plan. It also copies the unfinished synapses that
+// this synapse waits for.
 func (m *merger) carryOver(s *graph.Synapse) {
 	c := &graph.Synapse{ID: m.synapses, Priority: s.Priority}
 	m.synapses++

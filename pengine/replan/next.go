@@ -41,9 +41,9 @@ type Moved struct {
 	Former int // the ID in the former graph
 }
 
-// Next returns the plan that replaces the ledger's transition. The argument g is the new graph. The scheduler must
-// have computed that graph from the most recent result of [Ledger.Show]. Of the argument "cib", Next reads only
-// the configuration section. The caller must not use the ledger after this call.
+// Next returns the plan that replaces the ledger's transition. The argument g is the new graph. The scheduler must have
+// computed that graph from the most recent result of [Ledger.Show]. Next reads only the configuration section of the
+// given CIB. The caller must not use the ledger after this call.
 func (l *Ledger) Next(cib *etree.Element, g *graph.Graph) *Plan {
 	n := &planner{
 		l:              l,
@@ -81,10 +81,10 @@ type planner struct {
 	counterparts   map[int]*trackedAction           // already fired actions, by the ID of their counterpart in the new graph
 	hasCounterpart map[*trackedAction]bool          // the fired actions that have a counterpart in the new graph
 	blocked        map[string]bool                  // the sets of related resources that get no new actions
-	blockedNodes   map[string]bool                  // nodes whose fencing or shutdown is in progress but not in the new graph
+	blockedNodes   map[string]bool                  // nodes with a running fencing or shutdown that the new graph lacks
 	again          bool
-	// migrationNodes holds the source and target nodes of some running migrations. A migration is included only if the
-	// new graph does not take it over from the previous transition.
+	// migrationNodes holds the source and target nodes of the migrations that are still running from the previous
+	// transition. It omits the migrations that the new graph takes over.
 	migrationNodes map[string]bool
 }
 
@@ -148,10 +148,10 @@ func (n *planner) findBlockedSets() {
 	}
 }
 
-// block marks the resources of an action from the previous transition as blocked, so that the plan contains no new
-// actions that could conflict with it. It blocks the action's own resource and all related resources (see
-// [relations.affectedSets]). For a node action, such as fencing or shutdown, it also blocks new node actions for
-// the same node. If the given action has already finished, the method requests another scheduler run.
+// block keeps the plan from containing new actions that could conflict with an action of the previous transition. It
+// blocks the action's own resource and all related resources (see [relations.affectedSets]). For a node action, such as
+// fencing or shutdown, it also blocks new node actions for the same node. If the given action has already finished, the
+// method requests another scheduler run.
 func (n *planner) block(a *trackedAction) {
 	n.again = n.again || a.state >= Done
 	for _, s := range n.rel.affectedSets(a.src) {
@@ -275,10 +275,10 @@ func (n *planner) mustArrivalWait(to *graph.Action) bool {
 	return from != nil && n.mustWait(from)
 }
 
-// isReconnecting reports whether the cluster is restoring the connection to a remote node, although the new graph does
-// not expect that. This is the case if a migrate_from of the node's connection resource is running and is not part of
-// the new graph. A migrate_from that finished while the scheduler was running counts too. The scheduler considers the
-// remote node unreachable in this situation, although the connection is about to be restored.
+// isReconnecting reports whether the cluster is restoring the connection to a remote node without the scheduler's
+// knowledge. This is the case if a migrate_from of the node's connection resource is running and is not part of the new
+// graph. A migrate_from that finished while the scheduler was running counts too. The scheduler considers the remote
+// node unreachable in this situation, although the connection is about to be restored.
 func (n *planner) isReconnecting(node string) bool {
 	for _, a := range n.l.acts {
 		isArrival := a.src.Operation == "migrate_from" && a.src.OfConnection() && a.src.Primitive.ID == node

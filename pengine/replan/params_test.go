@@ -13,10 +13,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This test checks that two actions count as the same action if they differ only in the list
-// of the resource's prerequisites. That list can change when a constraint on another resource
-// is edited. If the actions counted as different, the new plan could not take over the running
-// action, and all related resources would have to wait for it.
+// This test compares two actions that differ only in the list of the resource's prerequisites. They must count as the
+// same action. That list can change when a constraint on another resource is edited. If the actions counted as
+// different, the new plan could not take over the running action, and all related resources would have to wait for it.
 func TestActionsAreEqualIfOnlyTheirPrerequisitesDiffer(t *testing.T) {
 	start := func(name, value string) *graph.Action {
 		return &graph.Action{Operation: "start", Attributes: []graph.Attr{{Name: name, Value: value}}}

@@ -12,15 +12,15 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// relations groups resources into sets of related resources, using a union-find forest. Two
-// resources are related if one affects the placement or order of the other. A remote node, guest
-// node or container is in the same set as the resource that creates it.
+// relations divides resources into sets of related resources, using a union-find forest. Two resources are related if
+// one affects the placement or order of the other. A remote node, guest node or container is in the same set as the
+// resource that creates it.
 type relations struct {
 	parent map[string]string
-	// The bundles field holds the IDs of all bundles. The resources that a bundle creates implicitly are
-	// recognized by their names, which begin with the bundle's ID.
+	// The "bundles" field holds the IDs of all bundles. The resources that a bundle creates implicitly are recognized
+	// by their names, which begin with the bundle's ID.
 	bundles []string
-	// The configured field holds the IDs of the explicitly configured resources.
+	// The "configured" field holds the IDs of the explicitly configured resources.
 	configured map[string]bool
 	// expansions maps each template and tag to the resources that it expands to in a
 	// constraint.
@@ -103,9 +103,9 @@ func (r *relations) readResource(top *etree.Element, capacityCounts bool) {
 	}
 }
 
-// readContainers records that a container resource is related to the guest node that it creates and to the
-// resources that run inside it. These relations come from the meta-attributes "remote-node" and "container", which
-// a resource might inherit from a template.
+// readContainers records the relations of container resources. A container is related to its guest node, and to each
+// resource that runs inside the container. These relations come from the meta-attributes "remote-node" and "container",
+// which a resource might inherit from a template.
 func (r *relations) readContainers(resources *etree.Element) {
 	for top := range document.Children(resources, "") {
 		owners := []string{document.ID(top)}

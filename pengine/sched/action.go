@@ -64,7 +64,7 @@ type action struct {
 	s          *scheduler
 	rsc        *rsc
 	node       *node
-	router     *node // the cluster node that forwards the action while a remote connection changes
+	router     *node // forwards the action to a remote node whose connection stops, restarts or moves
 	task       string
 	cancelTask string
 	key        string
@@ -75,7 +75,7 @@ type action struct {
 	needs      status.Requires
 	priority   score
 	config     *etree.Element
-	blockedBy  *action         // the action that made this one unrunnable, if that is known
+	blockedBy  *action         // the action, if known, that made this action unrunnable
 	before     []*orderingEdge // in the order of creation
 	after      []*orderingEdge
 	// runnableBefore counts this action's runnable predecessors. If minRunnable is not zero, the
@@ -388,13 +388,12 @@ func (s *scheduler) updateRunnable(a *action) {
 	}
 }
 
-// order makes the action "first" run before the action "then". It reports whether it added an ordering.
-// It adds none if, for example, the ordering already exists.
+// order makes the action "first" run before the action "then". It reports whether it added an ordering. It adds none
+// if, for example, the ordering already exists.
 //
-// Pacemaker drops a new ordering if the same two actions already have an ordering with any of the same flags. An
-// existing optional ordering can thus cause a new mandatory ordering to be dropped. For a CIB that comes from
-// Pacemaker, this function behaves like Pacemaker. For a CIB from a Quorate cluster, the mandatory ordering is
-// added anyway.
+// Pacemaker drops a new ordering if it shares any flag with an existing ordering between the same two actions. An
+// existing optional ordering can thus cause a new mandatory ordering to be dropped. This function does the same for a
+// CIB that comes from Pacemaker. For a CIB from a Quorate cluster, the mandatory ordering is added anyway.
 func order(first, then *action, rel relation) bool {
 	if rel == 0 || first == nil || then == nil {
 		return false

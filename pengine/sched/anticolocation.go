@@ -58,8 +58,8 @@ func (r *rsc) isPromotionExcluded(n *node) bool {
 }
 
 // excludedNodes returns the nodes that the primary resource of a mandatory anti-colocation must avoid. If the dependent
-// resource cannot be moved, these are the nodes on which it is active. The result also includes every node that has the
-// same value of the colocation's node attribute as one of those nodes.
+// resource cannot be moved, these are the nodes on which it is active. The result also includes every node that matches
+// one of those nodes. Two nodes match if they have the same value for the colocation's node attribute.
 func (c *colocation) excludedNodes() (excluded []*node) {
 	s := c.primary.s
 	if c.score > -infinity || !s.c.IsRunByQuorate() || c.dependent.Top(true) == c.primary.Top(true) {
@@ -81,9 +81,9 @@ func (c *colocation) excludedNodes() (excluded []*node) {
 	return excluded
 }
 
-// isImmovableIn reports whether a primitive has the given role and the cluster is unable to
-// stop or demote it. It returns false for a failed unmanaged resource that is not blocked,
-// because an administrator has usually stopped such a resource by hand.
+// isImmovableIn reports whether a primitive has the given role and the cluster is unable to stop or demote it. It
+// returns false for an unmanaged resource that has failed but is not blocked. Such a failure usually means that an
+// administrator has stopped the resource by hand.
 func (r *rsc) isImmovableIn(role status.Role) bool {
 	switch {
 	case r.Is(status.Managed), r.Is(status.Failed) && !r.Is(status.Blocked):

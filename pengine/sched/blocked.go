@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file keeps the prerequisites of a blocked resource running. A blocked resource cannot be stopped, so the
-// resources that must stop after it cannot be stopped either. Pacemaker enforces that only for orderings between two
-// primitives. In a Quorate cluster, the rule also covers groups, clones and bundles, as well as resources that cannot
-// be stopped because their node is unreachable.
+// This file keeps the prerequisites of a blocked resource running. A blocked resource cannot be stopped. Its
+// prerequisites may stop only after it has stopped, so they cannot be stopped either. Pacemaker enforces that only for
+// orderings between two primitives. In a Quorate cluster, the rule also covers groups, clones and bundles, as well as
+// resources that cannot be stopped because their node is unreachable.
 
 // A heldRole names a primitive and a task (stop or demote) that must not run for it. The primitive thus
 // keeps its current role.
@@ -53,9 +53,9 @@ func (a *action) isAlreadyEnded() bool {
 	case taskStop, taskStopped:
 		hasRole = func(p *rsc) bool { return len(p.ActiveOn) > 0 }
 	case taskDemote, taskDemoted:
-		// An instance whose demotion failed counts as promoted here only if the instance is also blocked. If it is
-		// not blocked, the scheduler will stop it, and [scheduler.awaitStopsAfterFailedDemotions] makes dependent
-		// actions wait for that stop.
+		// After a failed demotion, treat an instance as promoted only if the instance is also blocked. If it is not
+		// blocked, the scheduler will stop it, and [scheduler.awaitStopsAfterFailedDemotions] makes dependent actions
+		// wait for that stop.
 		hasRole = func(p *rsc) bool { return p.Role == status.RolePromoted || p.Is(status.DemoteFailed|status.Blocked) }
 	default:
 		return false
@@ -233,8 +233,8 @@ func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRo
 	}
 }
 
-// instancesNeededBy returns those instances of the prerequisite r that a dependent primitive needs. The cluster must
-// not stop or demote these instances. Normally these are the instances on the dependent's host. If the transition would
+// instancesNeededBy determines which instances of the prerequisite r a dependent primitive needs. The cluster must not
+// stop or demote these instances. Normally these are the instances on the dependent's host. If the transition would
 // leave fewer than clone-min instances in the needed role, the result is all instances. Without clone-min, the minimum
 // is one instance.
 func (r *rsc) instancesNeededBy(dependent *rsc, task string) []*rsc {
@@ -362,7 +362,7 @@ func (r *rsc) blockNewPromotions(demotion *action) {
 	}
 }
 
-// block makes an action unrunnable because of another one, and propagates the change.
+// block marks an action as unrunnable, records which other action is the cause, and propagates the change.
 func (a *action) block(cause *action) {
 	a.clearFlagDueTo(runnable, cause)
 	a.s.blockDependents(a)

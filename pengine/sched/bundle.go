@@ -53,7 +53,7 @@ func (b *bundle) containers() []*rsc {
 
 func (b *bundle) perHost() int { return b.limit }
 
-// hostResources returns the resources of a replica that run on the host and not in the container.
+// hostResources returns a replica's resources, except for the resource that runs inside the container.
 func (rep *replica) hostResources() []*rsc {
 	return slices.DeleteFunc([]*rsc{rep.ip, rep.container, rep.remote}, func(r *rsc) bool { return r == nil })
 }
@@ -251,9 +251,10 @@ func (s *scheduler) plannedBundleHost(n *node) *node {
 	return n
 }
 
-// compatibleContainer selects one container of the bundle "primary" for a dependent resource to be colocated with.
-// It returns the container that is on the dependent's assigned node. If the dependent has no node yet,
-// compatibleContainer looks for a container on each of the dependent's allowed nodes, starting with the best node.
+// compatibleContainer handles a dependent resource that is colocated with the bundle "primary". It selects one of the
+// bundle's containers as the dependent's partner. It returns the container that is on the dependent's assigned node. If
+// the dependent has no node yet, compatibleContainer looks for a container on each of the dependent's allowed nodes,
+// starting with the best node.
 func compatibleContainer(dependent, primary *rsc) *rsc {
 	host := dependent.s.plannedBundleHost
 	on := func(n *node) *rsc {
@@ -323,10 +324,10 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	return sum
 }
 
-// colocatePromotedRole applies a colocation that places the promoted role of a clone instance with this bundle.
-// The colocation is satisfied only if a replica of the bundle runs on the same host as the clone instance. That
-// replica must also have the role that the colocation requires. Pacemaker, in contrast, accepts a replica in any
-// role, and stops the clone instance on a host that has no replica.
+// colocatePromotedRole applies a colocation between this bundle (the primary) and the promoted role of a clone instance
+// (the dependent). The colocation is satisfied only if a replica of the bundle runs on the same host as the clone
+// instance. That replica must also have the role that the colocation requires. Pacemaker, in contrast, accepts a
+// replica in any role, and stops the clone instance on a host that has no replica.
 func (b bundleVariant) colocatePromotedRole(instance *rsc, col *colocation) score {
 	if instance.has(unassigned) {
 		return 0

@@ -64,10 +64,10 @@ func (r *rsc) canStart() bool {
 	return slices.ContainsFunc(r.findTask(taskStart, nil, false), func(a *action) bool { return a.is(runnable) })
 }
 
-// restartsInReplicaFor reports whether the primitive inside a bundle restarts in a way that affects a dependent
-// resource on node n. The rule is the same as for a clone: the dependent is affected if no instance keeps running,
-// or if the instance on n starts or restarts. The receiver must be the bundle's "running" action, and the argument
-// "then" is the dependent's action.
+// restartsInReplicaFor reports whether a dependent resource on node n is affected by a restart of a bundle's primitive.
+// The rule is the same as for a clone: the dependent is affected if no instance keeps running, or if the instance on n
+// starts or restarts. The receiver must be the bundle's "running" action, and the argument "then" is the dependent's
+// action.
 func (a *action) restartsInReplicaFor(then *action, n *node) bool {
 	if a.rsc == nil || !a.rsc.isCompletedStart(a) || then.rsc == nil || then.rsc.Top(true) == a.rsc.Resource {
 		return false
@@ -183,8 +183,8 @@ func (b bundleVariant) createProbe(n *node) bool {
 	return any
 }
 
-// orderStartsAfterProbe makes a bundle's other containers wait for the probe of one replica's
-// container. The wait applies only to starts on the node that is being probed.
+// orderStartsAfterProbe makes a bundle's other containers wait for the probe of one replica's container. A container
+// waits only if it is going to start on the probed node.
 func (b bundleVariant) orderStartsAfterProbe(probed *replica) {
 	for _, rep := range b.bundle.replicas {
 		if rep != probed {

@@ -26,9 +26,9 @@ func TestDependentRestartsWhenBundledResourceRestarts(t *testing.T) {
 	}
 }
 
-// This test checks that a colocation that applies only to the promoted role does not stop unpromoted instances.
-// The promoted role of the clone "disks" is colocated with a bundle that runs only on n1. The instance of the
-// clone on n2 must keep running.
+// This test checks a colocation that applies only to the promoted role. Such a colocation must not stop unpromoted
+// instances. The promoted role of the clone "disks" is colocated with a bundle that runs only on n1. The instance of
+// the clone on n2 must keep running.
 func TestColocationOfThePromotedRoleDoesNotStopUnpromotedInstances(t *testing.T) {
 	for name, primary := range map[string]string{
 		"control: clone": "clone box meta.clone-max=1\n  primitive db\nlocation prefer box n1 10\n",

@@ -66,9 +66,9 @@ func TestAsymmetricalOrderingBlocksBundlePromotion(t *testing.T) {
 	}
 }
 
-// This test checks that a bundle replica that cannot start causes no restart loop for dependent resources. Each
-// replica needs a promoted instance of drbd on its own node, so the replica on n2 can never start. The resource
-// "app" is ordered after the bundle. Once the cluster has settled, "app" must not restart.
+// This test checks that a dependent resource does not keep restarting if one replica of a bundle cannot start. Each
+// replica needs a promoted instance of drbd on its own node, so the replica on n2 can never start. The resource "app"
+// is ordered after the bundle. Once the cluster has settled, "app" must not restart.
 func TestBlockedReplicaDoesNotRestartDependents(t *testing.T) {
 	root := settledStack(t, dbBundle("podman.replicas=2 meta.interleave=true", "")+`clone lower meta.promotable=true
   primitive drbd

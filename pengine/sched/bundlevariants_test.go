@@ -66,9 +66,9 @@ func TestInterleavedDependentStopsBeforePrerequisiteRecovers(t *testing.T) {
 	}
 }
 
-// This test checks that adding a colocation that is already satisfied causes no actions. The promoted role of the
-// bundle "top" is colocated with a clone that runs on all nodes. The bundle must keep running and stay promoted,
-// even if it is interleaved.
+// This test adds a colocation that is already satisfied, and checks that the scheduler plans no actions. The promoted
+// role of the bundle "top" is colocated with a clone that runs on all nodes. The bundle must keep running and stay
+// promoted, even if it is interleaved.
 func TestSatisfiedColocationDoesNotDisturbPromotedBundle(t *testing.T) {
 	for name, option := range map[string]string{"control: not interleaved": "", "interleaved": "meta.interleave=true"} {
 		t.Run(name, func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// colocation places the dependent resource with the primary resource or, if the score is negative,
-// away from it.
+// A colocation places the dependent resource with the primary resource. If the score is negative, it keeps the two
+// resources apart instead.
 type colocation struct {
 	id                         string
 	dependent, primary         *rsc
@@ -180,8 +180,7 @@ func (r *rsc) roleRsc() *rsc {
 	return r
 }
 
-// effect returns what a colocation affects: the dependent resource's location, its role or
-// neither.
+// effect returns what a colocation affects: the dependent resource's location, its role or neither.
 func (c *colocation) effect(dependent, primary *rsc, preview bool) colocationEffect {
 	if !preview && primary.has(unassigned) {
 		return affectsNothing

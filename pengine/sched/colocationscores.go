@@ -87,7 +87,7 @@ func (c *colocation) restrictToNodes(dependent *rsc, nodes []*nodeScore, merge b
 // colocations. It means that a negative score has canceled out a positive one.
 const canceledScore = infinity * -100
 
-// colocationScores returns the node scores that resource r contributes to the other resource in a colocation.
+// colocationScores returns the node scores that a colocation passes from resource r to the colocation's other resource.
 // These are normally r's own scores. However, a colocation can explicitly name a group member as its dependent
 // resource. If r is such a member, the scores also include the location constraints of r's group.
 func (r *rsc) colocationScores(c *colocation) scoreTable {

@@ -5,9 +5,9 @@ package sched_test
 
 import "testing"
 
-// This test checks that on-fail=fence and on-fail=standby on a remote connection do not apply
-// to the cluster node that hosts the connection. Otherwise, a remote node that is down would
-// take out all cluster nodes, as one after another tried to connect to it and failed.
+// This test checks that on-fail=fence and on-fail=standby on a remote connection do not apply to the cluster node that
+// hosts the connection. Otherwise, one dead remote node would take out the whole cluster. Each cluster node in turn
+// would fail to connect, and would be fenced or put in standby.
 func TestOnFailPolicyOfARemoteConnectionDoesNotApplyToItsHost(t *testing.T) {
 	for _, policy := range []string{"fence", "standby"} {
 		config := `xml resources <primitive id="far" class="ocf" provider="pacemaker" type="remote"><operations>` +

@@ -79,8 +79,8 @@ func (s *scheduler) tagRefs(id string) []string {
 	return s.c.Tags[id]
 }
 
-// maxSetRefs limits how many tags and resources one set can expand to, because tags may refer to
-// each other in a loop.
+// maxSetRefs limits the number of tags and resources in an expanded resource set. Without a limit, the expansion would
+// never end if tags referred to each other in a loop.
 const maxSetRefs = 100_000
 
 // expandSets returns a copy of a constraint in which each tag in a resource set is replaced by the
@@ -251,8 +251,7 @@ func (s *scheduler) constraintRole(id, spec string, has bool) (status.Role, bool
 	}
 }
 
-// location holds node scores for one resource. They come from a location constraint or
-// from node health.
+// A location holds node scores for one resource. They come from a location constraint or from node health.
 type location struct {
 	kind  CauseKind
 	id    string

@@ -105,10 +105,10 @@ func (r *rsc) orderProbeAndUnfencing(n *node, probe *action) {
 	r.s.unfence(nil, n, "required by "+r.ID)
 }
 
-// breakUnfencingCycles breaks ordering cycles between a probe and the unfencing of the same node, by letting the
-// probe run first. A cycle arises as follows. A probe normally waits for the unfencing. The unfencing might wait
-// for a resource to stop. That stop in turn waits for the probes of the resource's dependents, because the
-// dependents might be active. Pacemaker leaves this cycle in the graph.
+// breakUnfencingCycles breaks ordering cycles between a probe and the unfencing of the same node, by letting the probe
+// run first. A cycle arises as follows. A probe normally waits for the unfencing. The unfencing might wait for a
+// resource to stop. The resource's stop in turn waits for the probes of its dependents, because the dependents might be
+// active. Pacemaker leaves this cycle in the graph.
 func (s *scheduler) breakUnfencingCycles() {
 	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
 		return

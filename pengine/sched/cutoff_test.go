@@ -53,9 +53,9 @@ func TestInstanceDoesNotMigrateOntoAStoppingInstance(t *testing.T) {
 	}
 }
 
-// This test checks that a resource that was deleted from the configuration is assumed to
-// require unfencing, even if the resource default is requires=fencing. The deleted definition
-// may have overridden the default, and the operation history does not record the setting.
+// This test deletes a resource from the configuration. The scheduler must assume that the resource requires unfencing,
+// even if the resource default is requires=fencing. The deleted definition may have overridden the default, and the
+// operation history does not record the setting.
 func TestRemovedResourceIsAssumedToRequireUnfencing(t *testing.T) {
 	root := settledStack(t, diskDevice+"defaults requires=fencing\nprimitive db meta.requires=unfencing\n")
 	db := document.ByID(root, "primitive", "db")

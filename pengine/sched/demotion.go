@@ -50,8 +50,8 @@ func (r *rsc) requireDemotions(cause *action, isAffected func(instance *rsc) boo
 	return ch
 }
 
-// removesRole reports whether the action is a stop that leaves no instance of the resource running, or a demotion
-// that leaves no instance promoted. A stop that is part of a live migration is ignored.
+// removesRole reports whether the action ends a role on all nodes. A stop does so if no instance of the resource keeps
+// running. A demotion does so if no instance stays promoted. A stop that is part of a live migration is ignored.
 func (a *action) removesRole() bool {
 	return (a.task == taskStop || a.task == taskDemote) && a.is(runnable) && a.rsc.losesRole(a.task)
 }
@@ -72,10 +72,9 @@ func (a *action) restartsBelow(dependent *rsc) bool {
 	required := slices.ContainsFunc(promotions, (*action).isRequired)
 	return slices.ContainsFunc(a.rsc.roleHolders(), func(instance *rsc) bool {
 		_, ends := instance.roleChange(a.task)
-		// If the dependent's promotion is not marked as required, check instead whether the
-		// prerequisite regains its role. The promotion is still marked as optional in two
-		// cases: the prerequisite restarts inside its container, or the dependent runs in a
-		// container.
+		// If the dependent's promotion is not marked as required, check instead whether the prerequisite regains its
+		// role. A necessary promotion can still be marked as optional at this point. That happens in two cases: the
+		// prerequisite restarts inside its container, or the dependent runs in a container.
 		return ends && instance.sharesHostWith(dependent) && (required || instance.regainsRole(a.task))
 	})
 }
@@ -185,8 +184,8 @@ func (a *action) needsLocalInstanceOf(first *action) bool {
 
 // settleCollectiveOrders re-evaluates the mandatory orderings of groups, clones and bundles until no more actions
 // become required. This lets a restart propagate along a chain of orderings. The normal propagation of action flags
-// misses such restarts. It runs when a stored flag changes, but the flags of a group's, clone's or bundle's pseudo
-// actions are computed on demand.
+// misses such restarts, because it runs only when a stored flag changes. The pseudo actions of groups, clones and
+// bundles compute their flags on demand instead.
 func (s *scheduler) settleCollectiveOrders() {
 	for before := -1; s.c.IsRunByQuorate(); {
 		required := 0
@@ -228,8 +227,8 @@ func (s *scheduler) updateCollectiveOrders(then *action) {
 // be demoted. If the receiver is the optional promotion of such an instance, it marks the
 // promotion as required. It does nothing for other actions.
 //
-// Pacemaker leaves the instance demoted in this transition. It therefore does not restart the
-// dependent resources, and the monitor for the promoted role fails.
+// Pacemaker leaves the instance demoted in this transition. Pacemaker therefore does not restart the dependent
+// resources, and the monitor for the promoted role fails.
 func (a *action) promoteAfterRestart() {
 	if a.task == taskPromote && a.is(optional|runnable) && a.rsc.isVariant(status.Primitive) &&
 		slices.ContainsFunc(a.rsc.findTask(taskDemote, nil, false), (*action).interruptsResource) {
@@ -237,13 +236,14 @@ func (a *action) promoteAfterRestart() {
 	}
 }
 
-// require makes an optional action required, and propagates the change.
+// require marks an optional action as required, and propagates the change.
 func (a *action) require() {
 	a.clear(optional)
 	a.propagate()
 }
 
-// propagate passes a change of the action's flags on to the actions that are ordered with it.
+// propagate is called after an action's flags have changed. It updates that action and the actions that are ordered
+// after it.
 func (a *action) propagate() {
 	a.s.update(a)
 	for _, v := range slices.Backward(a.after) {
@@ -320,8 +320,8 @@ func (a *action) replacesDemotion() bool {
 	return a.task == taskStop && a.rsc != nil && a.rsc.Is(status.DemoteFailed) && (!a.is(optional) || a.rsc.Is(status.Blocked))
 }
 
-// actionsAfterDemotionOf returns the actions that must wait for the demotion of a clone instance because of this
-// ordering. It omits the actions of the instance's own clone or bundle.
+// actionsAfterDemotionOf returns the actions that this ordering delays until a clone instance has been demoted. It
+// omits the actions of the instance's own clone or bundle.
 func (o *ordering) actionsAfterDemotionOf(instance *rsc) []*action {
 	if o.first == nil || o.first != instance && !instance.hasAncestor(o.first) || !o.rel.is(relOrdered) {
 		return nil

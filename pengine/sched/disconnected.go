@@ -54,12 +54,12 @@ func (a *action) keepsRoleUnattended() bool {
 
 // mayLoseUnmanaged reports whether the unmanaged resources on node n might be down by the time a dependent starts. That
 // is the case if n is disconnected, or if n is a guest node whose container stops. The result is true even if n was
-// disconnected cleanly. If a node crashes or shuts down during maintenance, the CIB also records that as a clean
-// disconnection.
+// disconnected cleanly. A clean disconnection proves nothing, because the CIB records a crash or shutdown during
+// maintenance in the same way.
 func (s *scheduler) mayLoseUnmanaged(n *node) bool { return s.lacksConnection(n) || s.endsGuest(n) }
 
-// withholdDependentsOfUnattended blocks each start or promotion that depends on an unmanaged resource, if that
-// resource might have stopped running. See [scheduler.mayLoseUnmanaged].
+// withholdDependentsOfUnattended looks for unmanaged resources that might have stopped running. It blocks each start or
+// promotion that depends on such a resource. See [scheduler.mayLoseUnmanaged].
 func (s *scheduler) withholdDependentsOfUnattended() {
 	for _, n := range s.nodes {
 		if len(n.Running) == 0 || !s.mayLoseUnmanaged(n) {

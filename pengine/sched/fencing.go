@@ -123,9 +123,9 @@ func (s *scheduler) nodePriority(n *node) int {
 	return priority
 }
 
-// unprobedPriority returns the total priority of the resources that were active on a node when
-// a refresh erased their history. A promoted instance normally counts one extra point, but not
-// here, because the role is unknown until the resource has been probed again.
+// unprobedPriority returns the total priority of a node's unprobed resources. It counts the resources that were active
+// when a refresh erased their history. A promoted instance normally counts one extra point, but not here, because the
+// role is unknown until the resource has been probed again.
 func (s *scheduler) unprobedPriority(n *node) (priority int) {
 	for _, id := range n.Unprobed {
 		r := cmp.Or(s.c.FindResource(id, status.MatchExact), s.c.FindResource(id+":0", status.MatchExact))
@@ -258,8 +258,8 @@ func (s *scheduler) fenceAndShutDown() {
 // migration's source.
 //
 // Until the source node has been fenced, the migrating resource can still arrive on the target node. If the target
-// shuts down before that, it might be left running the resource, and so has to be fenced too. Watchdog fencing cannot
-// do that, because it does not work on a node that has already shut down.
+// shuts down before that, it might be left running the resource, and so has to be fenced too. Watchdog fencing would
+// fail in that case, because it does not work on a node that has already shut down.
 func (s *scheduler) holdMigrationTargets(managed bool) {
 	for _, n := range s.nodes {
 		for _, target := range n.MigratingTo {
@@ -271,15 +271,17 @@ func (s *scheduler) holdMigrationTargets(managed bool) {
 	}
 }
 
-// A targetStop is the stop of a resource on the target of a migration whose source is lost.
+// A targetStop describes a migration whose source node is lost. It holds the action that stops the resource on the
+// migration's target node.
 type targetStop struct {
 	stop   *action
 	source *node
 }
 
-// delayTargetStops orders the stop on a migration's target after the fencing of the lost source. Until then, the
-// resource can still arrive, so the stop would prove nothing. The stop is not delayed if the resource must not run at
-// all, as after the loss of a ticket, or if its recovery does not wait for fencing.
+// delayTargetStops orders the stop on a migration's target after the fencing of the lost source. Until the source has
+// been fenced, the resource can still arrive on the target, so an earlier stop would prove nothing. The stop is not
+// delayed if the resource must not run at all, as after the loss of a ticket, or if its recovery does not wait for
+// fencing.
 func (s *scheduler) delayTargetStops() {
 	for _, t := range s.targetStops {
 		if r := t.stop.rsc; r.assigned != nil && r.Is(status.NeedsFencing) && !t.source.IsGuest() && s.c.CanFence(t.source) {

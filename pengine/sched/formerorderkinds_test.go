@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This test checks that resources that are deleted from the configuration stop in the same
-// order as resources that are merely disabled. Each test case uses a different kind of order
-// constraint. The subtest "stopped" disables the resources and serves as the control.
+// This test deletes running resources from the configuration. They must stop in the same order as if they had merely
+// been disabled. Each test case uses a different kind of order constraint. The subtest "stopped" disables the resources
+// and serves as the control.
 func TestDeletedResourcesHonorEveryKindOfOrdering(t *testing.T) {
 	const (
 		pair     = "primitive a\nprimitive b\n"

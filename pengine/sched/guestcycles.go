@@ -58,10 +58,10 @@ func (s *scheduler) connectBeforeFencingGuest(f *action) {
 	}
 }
 
-// stopOutsideGuestFirst breaks a cycle that passes through f, which fences a guest node. In this cycle, f waits
-// for stops outside the guest, the outside stops wait for stops inside the guest, and the inside stops wait for f.
-// This function lets the outside stops run without waiting for the inside stops. The outside stops keep their
-// order among themselves.
+// stopOutsideGuestFirst breaks a cycle that passes through f, which fences a guest node. Suppose that resource A runs
+// outside the guest and resource B runs inside. The fencing waits for A to stop, A waits for B to stop, and B counts as
+// stopped only after the fencing. This function lets A stop without waiting for B. Resources outside the guest still
+// stop in their usual order.
 func (s *scheduler) stopOutsideGuestFirst(f *action) {
 	for a := range s.predecessors(f) { // any order: the orderings are independent of each other
 		if a.node == f.node || a.activates() {

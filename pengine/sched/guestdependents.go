@@ -13,10 +13,9 @@ import (
 // disconnected. Resources outside the guest that depend on resources inside it must be stopped
 // or demoted first.
 //
-// The usual orderings do not protect those dependents. The resources in a disconnected guest
-// simply go down with the container, and have no stop actions to order against. The dependents
-// stop without waiting for the guest to reconnect, so a dead guest cannot block the
-// container's stop.
+// The usual orderings do not protect those dependents. The resources in a disconnected guest simply go down with the
+// container. They have no stop actions that an ordering could delay. The dependents do not wait for the guest to
+// reconnect before they stop. A dead guest therefore cannot block the container's stop.
 //
 // Pacemaker stops the container at once. For compatibility, the orderings are omitted for a
 // CIB that comes from Pacemaker.
@@ -63,8 +62,8 @@ func isDisconnectedGuest(n *node) bool {
 // A dependent is a resource that runs outside the guest and depends on a resource that might
 // be running inside.
 //
-// The result omits a dependent that is itself the prerequisite of an unprobed resource that might be in the guest. Such
-// a dependent has to keep running until the guest's container has stopped; see [scheduler.awaitHiddenDependents].
+// A dependent is omitted if it is itself needed by an unprobed resource that might be running in the guest. Such a
+// dependent has to keep running until the guest's container has stopped; see [scheduler.awaitHiddenDependents].
 func (s *scheduler) stopsOfGuestDependents(guest *node, needs requirements) (ends []*action) {
 	isInGuest := func(r *rsc) bool { return r.mayProvideServiceIn(guest) }
 	var outlasting []*rsc

@@ -118,10 +118,9 @@ func TestRecoveryOfGuestIsNotDelayedByDependents(t *testing.T) {
 // guest g has stopped. The start order is "base", then "app", then "p". None of the three has
 // been probed on g.
 //
-// The resource "p" might be running on g, so its prerequisite "app" has to keep running until
-// g is down. If "base" could be running on g too, its dependent "app" would instead have to
-// stop before g. The scheduler must rule that out, because "base" is known to run on another
-// node.
+// The resource "p" might be running on g, so its prerequisite "app" has to keep running until g is down. If "base" were
+// running on g too, its dependent "app" would instead have to stop before g. However, "base" is known to run on another
+// node, so the scheduler must not assume that it runs on g.
 func TestPrerequisiteWaitsForDisconnectedGuestToStop(t *testing.T) {
 	text := strings.Replace(disconnectedGuest, `absent="false"`, `absent="false" unprobed="base app p"`, 1) +
 		stoppingBase + appOnN2 + "primitive p\norder o1 base app\norder o2 app p"

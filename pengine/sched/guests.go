@@ -63,7 +63,7 @@ func (s *scheduler) endsGuest(n *node) bool {
 	return slices.ContainsFunc(container.interruptions(), func(stop *action) bool { return stop.is(inGraph) })
 }
 
-// guestToReset returns the guest node that the container r runs, if that guest has to be fenced. Otherwise it
+// guestToReset returns the guest node of the container r, provided that the guest has to be fenced. Otherwise it
 // returns nil. A guest node is fenced by stopping its container.
 func (r *rsc) guestToReset() *node {
 	if conn := r.guestConnection(); conn != nil {
@@ -88,9 +88,9 @@ func (r *rsc) lostHosts() []*node {
 	return slices.DeleteFunc(hosts, func(n *node) bool { return n == nil || !n.Unclean || n.IsGuest() })
 }
 
-// actionsProvingStopped returns the probes and fencing actions that must succeed to prove that a
-// container is stopped. It returns no actions if the container is known to be active. The second result
-// is false if the container might be on a host that can be neither probed nor fenced.
+// actionsProvingStopped returns the probes and fencing actions whose success would prove that a container is stopped.
+// It returns no actions if the container is known to be active. The second result is false if the container might be on
+// a host that can be neither probed nor fenced.
 func (r *rsc) actionsProvingStopped() (proofs []*action, possible bool) {
 	if len(r.ActiveOn) > 0 {
 		return nil, true
@@ -216,7 +216,7 @@ func (s *scheduler) keepsRunningUnconnected(n *node) bool {
 	return !n.Online || len(conn.ActiveOn) == 0 && !willConnect
 }
 
-// actionsProvingGuestDown returns the actions that must succeed to prove that a guest node is
+// actionsProvingGuestDown returns a list of actions. Once all of them have succeeded, the guest node is known to be
 // down.
 func (s *scheduler) actionsProvingGuestDown(n *node) []*action {
 	for _, op := range []string{"off", "reboot"} {
@@ -262,8 +262,8 @@ func activationsOfUnprobed(list []*rsc, guest *node, mayBeOutdated bool, actions
 
 // The activations method returns the actions that would start or promote a primitive. It includes the start actions if
 // the primitive is inactive, and the promote actions if the primitive is not promoted. For a failed primitive, it
-// always includes both kinds. The failure might be a failed probe, which makes the resource look active although it
-// might never have run.
+// always includes both kinds. The reason is that a failed probe makes a resource look active, even if the resource has
+// never run.
 func (r *rsc) activations() (actions []*action) {
 	inDoubt := r.Is(status.Failed) && r.s.c.IsRunByQuorate()
 	if len(r.ActiveOn) == 0 || inDoubt {

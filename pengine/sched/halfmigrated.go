@@ -129,11 +129,10 @@ func (a *action) relationAfter(first *action, rel relation) relation {
 	return rel
 }
 
-// flagsBefore returns the flags to use for the receiver when it is ordered before the stop or
-// demotion of a prerequisite. Such an ordering normally cancels a live migration. A
-// half-finished migration may continue, however, if the prerequisite is a clone whose instance
-// on the target node keeps its role. To hide the migration from the ordering in that case,
-// flagsBefore omits the "migratable" flag.
+// flagsBefore returns the action's flags for one ordering, in which the action comes before the stop or demotion of a
+// prerequisite. Such an ordering normally cancels a live migration. A half-finished migration may continue, however, if
+// the prerequisite is a clone whose instance on the target node keeps its role. To hide the migration from the ordering
+// in that case, flagsBefore omits the "migratable" flag.
 func (a *action) flagsBefore(then *action, flags actionFlags) actionFlags {
 	target := a.rsc.MigrationTarget
 	if target == nil || !then.rsc.isVariant(status.Clone) || then.task != taskStop && then.task != taskDemote ||

@@ -105,11 +105,10 @@ func (r *rsc) agentChanged(e *etree.Element, n *node, active bool) bool {
 	return true
 }
 
-// keepHistoryUntilStopped prevents the deletion of an active resource's history while the
-// resource's stop is blocked. Deleting the history would cause two problems. The cluster would
-// forget a clone instance that was removed from the configuration but is still running. A
-// resource whose agent has changed would be probed with the new agent, and the node would lose
-// its record of the old agent.
+// keepHistoryUntilStopped prevents the deletion of an active resource's history while the resource's stop is blocked.
+// Deleting the history would cause two problems. First, the cluster would forget a clone instance that was removed from
+// the configuration but is still running. Second, a resource whose agent has changed would be probed with the new
+// agent, and the node would lose its record of the old agent.
 func (r *rsc) keepHistoryUntilStopped(n *node) {
 	if !r.activeOn(n) || !r.s.c.IsRunByQuorate() {
 		return
@@ -148,8 +147,8 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 		}
 		hasDigests := func(later *etree.Element) bool { return status.StartedWith(later) != nil }
 		if status.HistoryInterval(op) == 0 && slices.ContainsFunc(ops[i+1:], hasDigests) {
-			// Skip this entry, because a later entry holds the digests of a start. That start may be newer than this
-			// entry.
+			// Skip this history entry, because it may be outdated. A later entry holds the parameter digests of a start
+			// that may be more recent.
 			continue
 		}
 		if started := status.StartedWith(op); started != nil {
@@ -252,7 +251,7 @@ func (r *rsc) forceRestart(task string, interval uint, n *node) {
 	r.s.unfence(r, n, "Device parameters changed")
 }
 
-// reload schedules a reload, which applies new parameters without restarting the resource.
+// reload schedules an action that applies new parameters without restarting the resource.
 func (r *rsc) reload(n *node) {
 	if !r.Is(status.Managed) {
 		r.mark(redefined)
@@ -276,8 +275,8 @@ func (r *rsc) reload(n *node) {
 	a.setReason("resource definition change", false)
 	beforeStop := relOrdered | relThenCancelsFirst
 	if r.s.c.IsRunByQuorate() {
-		// Only a stop on the same node cancels the reload. The cleanup stop on the source of a finished migration does
-		// not, because the resource keeps running on the target.
+		// Only a stop on the same node cancels the reload. After a migration, the cleanup stop on the source node does
+		// not cancel the reload, because the resource keeps running on the target.
 		beforeStop |= relIfOnSameNode
 	}
 	r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskStop), rel: beforeStop})

@@ -409,8 +409,8 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actio
 	return ch
 }
 
-// orderWithoutPartner handles an interleaved ordering between two clones. It is called for an instance of the
-// dependent clone if the first clone will have no instance on the same node.
+// orderWithoutPartner handles an interleaved ordering between two clones. It is called for an instance of the dependent
+// clone if the prerequisite clone will have no instance on the same node.
 func (r *rsc) orderWithoutPartner(first *action, task string, rel relation) changedActions {
 	r.notePartnerMissing(task, rel)
 	if rel&(relUnrunnableFirstBlocks|relFirstImpliesThen) != 0 && r.assignNode(nil, true, true) {
@@ -423,9 +423,9 @@ func (r *rsc) orderWithoutPartner(first *action, task string, rel relation) chan
 	return 0
 }
 
-// blockAfter blocks the required starts or promotions of a clone instance. The argument task selects which of the
-// two kinds is blocked. The method is called for an interleaved, asymmetrical ordering if the prerequisite has no
-// instance on the same node. The blocked instance keeps its current role.
+// blockAfter blocks a clone instance's required start or promote actions. The argument "task" selects one of those two
+// kinds of action. The method is called for an interleaved, asymmetrical ordering if the prerequisite has no instance
+// on the same node. The blocked instance keeps its current role.
 func (r *rsc) blockAfter(first *action, task string) {
 	if task != taskStart && task != taskPromote {
 		return

@@ -29,8 +29,8 @@ func (s *scheduler) monitorKeptRoles() {
 		}
 		switch last := cmp.Or(r.plannedAction(taskStart, n), r.plannedAction(taskStop, n), r.plannedAction(taskDemote, n)); {
 		case last != nil:
-			// This action ends the resource's monitors. Run the scheduler again afterward, so that it starts the
-			// monitors for the role that the resource has by then.
+			// This action cancels the resource's monitors. Run the scheduler again after the action, so that the
+			// scheduler can see the resource's resulting role and start the matching monitors.
 			last.meta.set("replan", "true")
 		case r.Any(status.Failed|status.Blocked|status.InMaintenance) || !r.activeOn(n):
 		case n.Remote && !s.canProbeAtOnce(n): // The node has no working connection.
@@ -42,7 +42,8 @@ func (s *scheduler) monitorKeptRoles() {
 	}
 }
 
-// monitorAs keeps or starts the recurring operations of the role that the resource has on a node.
+// monitorAs makes sure that the resource's recurring operations for the given role run on a node. It keeps the active
+// operations and starts the missing ones.
 func (r *rsc) monitorAs(role status.Role, n *node) {
 	for _, e := range r.Operations() {
 		op, ok := r.parseRecurringOp(e)

@@ -41,10 +41,10 @@ func (s *scheduler) stopDependentsOfLostPrerequisites() {
 	}
 }
 
-// holdGains makes the starts or promotions of a prerequisite (the argument "gains") wait for
-// the stops or demotions of a dependent. If staysAvailable is true, the prerequisite keeps
-// running on other nodes. Each start or promotion then waits only for the dependent's actions
-// on the same host, which is enough for interleaved clones.
+// holdGains delays the start or promotion of a prerequisite until a dependent has stopped or been demoted. The argument
+// "gains" lists the prerequisite's start or promote actions. If staysAvailable is true, the prerequisite keeps running
+// on other nodes. Each start or promotion then waits only for the dependent's actions on the same host, which is enough
+// for interleaved clones.
 func (s *scheduler) holdGains(dependent *rsc, task string, gains []*action, staysAvailable bool) {
 	for _, p := range dependent.primitives() {
 		for _, end := range p.findTask(task, nil, false) {
@@ -81,9 +81,9 @@ func endingTask(task string) string {
 	return ""
 }
 
-// gainsOfRole returns the planned actions that newly start or promote the resource's primitives. The argument task
-// selects between starts and promotions by naming the opposite action. For taskStop, the result is the starts of
-// inactive primitives. For taskDemote, it is the promotions of primitives that are not promoted.
+// gainsOfRole returns the planned actions that newly start or promote the resource's primitives. The argument "task"
+// names the opposite of the wanted action. For taskStop, gainsOfRole returns the start actions of inactive primitives.
+// For taskDemote, it returns the promote actions of unpromoted primitives.
 func (r *rsc) gainsOfRole(task string) (gains []*action) {
 	for _, instance := range r.roleHolders() {
 		for _, p := range instance.primitives() {
@@ -125,9 +125,9 @@ func (r *rsc) regainsRoleBelow(task string, dependent *rsc) bool {
 	})
 }
 
-// demoteAfterLossOfPrerequisite enforces a mandatory order such as "start A, then promote B" by demoting B if A
-// has been lost. The receiver is B's promotion. A counts as lost if it is down on all nodes. If A and B are
-// interleaved or colocated, A also counts as lost if it is down on the node where B is promoted.
+// demoteAfterLossOfPrerequisite enforces a mandatory order such as "start A, then promote B" by demoting resource B if
+// resource A has been lost. The receiver is B's promotion. Resource A counts as lost if it is down on all nodes. If A
+// and B are interleaved or colocated, A also counts as lost if it is down on the node where B is promoted.
 //
 // This method is needed because a lost prerequisite might have no stop action. If A does have a stop action,
 // [scheduler.demoteBeforeStop] demotes B.

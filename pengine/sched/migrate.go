@@ -15,7 +15,8 @@ import (
 // canMigrate reports whether the resource can be live-migrated.
 func (r *rsc) canMigrate(current *node) bool {
 	if r.Is(status.IsConnection) && current == r.HandedTo {
-		// The connection's previous migration, to its current node, never finished because the source node was lost.
+		// The connection was migrating to its current node when the source node was lost, so that migration never
+		// finished.
 		return false
 	}
 	if r.Role == status.RolePromoted && r.s.c.IsRunByQuorate() {
@@ -56,10 +57,10 @@ func (r *rsc) isInClonedGroup() bool {
 	return r.parent.isVariant(status.Group) && len(r.parent.children) > 1 && r.parent.parent != nil
 }
 
-// forbidOutdatedMigrations forbids the live migration of each resource that needs a restart because its agent or
-// parameters have changed. After a migration, the resource would still run with the old parameters, but the
-// target's history would show the new parameters. The change would thus never take effect. Remote connections are
-// exempt, because migrating a connection opens a new connection.
+// forbidOutdatedMigrations finds the resources that need a restart because their agent or parameters have changed. It
+// forbids the live migration of those resources. After a migration, the resource would still run with the old
+// parameters, but the target's history would show the new parameters. The change would thus never take effect. Remote
+// connections are exempt, because migrating a connection opens a new connection.
 func (s *scheduler) forbidOutdatedMigrations() {
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
@@ -90,7 +91,8 @@ func (r *rsc) needsRestartOn(n *node) bool {
 	}
 	op := ops[start]
 	for _, later := range ops[start:] {
-		// A later entry may have overwritten the entry of a newer start. If so, use the parameters of that start.
+		// The resource may have started again since, and a later operation may have overwritten that start's history
+		// entry. If so, use the start's parameters, which the later entry preserves.
 		op = cmp.Or(status.StartedWith(later), op)
 	}
 	d := c.CompareDigest(r.Resource, op, n)
@@ -139,8 +141,8 @@ func (r *rsc) losesPrerequisiteOn(n *node) bool {
 	return r.parent != nil && r.parent.losesPrerequisiteOn(n)
 }
 
-// hasGraphInput reports whether an action is a direct or indirect input of action a in the finished
-// graph. The caller has to increment s.walk first.
+// hasGraphInput reports whether the first action waits for the second in the finished graph, directly or indirectly.
+// The caller has to increment s.walk first.
 func (s *scheduler) hasGraphInput(a, input *action) bool {
 	if a.walk == s.walk || !a.is(inGraph) {
 		return false
@@ -225,10 +227,10 @@ func (r *rsc) stopSourceBeforeTarget() {
 	order(r.latestAction("", taskStop, source), r.latestAction("", taskStop, target), relOrdered)
 }
 
-// finishConnectionMigration schedules the migrate_from for a half-migrated remote connection
-// resource that is no longer assigned to the migration's target. The source node has already
-// disconnected from the remote node, and the target has not connected yet. Without the
-// migrate_from, no cluster node could probe or stop the resources on the remote node.
+// finishConnectionMigration handles a half-migrated remote connection that is no longer assigned to the migration's
+// target. It schedules the migrate_from anyway. The source node has already disconnected from the remote node, and the
+// target has not connected yet. Without the migrate_from, no cluster node could probe or stop the resources on the
+// remote node.
 func (r *rsc) finishConnectionMigration() {
 	remote := r.s.findNode(r.ID)
 	if remote == nil || r.Is(status.Failed) || r.HandedTo.Unclean {
@@ -252,7 +254,7 @@ func taskOf(a *action, key string) string {
 	return task
 }
 
-// orderMigrations adds the orderings of migration actions that an ordering constraint implies.
+// orderMigrations extends an ordering constraint to the migration actions of the constraint's resources.
 func (s *scheduler) orderMigrations(o *ordering) {
 	if o.first == nil || o.then == nil || o.first == o.then || o.first.hasAncestor(o.then) || o.then.hasAncestor(o.first) {
 		return

@@ -48,9 +48,8 @@ func (a *action) demoteBelowMinimum() {
 	}
 }
 
-// fallsBelowMinimum reports whether the transition leaves fewer prerequisites in their role than an
-// ordering requires. The receiver is the pseudo action of an ordering with clone-min or
-// require-all=false.
+// fallsBelowMinimum reports whether too few prerequisites stay started or promoted during the transition to satisfy an
+// ordering. The receiver is the pseudo action of an ordering with clone-min or require-all=false.
 func (a *action) fallsBelowMinimum() bool {
 	isBelow, changes := a.checkMinimum()
 	return isBelow && changes
@@ -85,9 +84,9 @@ func (a *action) checkMinimum() (isBelow, changes bool) {
 	return len(prerequisites) > 0 && keeping < a.minRunnable, changes
 }
 
-// delayMigrations extends this action's orderings to live migrations: if a resource's start waits for
-// the action, so does its migration. If that creates a cycle, the migration is later replaced with a
-// stop and a start.
+// delayMigrations extends this action's orderings to live migrations: if a resource's start waits for the action, the
+// resource's migration must wait too. If the extra wait creates a cycle, the migration is later replaced with a stop
+// and a start.
 func (a *action) delayMigrations() {
 	for _, out := range a.after {
 		if !out.rel.is(relFirstImpliesThen) || out.action.task != taskStart {

@@ -64,8 +64,8 @@ func (s *scheduler) orderAfterMinInstances(
 // the resource "then". It also orders the receiver before any live migration that replaces that task.
 func (a *action) orderBefore(then *rsc, task string, rel relation) {
 	if !rel.is(relAsymmetric) || !a.s.c.IsRunByQuorate() {
-		// This flag also stops the "then" resource if it is already running. An asymmetrical order must not do that, so
-		// it does not get the flag.
+		// This flag also stops the "then" resource if it is already running. An asymmetrical order must not stop a
+		// running resource, so omit the flag for such an order.
 		rel |= relUnrunnableFirstBlocks
 	}
 	a.s.addOrdering(ordering{firstAction: a, then: then, thenKey: then.key(task), rel: rel})

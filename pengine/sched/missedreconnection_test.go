@@ -73,9 +73,9 @@ ran n2 vm monitor rc=7
 	}
 }
 
-// This test checks that a guest node is fenced if it has no history and its connection has failed to start. Only a
-// fencing can establish that no resources run on such a guest. Without the fencing, every transition would wait
-// for the guest.
+// This test checks that a guest node is fenced if it has no history and its connection has failed to start. Only
+// fencing can establish that no resources run on such a guest. Without the fencing, every transition would wait for the
+// guest.
 func TestGuestIsFencedIfFirstConnectionFails(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
 primitive p

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// notification holds the notification data for one task of a clone that has notify=true.
+// A notification holds the data that is sent to the agents about one task, such as a start. It is used for clones that
+// have notify=true.
 type notification struct {
 	task                         string
 	pre, preDone, post, postDone *action
@@ -131,7 +132,7 @@ func (r *rsc) createNotifications() {
 	r.notify = nil
 }
 
-// collectInstances builds the lists of clone instances that the notification passes to the agents.
+// collectInstances builds the notification's lists of clone instances. The lists are passed to the agents.
 func (n *notification) collectInstances(r *rsc, activity bool) {
 	if n.allowed == nil {
 		n.allowed = r.allowed
@@ -271,7 +272,7 @@ func (n *notification) putKeys(a *action) {
 	}
 }
 
-// create creates the notify actions for r and its descendants.
+// create adds the notify actions for r and its descendants.
 func (n *notification) create(r *rsc) {
 	if len(r.children) > 0 {
 		for _, k := range r.children {
@@ -371,7 +372,8 @@ func (n *notification) postOn(r *rsc, on *node) {
 	}
 }
 
-// notifyAfterFencing notifies the other clone instances that fencing has stopped this one.
+// notifyAfterFencing handles a clone instance that is stopped by fencing. It notifies the clone's other instances of
+// that stop.
 func (r *rsc) notifyAfterFencing(stop, fencing *action) {
 	n := r.newNotification(taskStop, nil, fencing)
 	if n == nil {

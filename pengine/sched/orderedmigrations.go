@@ -47,8 +47,8 @@ func (r *rsc) migrateAfter(first *rsc, task string) {
 	if task != taskStop {
 		return
 	}
-	// If the resource "first" also migrates, the graph omits the ordering between its stop and r's migration.
-	// Therefore make r's migration wait for the migrate_from of "first" as well.
+	// If the resource "first" also migrates, r's migration does not wait for the stop of "first", because the graph
+	// omits that ordering. Therefore make r's migration wait for the migrate_from of "first" as well.
 	for _, p := range first.migratingPrimitives() {
 		orderTasks(p, taskMigrateFrom, r, taskMigrateTo, relOrdered)
 	}

@@ -5,10 +5,10 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// awaitPendingStarts makes dependent resources wait for a start that is still pending. They often
-// depend on the start through a pseudo action, such as the "running" action of a group or the pseudo
-// action for clone-min. This function therefore keeps such pseudo actions in the graph. They stay
-// optional, so they do not restart anything.
+// awaitPendingStarts makes dependent resources wait for a start that is still pending. A dependent resource often waits
+// for the start indirectly, through a pseudo action, such as the "running" action of a group or the pseudo action for
+// clone-min. This function therefore keeps such pseudo actions in the graph. They stay optional, so they do not restart
+// anything.
 //
 // Pacemaker does not keep these pseudo actions. For compatibility, this step is skipped for a CIB that
 // comes from Pacemaker.
@@ -32,8 +32,8 @@ func (s *scheduler) awaitPendingStarts() {
 	}
 }
 
-// keepFollowingPseudoActions adds to the graph the pseudo actions that are ordered after an optional action. These
-// pseudo actions are normally in the graph only if the action is required.
+// keepFollowingPseudoActions finds the pseudo actions that are ordered after an optional action, and adds them to the
+// graph. These pseudo actions are normally in the graph only if the action is required.
 func (s *scheduler) keepFollowingPseudoActions(a *action) {
 	for _, out := range a.after {
 		then := out.action

@@ -55,8 +55,8 @@ type orderSide struct {
 	pseudo *action
 }
 
-// requirements maps each resource or pseudo action in an ordering to the prerequisites that must be
-// active before it can start.
+// requirements maps each resource or pseudo action to its prerequisites. A prerequisite must be active before its
+// dependent can start.
 type requirements map[orderSide][]orderSide
 
 // relRequired contains the relation flags that make the "first" action of an ordering a prerequisite of the "then"
@@ -188,8 +188,9 @@ func (s *scheduler) predecessors(a *action) map[*action]bool {
 func (s *scheduler) isInCycle(a *action) bool { return s.predecessors(a)[a] }
 
 // skipProbes breaks cycles between the start of the connection to node n and the probes on n. In such a cycle, the
-// start indirectly waits for a probe, but the probe needs the connection. The wait for a probe is removed if the
-// function isAbsent reports that the probed resource can be assumed not to run on n.
+// start indirectly waits for a probe, but the probe needs the connection. The callback isAbsent reports whether it is
+// safe to assume that a resource is not running on n. If it is safe, the start no longer waits for that resource's
+// probe.
 func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool) {
 	for a := range s.predecessors(start) { // any order: the orderings are independent of each other
 		for _, in := range a.before {
@@ -210,9 +211,6 @@ func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool)
 //
 // Removing a serializing ordering is safe. The rest of the cycle makes the two actions run in the opposite order, so
 // they still cannot overlap.
-//
-// Two serialized actions still cannot overlap after their ordering is removed, because the
-// rest of the cycle makes them run in the opposite order.
 func (s *scheduler) skipOptionalOrders(start *action) {
 	needs := s.startRequirements()
 	needed := slices.Concat([]*rsc{start.rsc, start.rsc.launcher}, needs.of(start.rsc), needs.of(start.rsc.launcher))

@@ -151,15 +151,14 @@ func (p primitive) createActions() {
 			r.mark(stopUnexpected)
 		}
 	}
-	// Ignore a start that is pending on a lost node if the resource is already active on its
-	// assigned node.
+	// If the resource is already active on its assigned node, ignore any start that is still pending on a lost node.
 	elsewhere := r.PendingAction == taskStart && r.PendingNode != r.node() && r.PendingNode.Unclean &&
 		r.activeOn(r.node())
 	if r.Is(status.StartPending) && !elsewhere {
 		r.taskAction(taskStart, r.node(), true).set(alwaysInGraph)
 	}
 	if r.Is(status.PromotePending) && !moving && r.NextRole == status.RolePromoted {
-		r.Role = status.RoleUnpromoted // actions that depend on the promotion must wait for it
+		r.Role = status.RoleUnpromoted // make dependent actions wait for the pending promotion
 	}
 	needPromote := false
 	switch {

@@ -115,10 +115,9 @@ func (r *rsc) mayNestIn(n *node) bool {
 // the configuration normally decide. They are ignored if the node has reported the resource as
 // possibly active.
 //
-// A resource that was removed from the configuration is not probed. A surplus instance of an
-// anonymous clone has the same Removed flag, but must be probed, because no other instance of
-// the clone is probed on its node. For a cloned group, that probe might find members that are
-// running without an operation history.
+// A resource that was removed from the configuration is not probed. A surplus instance of an anonymous clone is also
+// marked as removed, but is an exception. It must be probed, because no other instance of the clone is probed on that
+// node. For a cloned group, that probe might find members that are running without an operation history.
 func (r *rsc) isDiscoverable(n *node) bool {
 	isDeleted := r.Is(status.Removed) && (!r.top().IsAnonymousClone() || r.top().Is(status.Removed) || !r.s.c.IsRunByQuorate())
 	switch {
@@ -241,9 +240,8 @@ func orderProbeBeforeStarts(probe *action, after *orderingEdge) {
 	}
 }
 
-// orderProbeBeforeRestarts delays restarts that a probe's result might make unnecessary. It finds
-// the resources that restart because of the probed resource, and orders their stops after the
-// probe.
+// orderProbeBeforeRestarts delays restarts that a probe's result might make unnecessary. It finds the resources whose
+// restart is caused by the probed resource. Those resources may stop only after the probe.
 func orderProbeBeforeRestarts(probe, after *action, walk int) {
 	if probe.rsc == nil || probe.rsc.Variant != status.Primitive || probe.task != taskMonitor || after.walk == walk {
 		return

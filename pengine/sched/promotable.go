@@ -192,9 +192,9 @@ func (r *rsc) setInstancePriority(k *rsc) {
 	}
 }
 
-// hostOfReplica takes the guest node n of a bundle replica, and returns the host that will run
-// the replica's container. It returns nil if r does not run inside a bundle, if n is not a
-// replica's node, or if the CIB comes from Pacemaker.
+// hostOfReplica returns the host that will run a bundle replica's container. The argument n is the replica's guest
+// node. It returns nil if r does not run inside a bundle, if n is not a replica's node, or if the CIB comes from
+// Pacemaker.
 //
 // The host is needed for location constraints on the promoted role: a constraint that names
 // the host also applies to the replica on that host. Rules that test other node attributes are
@@ -393,8 +393,8 @@ func (r *rsc) orderPromotable() {
 	}
 }
 
-// applyWithPromotable colocates a dependent resource with those instances of a promotable clone
-// that have the colocation's role, such as Promoted.
+// applyWithPromotable colocates a dependent resource with a promotable clone. Only the instances in the colocation's
+// role, such as Promoted, are considered.
 func (c *colocation) applyWithPromotable(dependent, primary *rsc) {
 	var affected []*nodeScore
 	for _, k := range primary.children {

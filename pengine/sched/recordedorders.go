@@ -24,8 +24,8 @@ const maxRecordedOrders = 64
 // node. For a clone instance, the name is the ID without the instance number.
 type namedTask struct{ name, task string }
 
-// A recordedOrder is an ordering that is stored in a resource's operation history. It says
-// that a task of that resource (first) must run before a task of another primitive (then).
+// A recordedOrder is an ordering that is stored in a resource's operation history. It says that the task "first" of
+// that resource must run before the task "then" of another primitive.
 type recordedOrder struct {
 	first string
 	then  namedTask
@@ -54,8 +54,8 @@ type ending struct {
 	task string
 }
 
-// endingOrders maps each stop or demotion to the stops and demotions that the configuration
-// orders directly after it.
+// endingOrders holds the configured orderings between stop and demote actions. It maps each such action to its direct
+// successors.
 type endingOrders map[ending][]ending
 
 // findEndingOrders collects the orderings between the stops and demotions of different
@@ -91,9 +91,8 @@ func (s *scheduler) findEndingOrders() endingOrders {
 	return orders
 }
 
-// The after method returns the stops and demotions of primitives that are ordered after
-// "first", directly or indirectly. The nearest ones come first in the result, which has at
-// most maxRecordedOrders entries.
+// The "after" method returns the stops and demotions of primitives that are ordered after "first", directly or
+// indirectly. The nearest ones come first in the result, which has at most maxRecordedOrders entries.
 func (orders endingOrders) after(first ending) []namedTask {
 	var list []namedTask
 	seen := map[ending]bool{first: true}
@@ -127,8 +126,9 @@ func (orders endingOrders) after(first ending) []namedTask {
 }
 
 // prerequisitesParam returns the value of [status.PrerequisitesParam] for the operations of a primitive. The value
-// lists the configured orderings. It also repeats the orderings with removed resources, which exist only in the
-// resource's latest history entry. A pending stop overwrites that entry, so the stop must record those orderings again.
+// lists the configured orderings. It also lists the orderings that involve removed resources. Those orderings exist
+// only in the primitive's latest history entry. A pending stop overwrites that entry, so the stop must record those
+// orderings again.
 func (s *scheduler) prerequisitesParam(r *rsc) string {
 	if value, ok := s.former.params[r]; ok {
 		return value

@@ -158,7 +158,7 @@ func (r *rsc) recurActive(start *action, n *node, op recurringOp) {
 	if r.NextRole == status.RolePromoted {
 		afterPromotion := relOrdered | relUnrunnableFirstBlocks
 		if s.c.IsRunByQuorate() {
-			afterPromotion |= relFirstImpliesThen // the controller cancels monitors when it promotes an instance again
+			afterPromotion |= relFirstImpliesThen // a repeated promotion cancels the monitors, so restart them
 		}
 		s.addOrdering(ordering{
 			first:      r,
@@ -245,10 +245,10 @@ func (r *rsc) isLeftMigratingTo(n *node) bool {
 	return !r.Is(status.Managed) && r.s.c.IsRunByQuorate() && r.s.c.MayHaveMigratedTo(r.Resource, n)
 }
 
-// mayLackSoftwareOn reports whether the resource's software might be missing on a node. That is the case if a
-// probe has shown that the resource cannot run there, or if a constraint forbids probes there. A monitor for the
-// Stopped role would fail on such a node, and the stop that recovers from that failure would fail too. Pacemaker
-// runs the monitor anyway, so the result is always false for a CIB that comes from Pacemaker.
+// mayLackSoftwareOn reports whether the resource's software might be missing on a node. That is the case if a probe has
+// shown that the resource cannot run there, or if a constraint forbids probes there. A monitor for the Stopped role
+// would fail on such a node. The cluster would try to recover by stopping the resource, and that stop would fail too.
+// Pacemaker runs the monitor anyway, so the result is always false for a CIB that comes from Pacemaker.
 func (r *rsc) mayLackSoftwareOn(n *node) bool {
 	if !r.s.c.IsRunByQuorate() {
 		return false

@@ -53,9 +53,8 @@ func (r relation) strengthens(existing relation) bool {
 	return r.is(relOrdered) && !existing.is(r&relMandatory)
 }
 
-// ordering is an ordering constraint that is applied after all actions have been created.
-// Each side of the ordering is given either as a specific action, or as a resource and an
-// action key.
+// An ordering says that one action must run before another. It is applied after all actions have been created. Each
+// side of the ordering is given either as a specific action, or as a resource and an action key.
 type ordering struct {
 	first, then             *rsc
 	firstKey, thenKey       string
@@ -175,8 +174,8 @@ func (s *scheduler) orderFirst(o *ordering) {
 
 // hasNothingToEnd reports whether the task is a stop of a stopped resource, or a demotion of a resource that is not
 // promoted. An ordering must not create a placeholder action for such a task, because a placeholder is unrunnable. For
-// example, an unrunnable placeholder for one group member's demotion makes the whole group's demotion unrunnable.
-// Actions that are ordered after the group's demotion then no longer wait for the members that really are demoted.
+// example, an unrunnable placeholder for one group member's demotion makes the whole group's demotion unrunnable. Some
+// other members might really be demoted, but the actions after the group's demotion would no longer wait for them.
 func (r *rsc) hasNothingToEnd(task string) bool {
 	role := r.State(true)
 	if task == taskDemote && r.parent.isVariant(status.Group) && r.s.c.IsRunByQuorate() {
@@ -291,8 +290,8 @@ func (a *action) completionAction() *action {
 // maxUpdates limits the number of flag updates in one scheduler run.
 const maxUpdates = 50_000_000
 
-// update recomputes an action's flags from the actions that are ordered before it, and propagates
-// any change to the actions after it.
+// update recomputes an action's flags from the flags of its predecessors. It then propagates any change to the action's
+// successors.
 func (s *scheduler) update(then *action) {
 	s.updates++
 	if s.updates > maxUpdates {
@@ -325,8 +324,8 @@ func (s *scheduler) update(then *action) {
 	}
 }
 
-// groupNode returns the node on which the action runs. A group's start has no node, so the group's
-// assigned node is returned for it.
+// groupNode returns the node on which the action runs. A group's start action has no node, so groupNode returns the
+// group's assigned node instead.
 func (a *action) groupNode() *node {
 	if a.rsc.isVariant(status.Group) && a.task == taskStart {
 		return a.rsc.assignedTo().on()
@@ -353,7 +352,7 @@ func (s *scheduler) updateFrom(then *action, in *orderingEdge, ch *changedAction
 	}
 	if first == in.action {
 		if in.rel.is(relFirstImpliesThen) && first.restoresRoleFor(then) {
-			thenNode = nil // the dependent resource restarts wherever it runs
+			thenNode = nil // restart the dependent resource, whichever node it runs on
 		}
 		flags := first.flagsFor(thenNode)
 		if in.rel.is(relFirstImpliesThen) && first.restartsInReplicaFor(then, thenNode) {

@@ -5,8 +5,8 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// Relations provides the location and colocation constraints of a configuration, with sets, tags,
-// templates, patterns and rules resolved.
+// Relations provides the location and colocation constraints of a configuration. All sets, tags, templates, patterns
+// and rules in the constraints have been resolved.
 type Relations struct{ s *scheduler }
 
 // ReadRelations parses the constraints of a cluster. Like a scheduler run, it modifies the flags of
@@ -51,8 +51,8 @@ type Colocation struct {
 	NodeAttribute              string
 }
 
-// With returns the colocations that place a resource relative to other resources. The resource is
-// the dependent in each of them.
+// With returns the colocations that place a resource relative to other resources. The resource is the dependent in each
+// of them.
 func (r Relations) With(of *status.Resource) []Colocation { return colocationsOf(r.s.of[of].thisWith) }
 
 // Dependents returns the colocations in which the resource is the primary.

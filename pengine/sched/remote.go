@@ -45,8 +45,8 @@ func (s *scheduler) remoteState(n *node) remoteState {
 	return remoteAlive
 }
 
-// reconnects reports whether r is the healthy connection of a remote node, and will be started again if it is stopped.
-// The remote node's resources keep running in between, so its daemon must not exit then.
+// reconnects reports whether r is a healthy remote connection that will be started again if it is stopped. The remote
+// node's resources keep running during such a restart, so the node's daemon must not exit when the connection stops.
 func (r *rsc) reconnects() bool {
 	return r.Is(status.IsConnection) && r.launcher == nil && !r.Is(status.Failed) && r.assigned != nil && r.NextRole != status.RoleStopped
 }
@@ -271,10 +271,9 @@ func (s *scheduler) orderOnRemote(a *action, conn *rsc) {
 			orderAfterStart(conn, a, 0)
 		}
 	default:
-		// If the connection is working, do not make the cancellation of a monitor wait for the
-		// connection's next start. That start might be blocked, which would block the
-		// cancellation and any demotion that waits for it. [scheduler.routeActions] orders the
-		// cancellation instead.
+		// If the connection is working, cancel the monitor without waiting for the connection's next start. That start
+		// might be blocked, which would block the cancellation and any demotion that waits for it.
+		// [scheduler.routeActions] orders the cancellation instead.
 		isConnected := state == remoteAlive || state == remoteStopped && conn.CurrentNode() != nil
 		if a.task == taskCancel && isConnected && s.c.IsRunByQuorate() {
 			return

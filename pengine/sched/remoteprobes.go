@@ -61,9 +61,9 @@ func (s *scheduler) hasMissedReconnection(n *node) bool {
 }
 
 // mayRetryForever reports whether the cluster might keep trying to start a resource although every start fails.
-// Normally, failed starts eventually ban the resource from all nodes. That is not guaranteed if failures expire,
-// or if the settings keep a failure from causing a ban. Failures expire if failure-timeout or reconnect_interval
-// is set.
+// Normally, failed starts eventually ban the resource from all nodes. Such a ban is not guaranteed if failures expire,
+// or if the settings keep a failure from causing a ban. Failures expire if failure-timeout or reconnect_interval is
+// set.
 func (s *scheduler) mayRetryForever(r *status.Resource) bool {
 	return r.FailureTimeoutMS > 0 || r.ReconnectMS > 0 || r.MigrationThreshold == 0 || !s.c.Options.StartFailureIsFatal
 }

@@ -18,8 +18,9 @@ import (
 // Pacemaker deletes these histories as soon as the connection or container has stopped. For
 // compatibility, the scheduler does the same for a CIB that comes from Pacemaker.
 
-// keepRemovedNodesKnown keeps the operation history of a removed node's connection and container. The
-// deletion of that history is delayed until no resource can still be running on the node.
+// keepRemovedNodesKnown handles a node that was removed from the configuration. It keeps the operation history of the
+// node's connection and container. The deletion of that history is delayed until no resource can still be running on
+// the node.
 func (s *scheduler) keepRemovedNodesKnown() {
 	for _, n := range s.nodes {
 		if n.Connection == nil || !n.Connection.Is(status.Removed) || !s.c.IsRunByQuorate() {
@@ -156,8 +157,8 @@ func (s *scheduler) keepRemovedAddressesForContainers() {
 	}
 }
 
-// banFutureContainers bans resources that will soon run a guest node, such as virtual machines, from all remote
-// and guest nodes.
+// banFutureContainers handles resources, such as virtual machines, that will soon become the container of a guest node.
+// It bans these resources from all remote and guest nodes.
 //
 // The container of a guest node is allowed to run only on a cluster node. However, a resource is not treated as a
 // container until its guest node has been created. The creation can be postponed, for example because a removed

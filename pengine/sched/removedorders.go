@@ -9,10 +9,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file makes resources stop in the right order if they were removed from the
-// configuration while running. Their constraints are gone, so the orderings come from the
-// operation history instead; see recordedorders.go. Pacemaker stops such resources in any
-// order.
+// This file handles resources that were removed from the configuration while running. It makes them stop in the right
+// order. Their constraints are gone, so the orderings come from the operation history instead; see recordedorders.go.
+// Pacemaker stops such resources in any order.
 
 // formerOrderState holds the data for writing orderings into the operation history, and for
 // applying those orderings after a resource has been removed from the configuration.
@@ -151,14 +150,14 @@ func (s *scheduler) plannedEndings() (tasks []namedTask, planned map[namedTask][
 	return tasks, planned
 }
 
-// holdUntilAll makes each action in "later" wait for all actions in "first". To avoid a cycle,
-// it skips a later action if one of the first actions already waits for it.
+// holdUntilAll makes each action in "later" wait for all actions in "first". To avoid a cycle, it skips an action in
+// "later" if an action in "first" already waits for that action.
 func (s *scheduler) holdUntilAll(first, later []*action) {
 	if len(later) == 0 {
 		return
 	}
-	// Collect all predecessors of the first actions. A search for nil never finds a match, so
-	// dependsOn visits every predecessor and adds it to the map.
+	// Collect all predecessors of the actions in "first". A search for nil never finds a match, so dependsOn visits
+	// every predecessor and adds it to the map.
 	earlier := map[*action]bool{}
 	for _, a := range first {
 		s.dependsOn(a, nil, earlier)

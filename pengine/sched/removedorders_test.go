@@ -106,9 +106,9 @@ func TestRemovedResourcesStopInTheirFormerOrder(t *testing.T) {
 	}
 }
 
-// This test checks that a stop records the orderings that involve removed resources, just as
-// the start did. The history entry of the pending stop replaces the entry of the start, and a
-// later plan must still be able to find those orderings.
+// This test checks the history entry of a stop action. Like the entry of the start action, it must list the orderings
+// that involve removed resources. The history entry of the pending stop replaces the entry of the start, and a later
+// plan must still be able to find those orderings.
 func TestHistoryKeepsOrderingsOfRemovedResourcesWhileTheyStop(t *testing.T) {
 	const history = "ran n1 a start\nran n1 b monitor rc=7\nran n2 b start\nran n2 a monitor rc=7\n"
 	for _, kept := range []string{"", "primitive a\n", "primitive b meta.target-role=Stopped\n"} {

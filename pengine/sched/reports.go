@@ -39,8 +39,8 @@ func (l *location) alwaysBans(n *node) bool {
 	return !l.usesAttributes && l.role == status.RoleUnknown && slices.Contains(l.nodes, place{n, -infinity})
 }
 
-// neededToConnect returns the resources that the connections to the given nodes need in order to start, including the
-// connections themselves. These resources must not wait for those nodes' reports of active resources.
+// neededToConnect returns the connection resources of the given nodes, and all resources that those connections need in
+// order to start. None of these resources may wait for the given nodes to report their active resources.
 func (s *scheduler) neededToConnect(needs requirements, nodes ...*node) map[*rsc]bool {
 	needed := map[*rsc]bool{}
 	for _, n := range nodes {

@@ -19,7 +19,7 @@ import (
 // A handover describes how a transition stops, restarts or moves a remote connection. Any of its fields can be nil.
 type handover struct {
 	holder    *node   // the node that is connected before the change
-	connect   *action // the action that first connects that node, if it is not connected yet
+	connect   *action // the action that connects the holder, if the holder is not connected yet
 	release   *action // the action that ends the old connection
 	reconnect *action // the action that makes the new connection
 }
@@ -96,8 +96,9 @@ func (h *handover) route(a *action) {
 	}
 }
 
-// requireBefore makes one action wait for another. Unlike a plain ordering, it also applies to the stop that ends a
-// migration. It returns false and does nothing if either action is nil, or if the ordering would form a cycle.
+// requireBefore makes one action wait for another. Unlike a plain ordering, this wait also applies to the cleanup stop
+// at the end of a migration. It returns false and does nothing if either action is nil, or if the ordering would form a
+// cycle.
 func requireBefore(first, then *action) bool {
 	if first == nil || then == nil || first.s.dependsOn(first, then, map[*action]bool{}) {
 		return false

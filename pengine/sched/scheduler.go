@@ -187,7 +187,7 @@ func (s *scheduler) wrap(r *status.Resource, parent *rsc) *rsc {
 // variant is the interface for the scheduling steps that differ between primitives, groups, clones
 // and bundles.
 type variant interface {
-	// assign assigns the resource, or each of its children, to a node.
+	// assign chooses a node for the resource, or for each of its children.
 	assign(prefer *node, stopIfFail bool) *nodeScore
 	createActions()
 	// createProbe schedules a probe on node n if one is needed, and reports whether it did.
@@ -196,8 +196,7 @@ type variant interface {
 	// applyColocation applies a colocation to one of its two resources. The receiver is the
 	// dependent resource if forDependent is true, and the primary resource otherwise.
 	applyColocation(dependent, primary *rsc, c *colocation, forDependent bool) score
-	// colocated appends the resources that must run on the same node as the receiver, and returns
-	// the extended list.
+	// colocated appends the resources that must run on the same node as the receiver, and returns the extended list.
 	colocated(orig *rsc, list []*rsc) []*rsc
 	collectWithThis(orig *rsc, list *[]*colocation)
 	collectThisWith(orig *rsc, list *[]*colocation)
@@ -212,8 +211,8 @@ type variant interface {
 	changes() []Change
 }
 
-// top returns the resource's outermost group or clone ancestor, or the resource itself if there is
-// none. It never returns an enclosing bundle.
+// top returns the outermost group or clone that contains the resource. If there is none, it returns the resource
+// itself. It never returns an enclosing bundle.
 func (r *rsc) top() *rsc {
 	for r.parent != nil && r.parent.Variant != status.BundleVariant {
 		r = r.parent

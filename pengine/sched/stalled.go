@@ -21,7 +21,7 @@ import (
 // maxNamedActions limits the number of actions that one warning names.
 const maxNamedActions = 5
 
-// warnAboutStalledActions adds one warning for each cause that keeps planned actions from running.
+// warnAboutStalledActions warns about planned actions that will not run. It adds one warning per cause.
 func (s *scheduler) warnAboutStalledActions() {
 	if !s.c.IsRunByQuorate() {
 		return
@@ -112,7 +112,7 @@ func (s *scheduler) actionsWaitingForever() map[*action]bool {
 	return waiting
 }
 
-// A causeFinder traces actions that do not run back to their causes.
+// A causeFinder determines why an action does not run.
 type causeFinder struct {
 	waiting map[*action]bool
 	causes  map[*action]string
@@ -208,9 +208,9 @@ func (s *scheduler) isFencedInGraph(n *node) bool {
 	return f != nil && f.is(inGraph)
 }
 
-// hasFailedEverywhere reports whether a recorded failure can explain why the resource is not
-// running. It returns false for a disabled resource, and for an instance of a clone that still
-// has some instance assigned to a node.
+// hasFailedEverywhere reports whether a recorded failure can explain why the resource is not running. It returns false
+// for a disabled resource. It also returns false for a clone instance if any instance of the same clone is assigned to
+// a node.
 func (r *rsc) hasFailedEverywhere() bool {
 	if r.Disabled() || r.top().isVariant(status.Clone) && len(r.top().assignedNodes()) > 0 {
 		return false

@@ -13,8 +13,10 @@ import (
 // connection might still be active. If a probe finds the connection active, the transition is aborted, and the remote
 // node is probed instead of fenced. There are two such cases:
 //
-//   - The remote node's history was lost. A connection in maintenance survives a restart of the cluster software.
-//   - The connection was active on a cluster node when an executor restart erased its history there.
+//   - The remote node's history was lost. Its connection might still be active, because a connection in maintenance
+//     survives a restart of the cluster software.
+//   - The connection was active on a cluster node, and a restart of that node's executor erased the connection's
+//     history.
 func (s *scheduler) probeConnectionsBeforeFencing() {
 	for _, n := range s.nodes {
 		f := s.fencingOf(n)

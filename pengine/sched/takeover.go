@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// awaitRemotePrerequisites makes a start or promotion wait until a remote or guest node has been reconnected, if
-// the node's history shows that a prerequisite of the action runs there.
+// awaitRemotePrerequisites handles a start or promotion whose prerequisite runs on a remote or guest node, according to
+// that node's history. It makes the action wait until the node has been reconnected.
 //
 // The wait is needed because that history might be out of date. For example, the cluster node that hosted the old
 // connection might have been isolated and might then have stopped or demoted the prerequisite. A guest node might

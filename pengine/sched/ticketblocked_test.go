@@ -10,10 +10,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a resource that has lost its ticket still waits for a blocked
-// dependent on a reachable node. After a ticket loss, the resource does not wait for
-// dependents on unreachable nodes. That exception must not extend to a clone instance whose
-// stop has failed on a reachable node.
+// This test checks the stop of a resource that has lost its ticket. The stop must still wait for a blocked dependent on
+// a reachable node. After a ticket loss, the resource does not wait for dependents on unreachable nodes. That exception
+// must not extend to a clone instance whose stop has failed on a reachable node.
 func TestStopAfterTicketLossWaitsForABlockedDependentOnALiveNode(t *testing.T) {
 	for _, name := range []string{"control", "lost node", "pending node"} {
 		t.Run(name, func(t *testing.T) {

@@ -43,8 +43,8 @@ func (s *scheduler) topsYieldingTickets() map[*status.Resource]bool {
 	return tops
 }
 
-// endingsBeforeTicketLoss returns the top-level resources that have to stop or be demoted
-// before a resource that has lost its ticket can do so. It follows chains of orderings.
+// endingsBeforeTicketLoss finds the direct and indirect dependents of the resources that have lost a ticket. The
+// dependents have to stop or be demoted first. The result contains only top-level resources.
 func (s *scheduler) endingsBeforeTicketLoss() map[*status.Resource]bool {
 	yields, precedes := s.topsYieldingTickets(), map[*status.Resource]bool{}
 	for grown := len(yields) > 0; grown; {
@@ -80,17 +80,15 @@ func (s *scheduler) relaxOrdersBeforeTicketLoss() {
 	}
 }
 
-// A bypass edits orderings so that actions no longer wait for stops and demotions on
-// unreachable nodes.
+// A bypass value modifies orderings so that actions no longer wait for stops and demotions on unreachable nodes.
 type bypass struct {
 	s           *scheduler
 	unreachable map[*status.Resource]bool // top-level resources whose stop or demotion is stuck on an unreachable node
 	stuck       map[*action]bool          // the results of isStuck
 }
 
-// skipUnreachableDependents lets the stops and demotions that a ticket loss requires run
-// without waiting for resources on unreachable nodes. It does the same for the actions that
-// precede those stops and demotions.
+// skipUnreachableDependents handles the stop and demote actions that are caused by the loss of a ticket. It lets those
+// actions and their predecessors run without waiting for resources on unreachable nodes.
 func (s *scheduler) skipUnreachableDependents() {
 	var todo []*action
 	for _, a := range s.actions {
@@ -154,9 +152,9 @@ func (b bypass) isStuck(a *action) bool {
 	return stuck
 }
 
-// rewire lets an action run without waiting for an unreachable node. It removes each input of the action that is stuck
-// because of such a node, and makes the action wait for that input's predecessors instead. rewire returns those
-// remaining inputs that are part of a stop or demotion, so that the caller can rewire them too.
+// rewire lets an action run without waiting for an unreachable node. If one of the action's inputs is stuck because of
+// such a node, rewire removes that input. The action then waits for the input's predecessors instead. Some remaining
+// inputs may be part of a stop or demotion. The method returns those inputs, so that the caller can rewire them too.
 func (b bypass) rewire(a *action) (inputs []*action) {
 	skipped := map[*action]bool{}
 	for i := 0; i < len(a.before); i++ { // the loop body appends to the list
@@ -178,8 +176,8 @@ func (b bypass) rewire(a *action) (inputs []*action) {
 
 // inheritInputs is called when an action no longer waits for one of its inputs (the argument "skipped"). It makes the
 // action wait for the predecessors of that input instead. If a predecessor can never run, the action waits for it only
-// if the predecessor is part of a stop or demotion. The action therefore never waits for a fencing or a connection
-// start that cannot run.
+// if the predecessor is part of a stop or demotion. The action therefore never waits for an unrunnable fencing action,
+// or for an unrunnable start of a connection.
 func (b bypass) inheritInputs(a, skipped *action) {
 	for _, in := range skipped.before {
 		if b.s.wouldWait(skipped, in) && (in.action.isPartOfEnding() || !b.isStuck(in.action)) {

@@ -101,7 +101,7 @@ func appendElems(b []byte, v reflect.Value) []byte {
 
 // appendMap appends the entries of a map, sorted by their serialized keys.
 func appendMap(b []byte, v reflect.Value) []byte {
-	type entry struct{ at, key, end int } // offsets into all
+	type entry struct{ at, key, end int } // offsets into the buffer named "all"
 	entries := make([]entry, 0, v.Len())
 	var all []byte
 	for i := v.MapRange(); i.Next(); {

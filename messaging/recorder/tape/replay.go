@@ -76,8 +76,8 @@ type Played struct {
 type Player struct {
 	// Show, if set, is called after each event.
 	Show func(Played)
-	// Head is the number of bytes that precede the group message in each ring delivery.
-	// Only the simulation adds such a prefix.
+	// Head is the length of a prefix, in bytes. In each message that the ring delivers, the prefix comes before the
+	// process group message. Only the simulation adds such a prefix.
 	Head int
 }
 
@@ -145,8 +145,7 @@ func (p *Player) play(c *Cores, r *recorder.Record, heard uint32) (_ uint32, err
 	return heard, nil
 }
 
-// forwardToGroups forwards the messages that the ring delivers to the process group state
-// machine.
+// forwardToGroups takes the messages that the ring has delivered, and passes them to the process group state machine.
 func (p *Player) forwardToGroups(c *Cores, as []totem.Action) (heard uint32) {
 	if c.Groups == nil {
 		return 0

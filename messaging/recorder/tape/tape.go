@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// Cores holds the state machines of one node. Those that are not in use are nil.
+// Cores holds the state machines of one node. A field is nil if its state machine is not in use.
 type Cores struct {
-	Ring   *totem.Core `image:"-"` // serialized by package totem, which is faster
+	Ring   *totem.Core `image:"-"` // package totem serializes this field, because reflection is slower
 	Groups *cpg.Core   `image:"-"` // serialized separately, before the other state machines
 	Votes  *quorum.Core
 	Lease  *quorum.Lease
@@ -70,8 +70,8 @@ type Tape struct {
 	groups []byte
 }
 
-// New creates a Tape. If rec is nil, nothing is recorded. The now function must return the
-// time of the event that the caller is processing.
+// New creates a Tape. If rec is nil, nothing is recorded. The callback "now" must return the time of the event that the
+// caller is processing.
 func New(rec *recorder.Recorder, now func() time.Duration, ring *totem.Core) *Tape {
 	return &Tape{rec: rec, now: now, cores: Cores{Ring: ring}}
 }

@@ -58,8 +58,7 @@ func (q *Queue) Push(msg Item) {
 	q.bytes += len(msg.Body) + wordSize
 }
 
-// Holds reports whether a message of the given flow is queued. It searches from the
-// newest message.
+// Holds reports whether the queue contains a message of the given flow. The search starts at the newest message.
 func (q *Queue) Holds(flow uint64) bool {
 	for i := len(q.msgs) - 1; i >= q.head; i-- {
 		if q.msgs[i].Flow == flow {
@@ -203,7 +202,7 @@ const maxPrealloc = 1 << 20
 // An Assembly reassembles the fragments from one sender. The zero value is empty. An
 // Assembly must not be copied.
 type Assembly struct {
-	buf   strings.Builder // used because it allocates without zeroing
+	buf   strings.Builder // unlike a byte slice, a Builder grows without zeroing the new memory
 	total int
 	open  bool
 }

@@ -10,7 +10,7 @@ import "github.com/quorate/quorate/messaging"
 type Token struct {
 	Ring     messaging.RingID
 	TokenSeq uint64           // grows by one at each hop
-	Seq      uint64           // the last message sent on the ring
+	Seq      uint64           // sequence number of the ring's most recent message
 	Aru      uint64           // every member has all messages up to this sequence number
 	AruAddr  messaging.NodeID // the node that lowered Aru, or 0
 	Backlog  uint32           // total packets queued on all members

@@ -17,8 +17,8 @@ import (
 // of any version that it supports. A node sends packets in the version that the members of its ring have
 // negotiated.
 //
-// JOIN packets, merge detect packets and commit tokens are sent before a version has been negotiated. The only
-// change allowed to their formats is therefore to append fields.
+// JOIN packets, merge detect packets and commit tokens are sent before a version has been negotiated. Their formats
+// must therefore never change, except that new fields may be appended.
 const Version = 1
 
 // Limits on the counts and sizes in a packet.

@@ -122,8 +122,8 @@ func TestMergeDetectRoundTrip(t *testing.T) {
 	})
 }
 
-// This test checks that a JOIN packet that lists the maximum number of nodes fits in one Ethernet frame. It tries
-// both small node IDs and IDs that are derived from the addresses of one subnet.
+// This test checks that a JOIN packet fits in one Ethernet frame, even with the maximum number of nodes. It tries both
+// small node IDs and IDs that are derived from the addresses of one subnet.
 func TestLargestJoinPacketFitsInOneFrame(t *testing.T) {
 	for _, first := range []messaging.NodeID{1, 0xc0000200} {
 		j := Join{RingSeq: 1 << 40, Failed: []messaging.NodeID{first}, Deaf: []messaging.NodeID{first}}

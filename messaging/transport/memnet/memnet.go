@@ -84,7 +84,7 @@ type Wire struct {
 	hub   *Hub
 	addrs map[int]netip.Addr // guarded by hub.mu; source addresses by link
 	in    chan transport.Packet
-	flush chan chan struct{} // each channel is closed once the queued packets have been delivered
+	flush chan chan struct{} // Flush requests; each is closed once the queued packets are delivered
 	done  chan struct{}
 	once  sync.Once
 	wg    sync.WaitGroup
