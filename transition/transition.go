@@ -26,8 +26,8 @@ type Options struct {
 	// NodeLimits overrides NodeLimit for individual nodes, by node name.
 	NodeLimits     map[string]int
 	MigrationLimit int // maximum number of migrations per node; -1 means no limit
-	// Running lists the actions of the graph that are already in progress because the
-	// previous transition started them.
+	// Running lists the actions that the previous transition started and that are still in progress. Each of them is
+	// also an action of this graph.
 	Running []Running
 }
 
@@ -48,9 +48,9 @@ type Run interface {
 	Next(ctx context.Context) (Step, error)
 	// Confirm reports the result of an action.
 	Confirm(ctx context.Context, c Confirm) error
-	// Abort ends the transition early. After the call, a synapse can fire only if its priority is at least the
-	// priority of the abort. Next returns a [Done] once the running actions have finished. If Abort is called
-	// several times, the call with the highest priority takes effect.
+	// Abort ends the transition early. After an abort, a synapse can fire only if its priority is at least the priority
+	// of the abort. Next returns a [Done] once the running actions have finished. If Abort is called several times, the
+	// call with the highest priority takes effect.
 	Abort(ctx context.Context, a Abort) error
 }
 
@@ -60,7 +60,7 @@ type Step interface{ step() }
 // A Fire is a step that asks the caller to execute an action.
 type Fire struct{ Action *graph.Action }
 
-// A Timeout is a step that reports that the result of an action did not arrive in time.
+// A Timeout is a [Step]. It means that the result of an action did not arrive in time.
 type Timeout struct{ Action *graph.Action }
 
 // A Done is the last step of a transition. It describes the outcome.
@@ -88,8 +88,8 @@ type Confirm struct {
 	Failed   bool
 	// CanFail is set if the transition can continue despite a failure of the action (on-fail=ignore or can_fail).
 	CanFail bool
-	// If Quiet is set, a failure blocks the dependent actions but does not abort the transition. The caller sets
-	// Quiet for a failed fencing that it will retry after a delay.
+	// If Quiet is set, a failure blocks the dependent actions but does not abort the transition. The caller sets Quiet
+	// if a fencing has failed and will be retried after a delay.
 	Quiet bool
 }
 

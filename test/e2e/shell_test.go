@@ -129,7 +129,7 @@ func TestTutorialWorksInInteractiveShell(t *testing.T) {
 	p.diagnoseFailedStart()
 	p.press("quit\r", "bye")
 	p = c.openShell()
-	p.press("\x12why", "resource why webservice") // Ctrl-R finds a line from the previous session
+	p.press("\x12why", "resource why webservice") // Ctrl-R searches the history of the previous session
 	p.typeLine("", "webip runs on")
 	p.confirmedCommit()
 }

@@ -33,7 +33,7 @@ func (c *cluster) awaitStored(n *lab.Node, id string) {
 
 // This test checks that the service keeps running and the CIB is written to disk again after the CIB directory is
 // deleted. It deletes the directory on the active node twice. After the first deletion, the test recreates the
-// directory as the manual describes. After the second, it leaves the directory missing.
+// directory as the manual describes. After the second deletion, the test leaves the directory missing.
 func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)

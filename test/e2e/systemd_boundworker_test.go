@@ -5,10 +5,10 @@ package e2e
 
 import "testing"
 
-// This test checks that the cluster notices the failed stop command of a worker unit after the
-// resource's own start has failed. The worker starts before the resource's unit, and holds the
-// floating IP address. The worker has BindsTo= on the resource's unit, so systemd stops the
-// worker as soon as that unit fails to start. This happens before lrmd checks the unit again.
+// This test checks that the cluster notices when a worker unit's stop command fails after a failed start of the
+// resource. The worker starts before the resource's unit, and holds the floating IP address. The worker has BindsTo= on
+// the resource's unit, so systemd stops the worker as soon as that unit fails to start. This happens before lrmd checks
+// the unit again.
 func TestFailedStopOfWorkerWithBindsToIsNoticed(t *testing.T) {
 	for _, tc := range []struct{ name, tie, stop string }{
 		{"control with a working command", "BindsTo", deleteAddressCommand},

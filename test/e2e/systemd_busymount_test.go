@@ -13,8 +13,8 @@ import (
 
 const dataMount = "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n"
 
-// startWithBusyMount starts the resource app.target on node1, and keeps /srv/data busy on that
-// node. The argument stop holds the options of the resource's stop operation.
+// startWithBusyMount starts the resource app.target on node1, and keeps /srv/data busy on that node. The argument
+// "stop" holds the options of the resource's stop operation.
 func (c *cluster) startWithBusyMount(stop string) {
 	c.t.Helper()
 	node := c.Node(1)
@@ -79,9 +79,9 @@ func TestProbeFindsBusyMountAfterFailedStop(t *testing.T) {
 	}
 }
 
-// This test checks that a busy mount fails the stop of a target even if the unmount is attempted in the last
-// second of the stop timeout. The unmount waits for a service that is slow to stop. In the control case, that
-// service stops early.
+// This test checks that the stop of a systemd target fails if one of its mounts is busy. This must hold even if the
+// unmount is attempted in the last second of the stop timeout. The unmount waits for a service that is slow to stop. In
+// the control case, that service stops early.
 func TestStopFailsIfUnmountFailsJustBeforeTimeout(t *testing.T) {
 	for _, tc := range []struct{ name, delay string }{{"control", "1"}, {"late", "3.05"}} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -43,8 +43,8 @@ func (c *cluster) checkDaemonsAreRestarted(t *testing.T, signal string, agents .
 }
 
 // This test checks that the cluster restarts a dead daemon even if the resource is an umbrella unit. Such a unit does
-// nothing itself, and only starts the daemon's unit (see umbrellaService). It covers the resource classes systemd,
-// service and lsb. The init scripts pass every action on to systemd.
+// nothing itself, and only starts the daemon's unit (see umbrellaService). The test covers the resource classes
+// systemd, service and lsb. The init scripts pass every action on to systemd.
 func TestDeadDaemonOfUmbrellaUnitIsRestarted(t *testing.T) {
 	files := map[string]string{}
 	for _, name := range []string{"dbunit", "dbservice", "dblsb"} {

@@ -71,8 +71,8 @@ func TestTimersAndJobsStopWithTheirService(t *testing.T) {
 	}
 }
 
-// This test checks that a worker unit stops together with a service that lists the worker in
-// PropagatesStopTo=, even after the service's unit file has been removed.
+// This test checks that a worker unit stops together with a service, even after the service's unit file has been
+// removed. That file listed the worker in PropagatesStopTo=.
 func TestStopIsPropagatedAfterUnitFileIsRemoved(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", standbyOfNode1},

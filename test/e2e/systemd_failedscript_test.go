@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// This test checks that a node is fenced if the stop action of an init script fails, even if systemd ran that
-// action instead of the cluster. The stop action makes the status action report "stopped", but then fails without
-// releasing the floating IP address. An unrelated unit stops slowly, which delays the node's shutdown.
+// This test checks that a node is fenced if the stop action of an init script fails, even if systemd ran that action
+// instead of the cluster. The stop action fails halfway: the status action then reports "stopped", but the floating IP
+// address has not been released. An unrelated unit stops slowly, which delays the node's shutdown.
 func TestFailedStopOfInitScriptIsNoticed(t *testing.T) {
 	files := map[string]string{
 		"slow.service": "[Unit]\nBefore=quorate-messagingd.service\n" + idleService + "ExecStop=/bin/sleep 10\n",

@@ -8,9 +8,8 @@ import (
 	"testing"
 )
 
-// awaitMonitors waits until the cluster has no pending actions. Tests call it after
-// maintenance mode has ended, to wait until every monitor that the maintenance canceled has
-// run again.
+// awaitMonitors waits until the cluster has no pending actions. Tests call it after maintenance mode has ended, to wait
+// until all monitors have resumed.
 func (c *cluster) awaitMonitors() {
 	c.t.Helper()
 	c.run(c.Node(1), "crm_resource", "--wait", "--timeout=60s")
@@ -18,9 +17,9 @@ func (c *cluster) awaitMonitors() {
 }
 
 // handOverToApp returns a cluster in which the resource r0 manages app.service, and a second unit is tied to
-// app.service. The second unit is already running when the function ties it. To do so, the function turns on
-// maintenance mode and replaces the unit's file with /root/part. If isResource is true, the second unit is at first a
-// separate resource. The function deletes that resource without stopping it.
+// app.service. The second unit is already running when the function ties the two units together. To tie them, the
+// function turns on maintenance mode and replaces the unit's file with /root/part. If isResource is true, the second
+// unit is at first a separate resource. The function deletes that resource without stopping it.
 func handOverToApp(t *testing.T, unit string, isResource bool, files map[string]string) *cluster {
 	t.Helper()
 	files["app.service"] = idleService

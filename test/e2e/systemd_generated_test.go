@@ -14,9 +14,9 @@ import (
 // debianScript returns an init script that passes its actions on to systemd, as Debian's scripts do.
 func debianScript(body string) string { return "#!/bin/sh\n. /lib/lsb/init-functions\n" + body }
 
-// This test checks that the cluster restarts the dead daemon of an init script, although the unit that systemd
-// generates from the script stays active. The cluster must not restart a service whose script has no status
-// action, or whose status action always reports "stopped".
+// This test checks that the cluster restarts the dead daemon of an init script. systemd generates a unit from the
+// script, and that unit stays active after the daemon's death. The cluster must not restart a service whose script has
+// no status action, or whose status action always reports "stopped".
 func TestDeadDaemonOfGeneratedUnitIsRestarted(t *testing.T) {
 	daemon := debianScript(`name=${0##*/}
 case $1 in

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// umbrellaService is the [Service] section of an umbrella unit, which is a unit that does nothing itself. The work
-// is done by its parts: units that it starts and that are tied to it, for example with PartOf=.
+// umbrellaService is the [Service] section of an umbrella unit, which is a unit that does nothing itself. Other units,
+// called its parts, do the work. The umbrella unit starts its parts, and they are tied to it, for example with PartOf=.
 const umbrellaService = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"
 
 // expectEvents checks the words that the units have appended to the shared event file.
@@ -26,10 +26,10 @@ func (c *cluster) expectEvents(want string) {
 	}
 }
 
-// This test checks that the cluster does not ignore the failed stop of an init script that once ran a short-lived
-// background process. The start action adds the floating IP address and runs a helper process for two seconds, as
-// if to announce the address. If the executor mistook the helper for the service's daemon, it would wrongly
-// conclude that the service had stopped when the helper exited.
+// This test checks that the cluster does not ignore the failed stop of an init script. The script ran a short-lived
+// background process earlier. The start action adds the floating IP address and runs a helper process for two seconds,
+// as if to announce the address. If the executor mistook the helper for the service's daemon, it would wrongly conclude
+// that the service had stopped when the helper exited.
 func TestBackgroundProcessDoesNotHideFailedStopOfScript(t *testing.T) {
 	for name, helper := range map[string]string{"foreground": "sleep 2", "background": "sleep 2 &"} {
 		t.Run(name, func(t *testing.T) {
@@ -228,7 +228,7 @@ func TestServiceStaysHealthyWhenSystemdReexecutes(t *testing.T) {
 			c.awaitIdle()
 			for range 12 {
 				c.try(c.Node(1), "systemctl", "daemon-reexec")
-				time.Sleep(700 * time.Millisecond) // Space the faults out, so that they hit different phases of a monitor.
+				time.Sleep(700 * time.Millisecond) // Wait, so that each fault hits a different phase of a monitor.
 			}
 			c.awaitIdle()
 			if status := c.run(c.Node(2), "crm_mon", "-1"); strings.Contains(status, "Failed Resource Actions") {

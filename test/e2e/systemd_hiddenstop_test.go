@@ -74,9 +74,9 @@ func TestProbeNoticesFailedStopCommandDuringMaintenance(t *testing.T) {
 	}
 }
 
-// This test checks that a failed stop command still leads to fencing if systemd has stopped a oneshot service
-// because its prerequisite crashed. In the second case, the administrator cleans up the failed monitor while the
-// resource is unmanaged.
+// This test checks that a failed stop command leads to fencing even if systemd began the stop. The prerequisite of a
+// oneshot service crashes, so systemd stops the service. In the second case, the administrator cleans up the failed
+// monitor while the resource is unmanaged.
 func TestCleanupDoesNotHideFailedStopCommand(t *testing.T) {
 	for _, tc := range []struct {
 		name    string

@@ -26,9 +26,9 @@ func unitsWithIdlePart(pidFile string) map[string]string {
 	}
 }
 
-// This test checks that the stop of a systemd target does not kill the daemon of another
-// resource. A unit that is tied to the target has never started, but names the same PID file
-// as that daemon. In the control case, the two PID files differ.
+// This test checks that the stop of a systemd target does not kill the daemon of another resource. One unit is tied to
+// the target but has never started. That unit and the daemon have the same PID file. In the control case, the two PID
+// files differ.
 func TestSharedPIDFileDoesNotGetAnotherDaemonKilled(t *testing.T) {
 	for _, tc := range []struct{ name, pidFile string }{{"control", "/run/spare.pid"}, {"same file", "/run/other.pid"}} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -12,10 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that the stop of an umbrella unit (see umbrellaService) does not succeed
-// while its daemon is still running. The daemon runs in a separate unit that is tied to the
-// umbrella unit. It needs nine seconds to release the floating IP address, and systemd reports
-// the stop as done before then.
+// This test checks that the stop of an umbrella unit (see umbrellaService) does not succeed while its daemon is still
+// running. The daemon runs in a separate unit that is tied to the umbrella unit. It needs nine seconds to release the
+// floating IP address, but systemd reports the stop as done before the address is released.
 func TestStopWaitsForSlowDaemonOfUmbrellaUnit(t *testing.T) {
 	const (
 		scope  = "systemd-run --scope --quiet"

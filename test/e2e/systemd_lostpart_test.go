@@ -53,10 +53,10 @@ func TestMaskedUnitWaitsForItsWorkerToStop(t *testing.T) {
 	}
 }
 
-// This test checks that a probe on one node does not cause the restart of a healthy resource
-// on another node. The resource has moved from node1 to node2. On node1, the daemon's exit
-// status has left the unit in the state "failed", and an idle timer that is tied to the unit
-// with PartOf= is active. A refresh must not restart the resource on node2.
+// This test checks that a probe on one node does not cause the restart of a healthy resource on another node. The
+// resource has moved from node1 to node2. On node1, the daemon's exit status has left the unit in the state "failed".
+// An idle timer is still active there, and is tied to the unit with PartOf=. A refresh must not restart the resource on
+// node2.
 func TestIdleSystemdTimerOnAnotherNodeDoesNotRestartResource(t *testing.T) {
 	const move = "crm -w resource move r0 node2; "
 	for _, tc := range []struct{ name, command string }{

@@ -113,9 +113,9 @@ func TestRemovedWorkerUnitFileCausesNoFencing(t *testing.T) {
 	}
 }
 
-// This test checks that a mount is not unmounted until the worker unit that uses it has
-// stopped, even after the mount's unit file has been removed. Both the mount and the worker
-// are tied to the resource's unit with PartOf=.
+// This test checks that a mount stays mounted until a worker unit has stopped. The worker uses the mount. The order
+// must hold even after the mount's unit file has been removed. Both the mount and the worker are tied to the resource's
+// unit with PartOf=.
 func TestWorkerStopsBeforeUnmountEvenIfMountUnitFileIsRemoved(t *testing.T) {
 	for _, tc := range []struct{ name, command string }{
 		{"control", ""},
@@ -133,10 +133,9 @@ func TestWorkerStopsBeforeUnmountEvenIfMountUnitFileIsRemoved(t *testing.T) {
 	}
 }
 
-// This test checks that a probe does not report a crashed service as stopped while one of its
-// jobs is still running. The job is a oneshot unit, and is the only unit that is tied to the
-// service with PartOf=. It started after the last monitor, and systemd had not loaded it
-// before then, so no monitor has seen it.
+// This test checks that a probe does not report a crashed service as stopped while one of its jobs is still running.
+// The job is a oneshot unit, and is the only unit that is tied to the service with PartOf=. systemd first loaded and
+// started the job after the last monitor, so no monitor has seen the job.
 func TestProbeFindsRecentlyStartedJob(t *testing.T) {
 	const begin = "systemctl start --no-block job@1; "
 	for _, tc := range []struct{ name, command string }{

@@ -24,9 +24,9 @@ func (c *cluster) awaitFailCount(n *lab.Node) {
 	})
 }
 
-// This test checks that the cluster reports a failure when the only daemon of a systemd target is killed, even
-// though a prerequisite of the daemon is still active. A service outside the cluster also needs that prerequisite,
-// so the prerequisite does not stop with the target.
+// This test checks that the cluster reports a failure when the only daemon of a systemd target is killed, and a
+// prerequisite of the daemon stays active. A service outside the cluster also needs that prerequisite, so the
+// prerequisite does not stop with the target.
 func TestSharedPrerequisiteDoesNotHideDeadDaemon(t *testing.T) {
 	const unneeded = "[Unit]\nStopWhenUnneeded=yes\n"
 	for _, tc := range []struct{ name, unit, text string }{
@@ -53,8 +53,8 @@ func TestSharedPrerequisiteDoesNotHideDeadDaemon(t *testing.T) {
 	}
 }
 
-// This test checks that the start of a systemd target fails if its only daemon cannot start. On node1, a unit that
-// the daemon requires fails.
+// This test checks that the start of a systemd target fails if its only daemon cannot start. On node1, a prerequisite
+// of the daemon fails.
 func TestSystemdTargetFailsIfDaemonCannotStart(t *testing.T) {
 	for _, tc := range []struct{ name, tie string }{{"control", "PartOf"}, {"BindsTo", "BindsTo"}} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -90,9 +90,9 @@ func TestStopWaitsForDaemonThatSystemdCannotKill(t *testing.T) {
 	}
 }
 
-// This test checks that a stop waits for a daemon that has replaced the unit's original main process. A supervisor
-// in a separate systemd scope restarts the daemon after a crash, as mysqld_safe does under "su -". Monitors accept
-// the new process that the PID file names, so the stop must wait for that process too.
+// This test checks that a stop waits for a daemon that has replaced the unit's original main process. A supervisor in a
+// separate systemd scope restarts the daemon after a crash, as mysqld_safe does under "su -". The PID file then names
+// the new process. Monitors accept that process as the service's daemon, so the stop must wait for that process too.
 func TestStopWaitsForReplacedMainProcess(t *testing.T) {
 	const crash = "old=$(cat /run/vipd.pid); kill -9 $old; while [ \"$(cat /run/vipd.pid)\" = $old ]; do sleep 0.1; done"
 	for _, tc := range []struct{ name, command string }{{"control", "true"}, {"replaced", crash}} {

@@ -51,8 +51,8 @@ func TestSkippedStopCommandDoesNotDuplicateService(t *testing.T) {
 	}
 }
 
-// A service without a main process must not become active on two nodes when its stop command fails. This covers
-// services of any type with RemainAfterExit=yes, and the units that systemd generates for init scripts.
+// If a service has no main process and its stop command fails, the service must not become active on two nodes. This
+// covers services of any type with RemainAfterExit=yes, and the units that systemd generates for init scripts.
 func TestStopFailureWithoutMainProcessDoesNotDuplicateService(t *testing.T) {
 	for _, typ := range []string{"oneshot", "simple", "forking"} {
 		t.Run(typ, func(t *testing.T) {

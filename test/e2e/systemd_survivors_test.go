@@ -19,8 +19,8 @@ const (
 	stubbornBoth  = `/bin/sh -c 'trap "" TERM; sleep infinity & exec sleep infinity'`
 )
 
-// survivorUnits lists the test services. The stopFails field is true if a process that should have exited is still
-// running after systemd has stopped the unit. SendSIGKILL=no simulates a process that SIGKILL cannot end.
+// survivorUnits lists the test services. The stopFails field is true if systemd stops the unit but leaves behind a
+// process that should have exited. SendSIGKILL=no simulates a process that SIGKILL cannot end.
 var survivorUnits = []struct {
 	name, command, settings string
 	stopFails               bool

@@ -76,11 +76,11 @@ func TestBusyMountBlocksFailoverAfterStartTimeout(t *testing.T) {
 	}
 }
 
-// This test checks that an old unmount failure does not make a later stop fail. A systemd
-// target shares a local mount with a service that the cluster does not manage. The mount has
-// StopWhenUnneeded=yes. One attempt to unmount it fails before the cluster starts the target.
-// When the cluster stops the target, the mount is no longer busy, and remains only because the
-// other service needs it. The node must not be fenced. The control case has no failed unmount.
+// This test checks that a stop does not fail because of an earlier failure to unmount a file system. A systemd target
+// shares a local mount with a service that the cluster does not manage. The mount has StopWhenUnneeded=yes. One attempt
+// to unmount it fails before the cluster starts the target. When the cluster stops the target, the mount is no longer
+// busy, and remains only because the other service needs it. The node must not be fenced. The control case has no
+// failed unmount.
 func TestEarlierFailedUnmountDoesNotFailALaterStop(t *testing.T) {
 	for _, tc := range []struct{ name, earlier string }{{"control", "true"}, {"earlier failure", "! systemctl stop srv-data.mount"}} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -74,8 +74,8 @@ esac
 }
 
 // This test checks that a resource whose unit has After=multi-user.target stops without fencing at poweroff. When the
-// cluster's own units are enabled, systemd orders them before multi-user.target. They are therefore also ordered before
-// the resource's unit.
+// cluster's own units are enabled, systemd orders them before multi-user.target. The cluster's units are therefore also
+// ordered before the resource's unit.
 func TestPoweroffCleanlyStopsUnitOrderedAfterMultiUserTarget(t *testing.T) {
 	const enable = "systemctl enable quorate.target pacemaker"
 	for _, tc := range []struct{ name, agent, before, after string }{
@@ -106,8 +106,9 @@ func TestFailedExecStopPostDoesNotDuplicateService(t *testing.T) {
 	}
 }
 
-// This test checks that a slow unit outside the cluster does not get a node fenced. The unit, exporter.service, uses a
-// cluster resource but is not a resource itself. It takes longer to stop than the resource's stop timeout allows.
+// This test checks that a node is not fenced because of a slow unit that the cluster does not manage. The unit,
+// exporter.service, uses a cluster resource but is not a resource itself. It takes longer to stop than the resource's
+// stop timeout allows.
 func TestSlowClientUnitCausesNoFencing(t *testing.T) {
 	for _, tie := range []string{"Wants", "Requires"} {
 		t.Run(tie, func(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 // busy machine.
 const moveLimit = 10 * time.Second
 
-// A build is one release, installed in a directory.
+// A build is one version of Quorate that is installed in a directory.
 type build struct{ name, image string }
 
 // upgradeSources returns the releases to upgrade from. $QUORATE_UPGRADE_FROM is a list

@@ -88,7 +88,7 @@ func makeCluster(t *testing.T, o options) *cluster {
 	c.hub, err = hub.New(seed(t))
 	must(t, err)
 	key := make([]byte, 128)
-	_, _ = rand.Read(key) // never fails
+	_, _ = rand.Read(key) // this call never fails
 	for i := 1; i <= o.nodes; i++ {
 		n := c.addNode(i, "node"+strconv.Itoa(i))
 		must(t, n.write(c.conf(), key))

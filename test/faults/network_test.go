@@ -98,8 +98,8 @@ func (c *cluster) checkStableRings(nodes []*node, hears func(a, b int) bool, res
 }
 
 // stablePeriod is how long a ring must last to count as stable. The period must exceed 3s, because a ring can still
-// change after that time. A node outside the ring might be unable to reach one of the members. Such a node waits 3s,
-// and then joins the ring in place of that member.
+// change when it is 3s old. That happens if a node outside the ring cannot reach one of the members. The outside node
+// waits 3s, and then joins the ring in place of that member.
 const stablePeriod = 3*time.Second + 2*tokenTimeout
 
 // checkOneWayCuts blocks the traffic from node a to node b for each pair {a, b} in the set "deaf". It then checks
@@ -277,8 +277,8 @@ func TestRingToleratesPacketLoss(t *testing.T) {
 	}
 }
 
-// The ring must tolerate bursts of total packet loss that are shorter than the token timeout. See fault N8 in
-// docs/design/messaging-faults.md.
+// The ring must tolerate bursts of total packet loss, as long as each burst is shorter than the token timeout. See
+// fault N8 in docs/design/messaging-faults.md.
 func TestRingToleratesShortOutages(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, share := range []float64{0.2, 0.5, 0.7, 0.8, 0.9} {

@@ -313,7 +313,7 @@ func (n *node) command(argv ...string) (string, error) {
 	return out.String(), err
 }
 
-// takeAddressOf assigns the address of another node to this node.
+// takeAddressOf configures this node with the IP address of another node.
 func (n *node) takeAddressOf(other *node) error {
 	h, err := netlink.NewHandleAt(n.ns)
 	if err != nil {

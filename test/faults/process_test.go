@@ -16,8 +16,7 @@ import (
 const (
 	// restartDelay is how long the systemd unit waits before it restarts a daemon.
 	restartDelay = 100 * time.Millisecond
-	// deathLimit is the time within which a node that died silently must be removed
-	// from the ring.
+	// deathLimit is how long the ring may take to remove a node that has died without notifying its peers.
 	deathLimit = 1600 * time.Millisecond
 	// slack is added to the time limits for membership changes, because a busy machine
 	// sometimes does not schedule a process for a second or more.
@@ -167,9 +166,9 @@ func TestNewRingFormsAfterPowerLoss(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// This test powers off one node, and then powers off a second node after a random delay. The second power loss can
-// happen during the membership change that the first one causes. The survivors must form a ring each time. See
-// fault P5 in docs/design/messaging-faults.md.
+// This test powers off one node, and then powers off a second node after a random delay. The first power loss causes a
+// membership change, and the second power loss can happen during that change. The survivors must form a ring each time.
+// See fault P5 in docs/design/messaging-faults.md.
 func TestRingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 5})

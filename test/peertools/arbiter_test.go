@@ -134,8 +134,8 @@ func (s *site) stop() {
 	}
 }
 
-// awaitVotes waits until the first and the second node report the given total numbers of votes. It then checks
-// that those totals stay the same for a while. A node must report quorum if and only if its total is at least two.
+// awaitVotes waits until the first and the second node report the given total numbers of votes. It then checks that
+// those totals stay the same for a while. A node must report quorum if and only if it reports at least two votes.
 func (s *site) awaitVotes(first, second int) {
 	s.t.Helper()
 	holds := func() error {

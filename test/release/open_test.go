@@ -100,8 +100,8 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 	})
 }
 
-// This test checks that the stored cib.xml of each release is older than its change log.
-// Otherwise TestCIBOfEachReleaseCanBeRead would not exercise the change log.
+// This test checks that each release's change log has changes that are missing from the stored cib.xml. Otherwise
+// TestCIBOfEachReleaseCanBeRead would not exercise the change log.
 func TestReleaseFixturesExerciseTheChangeLog(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		if !hasLogs(t) {

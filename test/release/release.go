@@ -24,8 +24,8 @@ func All() []string { return []string{First, Latest} }
 // ErrHistory means that the Git history does not contain the release's commit, as in a shallow clone.
 var ErrHistory = errors.New("release: the commit is not in the Git history (is this a shallow clone?)")
 
-// Install builds a commit and installs the result under dest with `make install`. The
-// argument tree is any directory in the Git repository.
+// Install builds a commit and installs the result under dest with `make install`. The argument "tree" is any directory
+// in the Git repository.
 func Install(ctx context.Context, tree, commit, dest string) error {
 	if exec.CommandContext(ctx, "git", "-C", tree, "cat-file", "-e", commit+"^{commit}").Run() != nil {
 		return fmt.Errorf("%w: %s", ErrHistory, commit)

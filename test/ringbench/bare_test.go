@@ -43,7 +43,7 @@ type stackKind struct {
 	quorum []string // command that prints the ring and quorum state
 	watch  string   // program that prints a line for each view
 	bench  string   // program that sends and counts messages
-	lone   string   // variant of the bench program that runs one client in its own group
+	lone   string   // benchmark program for a single client in a separate process group
 	env    []string
 	conf   func(text string) string // adapts the common configuration
 	server string
@@ -143,7 +143,7 @@ func startBare(tb testing.TB, k stackKind, n int, group string) *bareLab {
 	return l
 }
 
-// await polls check until it succeeds. It is meant for events that take milliseconds.
+// await calls the function "check" until that function succeeds. It is meant for events that take milliseconds.
 func (l *bareLab) await(tb testing.TB, what string, check func() bool) {
 	tb.Helper()
 	for range 5000 {

@@ -110,7 +110,7 @@ func duel(b *testing.B, rings []*bareLab, mode string, size int) {
 // messages to another group.
 const modeUnderLoad = "beside"
 
-// measureTurn measures one stack for the duration turnLength.
+// measureTurn measures one cluster stack until turnLength has passed.
 func (l *bareLab) measureTurn(b *testing.B, mode string, size int) (runResult, error) {
 	b.Helper()
 	if mode != modeUnderLoad {

@@ -172,7 +172,7 @@ func startBusyLoop(t *testing.T, group string) {
 	})
 }
 
-// sample reads each node's counters and logs those that changed since the last sample.
+// sample reads each node's counters, and logs the counters that have changed since the previous call.
 func (l *loadedRing) sample(t *testing.T, at time.Duration) {
 	t.Helper()
 	for i, m := range l.nodes {

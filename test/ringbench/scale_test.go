@@ -94,9 +94,9 @@ func (l *bareLab) counts(tb testing.TB) []memberStats {
 	return all
 }
 
-// measureStream sends messages from the first node for the given period. It returns the benchmark result and the
-// token rotation time. To determine the rotation time, it divides the period into sampling intervals, computes the
-// average for each interval, and takes the lowest average.
+// measureStream sends messages from the first node for the given period. It returns the benchmark result and the token
+// rotation time. It divides the period into sampling intervals, and computes the average rotation time in each
+// interval. The lowest of those averages is the returned rotation time.
 func (l *bareLab) measureStream(tb testing.TB, size int, period time.Duration) (runResult, time.Duration) {
 	tb.Helper()
 	var rotation time.Duration

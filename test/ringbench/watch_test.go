@@ -23,11 +23,11 @@ type view struct {
 	members string // node IDs, such as "1,2,3"
 }
 
-// A watcher is a client on a node that records each view.
+// A watcher is a client that runs on a node and records each quorum view that it receives.
 type watcher struct {
 	mu      sync.Mutex
 	views   []view        // guarded by mu
-	changed chan struct{} // closed and replaced for each view; guarded by mu
+	changed chan struct{} // closed and replaced when a new view arrives; guarded by mu
 	stop    context.CancelFunc
 	done    chan struct{}
 }
@@ -72,7 +72,7 @@ func (w *watcher) note(line string) {
 	w.changed = make(chan struct{})
 }
 
-// last returns the latest view and a channel that is closed when a newer one arrives.
+// last returns the latest view and a channel. The channel is closed when a newer view arrives.
 func (w *watcher) last() (view, <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -42,9 +42,9 @@ func isRingOf(nodes []*node) bool {
 	return !slices.ContainsFunc(nodes, func(n *node) bool { return n.ring != nodes[0].ring || len(n.membs) != len(nodes) })
 }
 
-// This test checks that the ring excludes only the faulty node when one node loses its links to two peers at once.
-// All other nodes can still reach each other, so they must stay together. They must form their new ring before the
-// shortest recommended quorum lease would expire.
+// This test checks that the ring excludes only the faulty node when one node loses its links to two peers at once. All
+// other nodes can still reach each other, so they must stay together. They must form their new ring before a quorum
+// lease expires, even if the lease has the shortest recommended length.
 func TestRingExcludesNodeWithTwoBrokenLinks(t *testing.T) {
 	for _, bothWays := range []bool{true, false} {
 		for seed := range uint64(40) {

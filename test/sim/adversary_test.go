@@ -57,8 +57,8 @@ func (a adversary) String() string {
 	return fmt.Sprintf("%d nodes, %s, losing packets %v, late %v", a.disturb.nodes, a.disturb.what, a.lost, a.late)
 }
 
-// run runs the scenario. It returns the violations found and the number of packets
-// seen until the ring was stable.
+// run runs the scenario and returns any violations. It also returns how many packets were sent before the ring became
+// stable.
 func (a adversary) run() ([]string, int) {
 	n := a.disturb.nodes
 	cfg := totem.DefaultConfig(1, n)
@@ -91,7 +91,7 @@ func (a adversary) run() ([]string, int) {
 		seen = a.startDropping(c)
 	}
 	for i, n := range c.nodes {
-		n.submit(150 + i) // so that packets are in flight during the disturbance
+		n.submit(150 + i) // make sure that packets are in flight during the disturbance
 	}
 	c.w.Run(c.w.Now()+2*time.Millisecond, c.failed)
 	a.inject(c)
@@ -163,8 +163,8 @@ func (c *cluster) isDrained() bool {
 	return true
 }
 
-// tripleLossPercent returns the percentage of three-packet combinations whose loss the test simulates. The test
-// always covers all losses of one or two packets.
+// tripleLossPercent returns how many of the ways to lose three packets the test tries, as a percentage. The test always
+// covers all losses of one or two packets.
 func tripleLossPercent(t *testing.T) int {
 	percent := 5
 	if testing.Short() {

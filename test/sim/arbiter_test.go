@@ -38,7 +38,7 @@ type conn struct {
 	id          qnetd.Client
 	n           *node
 	incarnation int
-	// The dead flag is set if the connection silently drops all messages.
+	// The flag "dead" is set if the connection silently drops all messages.
 	dead           bool
 	client, server bool          // whether each side considers the connection open
 	up, down       time.Duration // arrival time of the last message in each direction
@@ -198,8 +198,8 @@ func (a *arbiter) heal() {
 	}
 }
 
-// isDecisive reports whether the quorum device's vote determines which of the
-// given partitions is quorate.
+// isDecisive reports whether the quorum device's vote is needed to pick the quorate partition among the given
+// partitions.
 func (a *arbiter) isDecisive(sides [][]*node) bool {
 	for _, side := range sides {
 		for _, n := range side {
@@ -241,8 +241,8 @@ type device struct {
 	ring  messaging.RingID // the last ring reported to the client's state machine
 	quora qdevice.Quorum
 	needs bool // the synchronization is waiting for the device's vote
-	// The denied flag records that the quorum device did not give this node its vote during the
-	// synchronization of a new ring.
+	// The flag "denied" records that the quorum device did not give this node its vote during the synchronization of a
+	// new ring.
 	denied                   bool
 	looking                  bool
 	alarm, patience, silence int // incremented to invalidate earlier timers

@@ -19,9 +19,9 @@ type incarnationID struct {
 	incarnation int
 }
 
-// A stream is a sequence of one sender's messages that must be delivered in order. Each sender has
-// one stream for its sync messages and one for each flow of ordinary messages. Messages in
-// different streams may overtake each other.
+// A stream is a sequence of messages from one sender. The messages of a stream must be delivered in order. Each sender
+// has one stream for its sync messages and one for each flow of ordinary messages. Messages in different streams may
+// overtake each other.
 type stream struct {
 	from incarnationID
 	sync bool
@@ -313,8 +313,8 @@ func (k *checker) finish() {
 	k.checkSelfDelivery()
 }
 
-// checkTransitionalMembers checks the members of a transitional configuration. When a node moves
-// from ring A to ring B, those members must be exactly the nodes that also moved from A to B.
+// checkTransitionalMembers checks the members of a transitional configuration. When a node moves from ring A to ring B,
+// the transitional configuration must contain exactly the nodes that moved from A to B.
 func (k *checker) checkTransitionalMembers(ring messaging.RingID, id incarnationID, byRing map[messaging.RingID][]incarnationID) {
 	s := k.at(id, ring)
 	if !k.hasSuccessor(id, s) {
@@ -445,7 +445,7 @@ func minus(a, b []messaging.NodeID) []messaging.NodeID {
 	return out
 }
 
-// sameOrder reports whether the common elements of a and b are in the same order.
+// sameOrder reports whether the elements that occur in both a and b have the same order in both.
 func sameOrder(a, b []msgID) bool {
 	if len(a) == len(b) && slices.Equal(a, b) {
 		return true

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// oneWayCuts is a set of (sender, receiver) pairs of node indexes whose packets are dropped.
+// oneWayCuts is a set of one-way paths on which all packets are dropped. Each path is a pair of node indexes: the
+// sender and the receiver.
 type oneWayCuts [][2]int
 
 // runUntilStable forms a ring that uses the real encryption and link layer. It then blocks

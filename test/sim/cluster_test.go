@@ -113,7 +113,7 @@ type cluster struct {
 	cfg   totem.Config
 	trace func(format string, args ...any)
 	acts  uint64
-	// corruptUntil is the time until which the simulation may corrupt sync messages.
+	// corruptUntil is the end of the period in which the simulation may corrupt sync messages.
 	corruptUntil time.Duration
 	// settleTime is how long it took to form one ring after the faults ended.
 	settleTime time.Duration
@@ -225,8 +225,8 @@ func (n *node) submit(size int) bool {
 	return true
 }
 
-// flows is the number of message flows that each node sends on, including flow 0. Messages in
-// different flows may overtake each other.
+// flows is the number of message flows for each sending node, including flow 0. Messages in different flows may
+// overtake each other.
 const flows = 4
 
 // newMessage turns a Submit event into the node's next test message. It prepends an identifying

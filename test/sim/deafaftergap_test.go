@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// This test checks that a node that stops receiving packets is removed from the ring promptly,
-// even if its outgoing packets are also lost for a moment. The other nodes must stay together,
-// and must form their new ring before their watchdog leases expire.
+// This test checks that the ring promptly removes a node that has stopped receiving packets. This must hold even if the
+// node's outgoing packets are also lost for a moment. The other nodes must stay together, and must form their new ring
+// before their watchdog leases expire.
 func TestSendOnlyNodeIsRemovedDespitePacketLoss(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		for _, tc := range []struct {

@@ -51,8 +51,8 @@ func delayFor(c *cluster, period, delay time.Duration, matches func(from, to int
 	}
 }
 
-// This test checks that a member whose packets are delayed is the only node to be excluded from the ring. The
-// member must stay out of the ring while the delay lasts, and must rejoin when the delay ends.
+// This test checks what happens if one member's packets are delayed. The ring must exclude that member and no other
+// node. The member must stay out of the ring while the delay lasts, and must rejoin when the delay ends.
 func TestMemberIsExcludedWhilePacketsAreDelayed(t *testing.T) {
 	for _, direction := range []string{"in", "out"} {
 		for _, percent := range []time.Duration{85, 220, 500} {
@@ -79,8 +79,7 @@ func TestDelayBelowTokenTimeoutDoesNotSplitRing(t *testing.T) {
 	})
 }
 
-// This test checks that a joining node whose packets are delayed does not keep the other nodes from forming a
-// ring.
+// This test checks that the other nodes can form a ring while the packets of a joining node are delayed.
 func TestHighLatencyNodeDoesNotBlockRingFormation(t *testing.T) {
 	for _, percent := range []time.Duration{50, 120, 250} {
 		title := fmt.Sprintf("delay=%d%%", percent)

@@ -238,8 +238,8 @@ func (s *groupSyncChecker) add(n *node, client uint64, text string) {
 
 func (s *groupSyncChecker) view(k *checker, n *node, client uint64, ev *messaging.ConfigChange) {
 	id := messaging.MemberID{Node: n.id, Client: client}
-	// Name the view after its ring and members. Two views can have the same name. For example, if a client joins and
-	// leaves again, the views before and after have the same ring and members.
+	// Build the view's name from its ring and its members. Two views can have the same name. For example, if a client
+	// joins and leaves again, the view before the join and the view after the leave have the same ring and members.
 	name := fmt.Sprint(ev.Ring, ev.Members)
 	if sp := s.now[id]; sp != nil {
 		// Add the joins and leaves to the key, because two clients can arrive at the same member list through

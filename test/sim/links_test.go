@@ -85,7 +85,7 @@ type multiNetwork struct {
 	links []*sim.Network
 	ways  map[direction]*state
 	limit time.Duration // how long a link must be loss-free to count as good
-	spare bool          // inject only faults that leave each pair of nodes a working link
+	spare bool          // each pair of nodes must keep a working link during faults
 }
 
 // direction identifies one direction between two nodes on a link.
@@ -93,7 +93,7 @@ type direction struct{ link, from, to int }
 
 func (w direction) back() direction { return direction{w.link, w.to, w.from} }
 
-// The state type records the packet loss in one direction of a link.
+// The type "state" records the packet loss in one direction of a link.
 type state struct {
 	loss  float64
 	since time.Duration // when the loss ended
@@ -271,7 +271,7 @@ func (s *scenario) injectLinkFault(c *cluster, name string, n *node, until time.
 	}
 }
 
-// flapLink makes some directions of a link fail repeatedly, with periods close to the link
+// flapLink repeatedly interrupts some one-way paths of a link. The timing of the interruptions is close to the link
 // layer's timeouts.
 func (s *scenario) flapLink(c *cluster, ways []direction, times int, until time.Duration) {
 	if times == 0 || c.w.Now() >= until {

@@ -112,8 +112,9 @@ func TestNodeThatBootsWithFaultyPortDoesNotSplitPeers(t *testing.T) {
 	})
 }
 
-// This test checks that the packet loss check does not delay a merge after an outage. If the loss check discarded
-// the first packets from a returning node, the merge would stall for one token timeout.
+// The link layer checks each peer for packet loss. This test verifies that the loss check does not delay a merge after
+// an outage. If the loss check discarded the first packets from a returning node, the merge would stall for one token
+// timeout.
 func TestPacketLossCheckDoesNotDelayAMerge(t *testing.T) {
 	checkSeeds(t, "check", 60, func(c *cluster, nodes []*node, checks bool) bool {
 		setLossCheck(c, checks)

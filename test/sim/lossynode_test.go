@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// This test checks that a node with a faulty network port is the only node to leave the ring. The node must stay
-// out of the ring until the port has been repaired, and must then rejoin. The other nodes must stay together
+// This test checks what happens if one node has a faulty network port. Only that node may leave the ring. The node must
+// stay out of the ring until the port has been repaired, and must then rejoin. The other nodes must stay together
 // throughout.
 func TestOnlyLossyNodeIsExcluded(t *testing.T) {
 	for way, losses := range map[string][]float64{"out": {0.8, 0.9}, "in": {0.9, 0.95}, "both": {0.8, 0.9}} {

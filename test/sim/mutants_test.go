@@ -24,7 +24,7 @@ type mutant struct {
 	run                  string // the tests that must fail, or "" for the default tests
 }
 
-// A plan holds the extra settings that some mutants need.
+// A plan holds extra settings for testing a mutant. Only some mutants need a plan.
 type plan struct {
 	kind string // quorum options for all seeds, or "" for random ones
 	pkg  string // package whose tests must fail, or "" for this package
@@ -443,8 +443,8 @@ func firstRule(out string) string {
 	return "no reason given"
 }
 
-// This test checks that the text that a mutant replaces appears exactly once in the mutant's source file. The test
-// does not build the mutants, so it is fast enough to be part of every test run.
+// Each mutant replaces a piece of text in a source file. This test checks that the text appears exactly once in that
+// file. The test does not build the mutants, so it is fast enough to be part of every test run.
 func TestMutantsMatchCurrentSource(t *testing.T) {
 	for _, m := range mutants {
 		testkit.Changed(t, filepath.Join("..", "..", "messaging", m.path()), m.old, m.new)

@@ -30,8 +30,8 @@ type options struct {
 	// The field "admin" names the kind of request that an administrator makes during the run. It is "" if the run
 	// has no such requests.
 	admin string
-	// The static flag is set if vote counts are fixed and nothing else affects quorum. In such a
-	// run, any two quorate memberships must have a node in common.
+	// The flag "static" is set if vote counts are fixed and nothing else affects quorum. In such a run, any two quorate
+	// memberships must have a node in common.
 	static bool
 	// The flag mayBreak is set if, according to the documentation, this run's options can lead to two quorate
 	// partitions. That is possible with two_node, with master_wins, and with last_man_standing if wait_for_all is

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// packetCount returns how many packets each test in this file tries.
+// packetCount returns the number of packets to try in each test of this file.
 func packetCount() int {
 	if testing.Short() {
 		return 30_000
@@ -200,8 +200,8 @@ func TestMalformedPacketsCauseNoPanicOrMemoryGrowth(t *testing.T) {
 			p := bytes.Clone(packets[r.IntN(len(packets))])
 			if r.IntN(8) > 0 {
 				// Most packets need a valid header, because the receiver does not look at the body otherwise. The
-				// function mutate therefore usually leaves the header intact. For the same reason, the code below
-				// writes the receiver's ring ID into half of the packets.
+				// function mutate therefore usually leaves the header intact. The code below also writes the receiver's
+				// ring ID into half of the packets, so that the receiver reads their bodies.
 				p = mutate(r, p)
 			}
 			if len(p) >= 16 && r.IntN(2) == 0 && p[1] != byte(wire.TypeJoin) {

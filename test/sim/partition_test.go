@@ -9,8 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// partitionRounds is the number of successive partitions in a run whose quorum depends on earlier
-// memberships.
+// partitionRounds is how many times a run partitions the network if quorum depends on earlier memberships.
 const partitionRounds = 3
 
 // runPartitions partitions the network and waits until all rings are stable. If quorum

@@ -15,8 +15,8 @@ import (
 type quorumChecker struct {
 	c *cluster
 	o *options
-	// The map "outcomes" holds the results of each ring's vote counts, in chronological order. The nodes first
-	// count the votes when the ring has synchronized, and count again whenever the votes change.
+	// The map "outcomes" holds, for each ring, the result of every count of the votes, in chronological order. The
+	// nodes first count the votes when the ring has synchronized, and count again whenever the votes change.
 	outcomes map[messaging.RingID][]outcome
 	// quorate holds the rings that some node considered quorate.
 	quorate map[messaging.RingID][]messaging.NodeID
@@ -92,8 +92,8 @@ func (k *quorumChecker) checkDeviceWait(b *voteState, members []messaging.NodeID
 		"node %d waits for the device on a ring of %v, %d votes are expected", b.n.id, members, k.o.cfg.ExpectedVotes)
 }
 
-// checkCountsAgree checks that all nodes of a ring agree on quorum and on the expected votes. It
-// compares the nodes after the same number of vote changes.
+// checkCountsAgree checks that all nodes of a ring agree on quorum and on the expected votes. It compares two nodes
+// only when both have applied the same number of vote changes.
 func (k *quorumChecker) checkCountsAgree(b *voteState) {
 	r := b.core.Result()
 	b.n.highest = max(b.n.highest, r.ExpectedVotes)
@@ -145,8 +145,8 @@ func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, b
 	}
 	want := uint32(0)
 	if before.Quorate && before.ExpectedVotes > k.o.cfg.ExpectedVotes {
-		// The expected votes drop straight to the configured value, because the simulation never exceeds that value by
-		// more than one node.
+		// In the simulation, the expected votes exceed the configured value by at most one node's votes. They therefore
+		// drop straight to the configured value.
 		want = k.o.cfg.ExpectedVotes
 	}
 	got := b.core.Info().Memory.Target
@@ -295,7 +295,8 @@ func (k *quorumChecker) checkAllQuorate() {
 		k.c.w.Run(k.c.w.Now()+deviceConnect+deviceTimeout+deviceBeat, k.c.failed)
 	}
 	for _, n := range k.c.nodes {
-		// Check the vote count and not the quorum lease, because a lease can lapse briefly when tokens are lost.
+		// Check the result of the vote count instead of the quorum lease, because a lease can lapse briefly when tokens
+		// are lost.
 		v := n.groups.votes
 		k.c.check.expect("all together are quorate", v.core.Result().Quorate && !v.device.denied, "node %d: %+v", n.id, n.groups.votes.core.Result())
 	}

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// This test checks that two nodes that were paused at the same time do not exclude the third
-// node when they resume. A ring of those two nodes would have quorum, and would immediately
-// fence the healthy third node. The shortest pause is the control case.
+// This test checks what happens if two nodes are paused at the same time. When they resume, they must not exclude the
+// third node. A ring of those two nodes would have quorum, and would immediately fence the healthy third node. The
+// shortest pause is the control case.
 func TestResumedNodesDoNotExcludeHealthyPeer(t *testing.T) {
 	for _, pause := range []time.Duration{600 * time.Millisecond, 2 * time.Second, 10 * time.Second} {
 		t.Run(fmt.Sprint("pause=", pause), func(t *testing.T) {

@@ -30,8 +30,7 @@ type scenario struct {
 	evidence time.Duration // how long a peer is silent before it is reported down; 0 means never
 	link     link.Config   // settings of the real link layer, if it is enabled
 	cabling  *linkLayout   // nil if the nodes have only one link
-	// If the directed flag is set, the simulated link layer detects failures in each direction
-	// separately.
+	// If the flag "directed" is set, the simulated link layer detects failures in each direction separately.
 	directed bool
 	// options holds the quorum options. They apply only if process groups are enabled.
 	options *options
@@ -266,7 +265,7 @@ func (c *cluster) failed() bool {
 	return len(c.check.faults) > 0
 }
 
-// heartbeatAllowance returns how many extra events to allow for the link layer's heartbeats so far.
+// heartbeatAllowance returns the number of extra events that the link layer's heartbeats may have caused so far.
 // Heartbeats never stop, so a fixed limit on events would eventually be exceeded.
 func (c *cluster) heartbeatAllowance() uint64 {
 	if !c.sealed {

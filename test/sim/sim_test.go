@@ -156,7 +156,7 @@ var seedsThatFailed = []uint64{
 	17, 62, // a stale connectivity report prevented a merge
 	87, 231, 354, // two partitions saw different messages between the same group views
 	115402, 121280, 123540, 125802, 126792, 200338, 203904, // members of a ring disagreed on quorum
-	131824, // a bug that needed many requests and a narrow window
+	131824, // a bug that appeared only with many requests and a narrow window
 }
 
 // TestSeedsThatOnceExposedBugsNowPass reruns the seeds that once exposed a bug. Each of those bugs also has a

@@ -30,8 +30,8 @@ type voteState struct {
 	tokens  uint64
 	lost    bool               // some members disappeared without a clean leave
 	after   time.Duration      // earliest time to act on the new ring
-	stayed  []messaging.NodeID // the members of the last view that have not left this node's ring since then
-	settled uint64             // the token count at which the new ring may begin to renew the quorum lease
+	stayed  []messaging.NodeID // the members of the last view, minus any that have since left the ring
+	settled uint64             // the new ring may renew the quorum lease once the token count reaches this
 	holding bool               // the sync message is being held back
 
 	// The checker uses the following fields.

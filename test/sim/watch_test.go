@@ -32,8 +32,8 @@ func (w *watcher) sent(n *node, a *totem.Send) {
 	}
 }
 
-// checkFewDiskWrites checks that a node writes its ring number to disk only rarely, rather than for every new
-// ring. The node is allowed roughly one write for each time that any node of the cluster has started.
+// checkFewDiskWrites checks that a node writes its ring number to disk only rarely, rather than for every new ring. The
+// limit is roughly the total number of node starts in the cluster.
 func (n *node) checkFewDiskWrites() {
 	starts := 0
 	for _, o := range n.c.nodes {

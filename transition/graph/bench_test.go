@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// largeGraph returns the graph that starts many resources for the first time. The graph probes each resource on
-// every node and then starts the resource.
+// largeGraph returns a transition graph for the first start of many resources. The graph probes each resource on every
+// node and then starts the resource.
 func largeGraph(resources, nodes int) *Graph {
 	g := &Graph{Attributes: []Attr{{"cluster-delay", "60s"}, {"transition_id", "1"}}}
 	id := 0

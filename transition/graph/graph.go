@@ -18,13 +18,13 @@ const (
 // An Attr is a name-value pair. Attributes are kept in slices to preserve their order.
 type Attr struct{ Name, Value string }
 
-// A Primitive identifies the resource that an [RscOp] action operates on, and the resource's agent.
+// A Primitive identifies the resource and the agent of an [RscOp] action.
 type Primitive struct {
 	ID, LongID            string
 	Class, Provider, Type string
 }
 
-// A Downed identifies a node that an action takes down.
+// A Downed identifies a node that goes down as the result of an action.
 type Downed struct{ Node string }
 
 // An Action is one step of a transition.
@@ -78,9 +78,9 @@ func (a *Action) StartsExclusive() bool {
 	return a.Operation == "start" && a.isExclusive()
 }
 
-// NeedsCertificate reports whether the action needs a certificate, which is the DC's proof that the action is safe
-// to run. All promotions need a certificate. Starts and migrations need one if the resource must not run on more
-// than one node.
+// NeedsCertificate reports whether the action needs a certificate, which is the DC's proof that the action is safe to
+// run. All promotions need a certificate. A start or a migration needs a certificate if the resource must not run on
+// more than one node.
 func (a *Action) NeedsCertificate() bool {
 	switch a.Operation {
 	case "start", "migrate_to", "migrate_from":
@@ -110,10 +110,10 @@ func (a *Action) Parameters() map[string]string {
 	return m
 }
 
-// StartsLater reports whether the action is a recurring operation with a start delay. Such an action counts as
-// complete as soon as it is initiated, because the delay can be too long to wait for. For example, interval-origin
-// can delay the first run of the operation by a day. The cancellation of such an operation has the same attributes, but
-// is not delayed.
+// StartsLater reports whether the action is a recurring operation with a start delay. Such an action counts as complete
+// as soon as it is initiated, because the delay can be too long to wait for. For example, interval-origin can delay the
+// first run of the operation by a day. An action that cancels such an operation has the same attributes, but is not
+// delayed.
 func (a *Action) StartsLater() bool {
 	return a.Operation != "cancel" && isPositive(a.Attr("CRM_meta_interval")) && isPositive(a.Attr("CRM_meta_start_delay"))
 }

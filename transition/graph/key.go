@@ -111,8 +111,8 @@ func NotifyKey(rsc, typ, action string) string {
 	return rsc + "_" + typ + "_notify_" + action + "_0"
 }
 
-// ParseOpKey splits an operation key at its underscores. The action names and notification prefixes in these lists
-// contain underscores themselves, so they need special handling.
+// These lists hold the action names and notification prefixes that contain underscores. They need special handling,
+// because ParseOpKey splits an operation key at its underscores.
 var (
 	underscored    = []string{"_migrate_from", "_migrate_to"}
 	notifyPrefixes = []string{"_pre_notify", "_post_notify", "_confirmed-pre_notify", "_confirmed-post_notify"}

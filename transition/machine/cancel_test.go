@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This test checks that the start delay of a monitor does not apply to its cancellation, which carries the same attributes.
+// This test checks that the cancellation of a monitor is not delayed. The cancel action carries the monitor's
+// attributes, including the start delay.
 func TestMonitorCancellationIgnoresStartDelay(t *testing.T) {
 	cancel := &graph.Action{Kind: graph.RscOp, Operation: "cancel", Attributes: []graph.Attr{
 		{Name: "CRM_meta_interval", Value: "10000"},

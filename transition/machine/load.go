@@ -13,7 +13,7 @@ type nodeLoad struct {
 	nodeLimit, migrationLimit int
 	limits                    map[string]int // per-node overrides of nodeLimit
 	jobs, migrations          map[string]int // by node name
-	connecting                int            // starts of remote connections
+	connecting                int            // number of remote connections that are starting
 }
 
 func newLoad(opts transition.Options) nodeLoad {

@@ -42,8 +42,8 @@ type synapse struct {
 	open    int // number of its own actions that have not completed
 	state   synState
 	// afterFailure is set if one of the synapse's inputs has failed, directly or indirectly. An input has failed
-	// indirectly if the synapse of that input has afterFailure set. This can happen because a synapse with infinite
-	// priority fires even after its own inputs have failed.
+	// indirectly if it belongs to another synapse that has afterFailure set. This can happen because a synapse with
+	// infinite priority fires even after its own inputs have failed.
 	afterFailure bool
 }
 
@@ -210,8 +210,7 @@ func (m *Machine) Abort(now time.Duration, a transition.Abort) Output {
 	return out
 }
 
-// Tick marks the actions whose deadline has passed as failed. If any action has timed out,
-// Tick aborts the transition.
+// Tick marks an action as failed if its deadline has passed. If any action has timed out, Tick aborts the transition.
 func (m *Machine) Tick(now time.Duration) Output {
 	var out Output
 	if m.outcome != nil {
@@ -303,9 +302,9 @@ func (m *Machine) finish(a *action, failed bool) {
 }
 
 // notifyDependents updates the synapses that are waiting for a finished action. If the action failed, only synapses
-// with infinite priority can proceed. Their actions are then treated as failed too, so the failure reaches the synapses
-// that depend on those actions. For example, the "running" pseudo action of a clone must not signal that the clone has
-// started after the start has failed.
+// with infinite priority can proceed. The actions of those synapses are then treated as failed too, so the failure
+// reaches the synapses that depend on those actions. For example, the "running" pseudo action of a clone must not
+// signal that the clone has started after the start has failed.
 func (m *Machine) notifyDependents(a *action) {
 	failed := a.failed || a.syn.afterFailure
 	for _, dep := range m.dependents[a.src.ID] {
@@ -334,8 +333,8 @@ func (m *Machine) advance(now time.Duration, out *Output) {
 	}
 }
 
-// fireReady fires the ready synapses in graph order. It reports whether any of them completed
-// immediately, which may have made other synapses ready.
+// fireReady fires the ready synapses in graph order. It reports whether any synapse completed immediately. Such a
+// synapse may have made other synapses ready.
 func (m *Machine) fireReady(now time.Duration, out *Output) bool {
 	again := false
 	for syn := range m.ready.fireable(m.canFire) {
@@ -351,7 +350,7 @@ func (m *Machine) fireReady(now time.Duration, out *Output) bool {
 
 // isBatchFull reports whether the number of actions in flight has reached batch-limit. Attempts to connect to a remote
 // node are not included in that number, because such an attempt only waits for the remote node. If the remote node is
-// dead, the attempts repeat endlessly. They would then use up the limit and starve other actions.
+// dead, the attempts repeat endlessly. If they were counted, they would use up the limit and starve other actions.
 func (m *Machine) isBatchFull() bool {
 	return m.opts.BatchLimit > 0 && m.pending-m.load.connecting >= m.opts.BatchLimit
 }

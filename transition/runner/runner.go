@@ -114,9 +114,8 @@ type run struct {
 	began    time.Duration
 	fired    map[int]time.Duration // when each action was fired; owned by the loop goroutine
 
-	// The channel "wake" is signaled when steps are added to the queue from which [transition.Run.Next] reads. That
-	// queue needs no limit of its own. Each action of the graph adds at most two steps: one when the action fires, and
-	// one if it times out.
+	// The channel "wake" is signaled when steps are queued for [transition.Run.Next]. The queue needs no limit of its
+	// own. Each action of the graph adds at most two steps: one when the action fires, and one if it times out.
 	wake  chan struct{}
 	mu    sync.Mutex
 	steps []transition.Step // guarded by mu
@@ -157,7 +156,7 @@ func (r *run) loop() {
 func (r *run) handleCall(c call) error {
 	now := r.cfg.Clock.Now()
 	if c.confirm == nil && c.abort == nil {
-		return nil // an empty call is a health check
+		return nil // a health check, which carries no confirmation or abort
 	}
 	if c.abort != nil {
 		r.emit(r.m.Abort(now, *c.abort))

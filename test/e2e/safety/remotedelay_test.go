@@ -35,9 +35,8 @@ func TestMaintenancePausesDelayedRemoteMonitor(t *testing.T) {
 	})
 }
 
-// This test checks that a monitor with a start delay is not lost if its node has a fault just
-// when the DC requests the monitor. The DC does not wait for the result of a monitor that has
-// a start delay.
+// This test checks that a monitor with a start delay is not lost because of a fault. The fault hits the monitor's node
+// just when the DC requests the monitor. The DC does not wait for the result of a monitor that has a start delay.
 func TestMonitorWithStartDelayIsNotLostAfterNodeFault(t *testing.T) {
 	const (
 		local  = delayedService + "location home svc 100: node3|event start svc|sleep 1"

@@ -16,10 +16,9 @@ func TestQuorumLossDemotesInstanceOnRemoteNode(t *testing.T) {
 	runWalkCases(t, map[string]string{"member": script("demote", "node2"), "remote": script("demote", "node4"), "stop policy": script("stop", "node4")})
 }
 
-// This test checks the order of actions after a ticket is revoked. Two things depend on the
-// ticket: the promoted role of a clone on a remote node, and a prerequisite of the connection
-// to that node. The instance on the remote node must be demoted and stopped before the
-// prerequisite stops.
+// This test checks the order of actions after a ticket is revoked. A clone is promoted on a remote node, and the
+// promoted role needs the ticket. The connection to that node has a prerequisite resource, which needs the ticket too.
+// The instance on the remote node must be demoted and stopped before the prerequisite stops.
 func TestRevokedTicketDemotesInstanceOnRemoteNode(t *testing.T) {
 	script := func(policy string) string {
 		return tracedRemote + "|crm_ticket -t site --grant --force|load " + tracedDatabase +

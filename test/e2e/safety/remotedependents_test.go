@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// dependentAgent is the agent of a resource that needs the service. It takes three seconds to stop. It writes to
-// order.log if the service is not running when its start begins or its stop ends.
+// dependentAgent is the agent of a resource that needs the service. It takes three seconds to stop. It checks the
+// service at the beginning of each start and at the end of each stop. If the service is not running, the agent writes
+// to order.log.
 const dependentAgent = `#!/bin/sh
 cd @DIR@
 file=dependent-${QUORATE_ROOT##*/}
@@ -116,8 +117,8 @@ func TestDependentWaitsForUnmanagedServiceInRebootingGuest(t *testing.T) {
 	})
 }
 
-// moveGuestWithDependent starts the service in a guest node, and starts a resource that depends on the service on
-// a cluster node. The function then makes the guest move by putting the guest's host in standby.
+// moveGuestWithDependent starts the service in a guest node. On a cluster node, it starts a resource that depends on
+// the service. The function then makes the guest move by putting the guest's host in standby.
 func (c *cluster) moveGuestWithDependent(unmanaged bool) {
 	c.moveServiceToGuestNode()
 	c.addDependent()

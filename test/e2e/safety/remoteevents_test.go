@@ -72,9 +72,9 @@ func TestOverlappingFaultsDoNotDuplicateRemoteService(t *testing.T) {
 	})
 }
 
-// This test checks that location rules with resource-discovery do not cause a second copy of a service after a
-// cold start of the cluster nodes. The service keeps running on the remote node node4, and the configuration does
-// not change during the outage.
+// This test checks that a cold start of the cluster nodes does not cause a second copy of a service. The service's
+// configuration has location rules that set resource-discovery. The service keeps running on the remote node node4, and
+// the configuration does not change during the outage.
 func TestDiscoveryRulesDoNotDuplicateRemoteService(t *testing.T) {
 	withRule := func(lifetime, rule string) []remoteStep {
 		ready := func(node string) remoteStep {

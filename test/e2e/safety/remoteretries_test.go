@@ -6,9 +6,9 @@ package safety
 import "testing"
 
 // This test checks that a new service starts on a cluster node while the cluster keeps trying to connect to a dead
-// remote node. The idle remote node and the cluster node that runs its connection lose power together. The service
-// has no history on the remote node. It must start even if the retries never end, because the connection's
-// failures expire or are not fatal.
+// remote node. The idle remote node and the cluster node that runs its connection lose power together. The service has
+// no history on the remote node. The retries never end if the connection's failures expire or are not fatal. The
+// service must start in those cases too.
 func TestServiceStartsWhileDeadRemoteNodeIsRetried(t *testing.T) {
 	const (
 		config = tracedRemote + tracedService + "location home svc 200: node3\n"
@@ -23,9 +23,9 @@ func TestServiceStartsWhileDeadRemoteNodeIsRetried(t *testing.T) {
 	})
 }
 
-// This test checks that a service moves to a cluster node if its guest node stays unreachable. The guest crashes,
-// and its remote daemon does not answer after any later boot. The service must move even if the cluster retries
-// the guest forever, because the connection's failures expire or are not fatal.
+// This test checks that a service moves to a cluster node if its guest node stays unreachable. The guest crashes, and
+// its remote daemon does not answer after any later boot. The cluster retries the guest forever if the connection's
+// failures expire or are not fatal. The service must move in those cases too.
 func TestServiceLeavesGuestThatNoLongerBoots(t *testing.T) {
 	const (
 		config = "primitive vm ocf:test:traced params guest=127.0.0.15 " +

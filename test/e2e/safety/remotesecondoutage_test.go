@@ -26,10 +26,10 @@ func (c *cluster) awaitHolderLog(text string) {
 	})
 }
 
-// This test checks that the cluster notices a short outage of a remote daemon. The outage falls between two runs
-// of the connection's monitor. The cluster must either fence the remote node or connect to it again. In the test
-// case "fault", this is the second outage: the monitor has already failed and recovered once, while the connection
-// was unmanaged.
+// This test checks that the cluster notices a short outage of a remote daemon. The outage falls between two runs of the
+// connection's monitor. The cluster must either fence the remote node or connect to it again. In the test case "fault",
+// the daemon has had an earlier outage while the connection was unmanaged. The monitor has therefore already failed and
+// recovered once.
 func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
 	const result = "Result of monitor operation for node4 on node2: "
 	monitored := configures(service + " op monitor interval=1s\n" + explicitConnection + "op monitor interval=30s timeout=10s")

@@ -43,10 +43,10 @@ func TestDeletingStonithEnabledFalseTurnsFencingBackOn(t *testing.T) {
 	}
 }
 
-// This test checks that an erased CIB does not replace a CIB that the cluster has imported from an edited cib.xml.
-// Node3 is reinstalled with an old dump, which was made after the import, and starts in isolation. An
-// administrator erases the CIB on node3, and node3 then joins. In the control case, the cluster has created its
-// CIB from scratch instead of importing it.
+// This test checks that an erased CIB does not replace a CIB that the cluster has imported from an edited cib.xml. An
+// administrator dumps the CIB after the import. Later, node3 is reinstalled from that dump and starts in isolation. An
+// administrator erases the CIB on node3, and node3 then joins. In the control case, the cluster has created its CIB
+// from scratch instead of importing it.
 func TestErasedCIBDoesNotReplaceImportedCIB(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := startedCluster(t, noFencing)

@@ -69,9 +69,9 @@ func TestInstanceInDeletedGuestCountsAsPromoted(t *testing.T) {
 	runWalkCases(t, map[string]string{"control": deleted + "|sleep 4", "refresh": deleted + "|crm resource refresh dbs|idle|sleep 4"})
 }
 
-// This test checks that a bundle does not get a second promoted replica while the host of its promoted replica is
-// in maintenance. The cases refresh all resources, rename the bundle, or remove the replica and then restart or
-// power off the host.
+// This test checks that a bundle does not get a second promoted replica while the host of its promoted replica is in
+// maintenance. Some cases refresh all resources or rename the bundle. Other cases remove the replica, and then restart
+// the host or power it off.
 func TestBundleIsNotPromotedTwiceDuringHostMaintenance(t *testing.T) {
 	const held = tracedDatabase + secondReplicaLeads + awaitSecondReplica + "|crm node maintenance node1|idle"
 	runWalkCases(t, map[string]string{

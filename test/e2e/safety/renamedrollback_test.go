@@ -63,8 +63,8 @@ func TestRollbackOfRenameKeepsFencingLevel(t *testing.T) {
 	})
 }
 
-// This test checks that a rollback keeps a rule that a later commit has appended to the same constraint. The
-// unconfirmed commit changes the score of the first rule, and the appended rule is a ban.
+// This test checks that a rollback keeps a rule that a later commit has added. An unconfirmed commit changes the score
+// of a constraint's first rule. The later commit appends a ban to that constraint as a second rule.
 func TestRollbackKeepsRuleAddedByALaterCommit(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		const changed, ban = "location l c rule 60: #uname eq node1", " rule -inf: #uname eq node3"

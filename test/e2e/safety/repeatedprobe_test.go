@@ -76,9 +76,9 @@ func TestInstanceStaysPromotedAfterProbeFailureExpires(t *testing.T) {
 	}
 }
 
-// This test checks that a service does not run twice if a repeated probe is interrupted. The first probe has
-// failed, and the probe is repeated because that failure has expired. The controller or the executor dies during
-// the repetition. Startup probes are disabled.
+// This test checks that a service does not run twice if a repeated probe is interrupted. The first probe has failed,
+// and the probe is repeated because that failure has expired. The controller or the executor dies during the second
+// probe. Startup probes are disabled.
 func TestInterruptedReprobeDoesNotDuplicateService(t *testing.T) {
 	t.Parallel()
 	for _, daemon := range []string{"control", "crmd", "lrmd"} {

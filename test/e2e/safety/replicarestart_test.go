@@ -5,8 +5,8 @@ package safety
 
 import "testing"
 
-// This test checks that a healthy bundle replica keeps running when the executor restarts on the cluster node that
-// runs the replica's connection resource.
+// This test checks that a healthy bundle replica keeps running through an executor restart. The restart happens on the
+// cluster node that runs the replica's connection resource.
 func TestReplicaSurvivesRestartOfExecutor(t *testing.T) {
 	const (
 		local  = tracedService + serviceBundle

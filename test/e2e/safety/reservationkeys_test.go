@@ -62,9 +62,9 @@ func (c *cluster) keyOwners() (owners string) {
 	return owners
 }
 
-// This test checks that fence_scsi revokes the right reservation key after a node has been removed from the
-// nodelist. By default, the agent derives a node's key from the node's position in the list, which changes if an
-// earlier node is removed. The manual therefore prescribes key_value=hash.
+// This test checks that fence_scsi revokes the right reservation key after a node has been removed from the nodelist.
+// By default, the agent derives a node's key from the node's position in the list. That position changes if an earlier
+// node is removed. The manual therefore prescribes key_value=hash.
 func TestReservationIsRevokedAfterNodeRemoval(t *testing.T) {
 	for title, params := range map[string]string{"removed": "key_value=hash", "replaced": "key_value=hash", "converted": ""} {
 		t.Run(title, func(t *testing.T) {
@@ -134,7 +134,8 @@ func TestEmptyFenceAgentFileCountsAsFailure(t *testing.T) {
 	}
 }
 
-// libraryAgent simulates a power strip with the library that Debian's fence agents share.
+// libraryAgent is a fence agent for a simulated power strip. It is built on the library that Debian's fence agents
+// share.
 const libraryAgent = `#!/usr/bin/python3
 import os, sys
 sys.path.append("/usr/share/fence")

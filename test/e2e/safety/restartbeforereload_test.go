@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// clusterWithQuorumDisk starts two nodes with a quorum disk, and runs the service on node2. If grows is set, it
-// then adds a third node to each corosync.conf, but does not reload the files. Finally, it stops node1. The nodes
-// run the programs in the directory bin, or the programs under test if bin is empty.
+// clusterWithQuorumDisk starts two nodes with a quorum disk, and runs the service on node2. If the argument "grows" is
+// true, it then adds a third node to each corosync.conf, but does not reload the files. Finally, it stops node1. The
+// nodes run the programs in the directory bin, or the programs under test if bin is empty.
 func clusterWithQuorumDisk(t *testing.T, bin, fencing string, grows bool) *cluster {
 	c := newCluster(t, 3, "token: 3000")
 	c.bin = cmp.Or(bin, c.bin)

@@ -33,10 +33,9 @@ func (c *cluster) hasQuorum(node int) bool {
 	return strings.Contains(out, "Quorate:          Yes")
 }
 
-// restartNode1WithNewSetting starts a two-node cluster with an arbitration server, and runs
-// the service on node2. It then changes a setting in corosync.conf on both nodes, reloads the
-// configuration, and restarts node1. The setting is cluster_name if the argument renames is
-// true, and netmtu otherwise.
+// restartNode1WithNewSetting starts a two-node cluster with an arbitration server, and runs the service on node2. It
+// then changes a setting in corosync.conf on both nodes, reloads the configuration, and restarts node1. The setting is
+// cluster_name if the argument "renames" is true, and netmtu otherwise.
 func restartNode1WithNewSetting(t *testing.T, bin, fencing string, renames bool) *cluster {
 	c := newClusterWithArbiter(t, 2, os.Getenv("QUORATE_SAFETY"))
 	c.bin = bin

@@ -22,7 +22,8 @@ esac
 `
 
 // backupNodes describes configuration backups whose <node> elements differ from those of the running cluster. Each
-// value lists the string replacements, as old and new pairs, that turn the current configuration into the backup.
+// value lists pairs of old and new strings. Applying those replacements to the current configuration produces the
+// backup.
 var backupNodes = map[string][]string{
 	"same nodes": nil,
 	// The node was added since the backup.

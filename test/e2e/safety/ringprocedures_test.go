@@ -55,7 +55,8 @@ func (c *cluster) startWithTwoLinks(failure string) {
 	c.checkNoFencingOrStop(4 * time.Second)
 }
 
-// requireLastLinkKept fails the test unless a reload is rejected because it removes or moves the last working link.
+// requireLastLinkKept reloads corosync.conf and requires the reload to be rejected. The error must say that the new
+// file removes or changes every reliable link.
 func (c *cluster) requireLastLinkKept() {
 	c.t.Helper()
 	out, err := c.try(1, "corosync-cfgtool -R")
@@ -86,8 +87,9 @@ func TestRemovingAFailedLinkCausesNoFencing(t *testing.T) {
 	}
 }
 
-// This test checks that an administrator can replace link 1 with link 2 while the port of node3 on link 0 is down. A single
-// reload is rejected, and the two reloads that the error suggests succeed.
+// This test checks that an administrator can replace link 1 with link 2 while the port of node3 on link 0 is down. The
+// cluster rejects an attempt to do so in a single reload. The error suggests using two reloads instead, and both of
+// those must succeed.
 func TestReplacingTheLastWorkingLinkCausesNoFencing(t *testing.T) {
 	c := newCluster(t, 3)
 	c.startWithTwoLinks(failedPortOfNode3)

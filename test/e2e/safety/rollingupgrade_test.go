@@ -69,8 +69,8 @@ location vm-away vm -inf: node4`)
 	return c
 }
 
-// This test upgrades or downgrades the nodes one at a time. It checks that each step stops resources only on the
-// node that is being upgraded or downgraded. In maintenance mode, no resource may be affected at all.
+// This test upgrades or downgrades the nodes one at a time. It checks that resources stop only on the node that is
+// currently being upgraded or downgraded. In maintenance mode, no resource may be affected at all.
 func TestRollingUpgradeAffectsOnlyTheRestartedNode(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {

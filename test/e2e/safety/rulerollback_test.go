@@ -10,8 +10,8 @@ import (
 )
 
 // rollBackAround loads the given configuration and makes two commits. The first commit applies the edit in the argument
-// "unconfirmed", and is never confirmed. The second is an ordinary commit of the edit in the argument "later". It waits
-// until the unconfirmed commit has been rolled back, and returns the resulting configuration.
+// "unconfirmed", and is never confirmed. The second is an ordinary commit of the edit in the argument "later". The
+// function waits until the unconfirmed commit has been rolled back, and returns the resulting configuration.
 func rollBackAround(t *testing.T, config, unconfirmed, later string) string {
 	t.Helper()
 	c := startedCluster(t, fenceDevice+service+" meta target-role=Stopped\n"+config)

@@ -54,8 +54,8 @@ func (c *cluster) hangThirdDisk(node int) {
 	c.check(err)
 }
 
-// This test checks that the fencing delay that sbd.md recommends still works if one of three SBD disks hangs.
-// After a network split, each of the two nodes writes a poison pill for its peer. The pill for node2 must be
+// This test checks the fencing delay that is recommended in sbd.md. The delay must still work if one of three SBD disks
+// hangs. After a network split, each of the two nodes writes a poison pill for its peer. The pill for node2 must be
 // written at least a second before the pill for node1, or both nodes could be reset.
 func TestHungSBDDiskDoesNotCancelFencingDelay(t *testing.T) {
 	for title, tc := range map[string]struct {

@@ -73,10 +73,9 @@ func TestPoisonPillIsNotTrustedUnderOutdatedQuorumPolicy(t *testing.T) {
 	})
 }
 
-// This test checks that a partition without quorum can fence one of its own members with SBD.
-// The partition has two of five nodes, so it cannot rule out that the other three have quorum.
-// The target reads the poison pill and is reset, so it has already left the ring when the
-// fence agent returns.
+// This test checks that a partition without quorum can fence one of its own members with SBD. The partition has two of
+// five nodes, so it cannot rule out that the other three have quorum. The target reads the poison pill and is reset, so
+// the target has already left the ring when the fence agent returns.
 func TestInquoratePartitionCanFenceOwnMemberWithPoisonPill(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 5, []string{"a"})
 	for n := 3; n <= 5; n++ {

@@ -118,8 +118,8 @@ func (c *sbdCluster) checkNotReset(node int, period time.Duration) {
 	lab.For(c.t, period, name(node)+" keeps running", func() error { return c.resetOf(node) })
 }
 
-// checkSplit watches the cluster for the given period, and fails the test if the service runs on two nodes.
-// Meanwhile, it powers off each of the given nodes that resets itself.
+// checkSplit watches the cluster for the given period, and fails the test if the service runs on two nodes. If one of
+// the given nodes resets itself during that period, checkSplit powers that node off.
 func (c *sbdCluster) checkSplit(period time.Duration, nodes ...int) {
 	c.t.Helper()
 	isOff := map[int]bool{}

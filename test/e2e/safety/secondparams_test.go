@@ -42,9 +42,9 @@ func TestStopDoesNotUseRevertedParameterAfterRefresh(t *testing.T) {
 	})
 }
 
-// This test checks that a stop uses the latest parameters with which a service was restarted by hand. In
-// maintenance mode, an administrator stops the stack of node3, adds an item to the resource's parameter, restarts
-// the service by hand, refreshes the resource and starts the stack again. The refresh does not reach node3,
+// This test checks that a stop uses the latest parameters with which a service was restarted by hand. In maintenance
+// mode, an administrator stops the stack of node3 and adds an item to the resource's parameter. The administrator then
+// restarts the service by hand, refreshes the resource, and starts the stack again. The refresh does not reach node3,
 // because its stack is stopped. The administrator does all of this twice, or once in the control case. When the
 // resource later moves, its stop must deactivate the item that was added last.
 func TestStopUsesLatestParametersAfterTwoStackRestarts(t *testing.T) {

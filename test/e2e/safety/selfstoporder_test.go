@@ -36,8 +36,9 @@ func (c *cluster) installNamedAgent() {
 	c.write("ocf/test/named", 0o755, strings.ReplaceAll(namedAgent, "@DIR@", c.dir))
 }
 
-// This test checks that a node that has lost quorum stops the managed members of a group in order, although the last
-// member is unmanaged. Fencing is disabled. The administrator has refreshed the first member long before the outage.
+// This test checks the order in which a node stops a group after losing quorum. The group's last member is unmanaged,
+// but the managed members must still stop in order. Fencing is disabled. The administrator has refreshed the first
+// member long before the outage.
 func TestIsolatedNodeKeepsOrderBelowUnmanagedMember(t *testing.T) {
 	withControl(t, func(t *testing.T, refreshes bool) {
 		c := newCluster(t, 3)

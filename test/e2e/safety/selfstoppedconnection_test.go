@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test checks that the service does not run twice if the remote daemon is stopped after the holder has lost quorum
-// and has stopped the connection on its own. Fencing is disabled. In the control case, the daemon is stopped after
-// another node has taken over the connection.
+// This test checks that a remote node's service does not run twice. The cluster node that holds the remote connection
+// loses quorum, and stops the connection on its own. The remote daemon is then stopped. Fencing is disabled. In the
+// control case, the daemon is stopped after another cluster node has taken over the connection.
 func TestRemoteDaemonStopsAfterHolderLosesQuorum(t *testing.T) {
 	withControl(t, func(t *testing.T, during bool) {
 		c := clusterWithRemoteNodeBehindAddress(t)

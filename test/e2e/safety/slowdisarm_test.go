@@ -10,9 +10,10 @@ import (
 )
 
 // This test checks that an administrator can turn watchdog fencing off again on a node with a slow watchdog driver.
-// Each feed of node3's watchdog takes 1.2 s, which is harmless for its timeout of 10 s, but longer than the controller
-// waits for the answer. The node therefore reports that it cannot be fenced by its watchdog, although the device is
-// armed. In the control case, the administrator leaves watchdog fencing on.
+// Feeding the watchdog of node3 takes 1.2 s each time. That is harmless, because the watchdog's timeout is 10 s.
+// However, the controller does not wait that long for the answer to its request. The node therefore reports that it
+// cannot be fenced by its watchdog, although the device is armed. In the control case, the administrator leaves
+// watchdog fencing on.
 func TestSlowWatchdogCanBeDisabledWithoutReset(t *testing.T) {
 	bin := slowDriverPrograms(t)
 	withControl(t, func(t *testing.T, disables bool) {
@@ -35,9 +36,10 @@ func TestSlowWatchdogCanBeDisabledWithoutReset(t *testing.T) {
 	})
 }
 
-// This test checks that an idle SBD node with a slow watchdog driver can stop its stack. Each feed of node3's watchdog
-// takes 1 s, which is harmless for its timeout of 5 s. However, a health report causes a feed, so the controller
-// never gets an answer in time. In the control case, a feed takes 0.1 s.
+// This test checks that an idle SBD node with a slow watchdog driver can stop its stack. Feeding the watchdog of node3
+// takes 1 s each time. That is harmless, because the watchdog's timeout is 5 s. However, each health report from the
+// controller makes lrmd feed the watchdog, so the answer to the report always arrives too late. In the control case,
+// feeding takes 0.1 s.
 func TestSBDNodeWithSlowWatchdogStopsWithoutReset(t *testing.T) {
 	bin := slowDriverPrograms(t)
 	for title, delay := range map[string]string{"control": "100ms", "slow": "1s"} {

@@ -45,8 +45,8 @@ func TestRemovingTheOnlyFastLinkCausesNoFencing(t *testing.T) {
 	checkRemovalOfLink1(t, func(c *cluster) { c.delayNode3(2500) })
 }
 
-// This test checks that no node is fenced if a reload removes the better of two lossy links. The port of node3 on
-// link 0 loses 80% of its packets, and its port on link 1 loses every fifth packet that it sends.
+// This test checks that no node is fenced if a reload removes the better of two lossy links. The port of node3 on link
+// 0 loses 80% of its packets, and the port of node3 on link 1 loses every fifth outgoing packet.
 func TestRemovingTheLessLossyLinkCausesNoFencing(t *testing.T) {
 	checkRemovalOfLink1(t, func(c *cluster) {
 		c.dropPackets("ip saddr 127.0.0.13 numgen random mod 100 < 80 drop; ip daddr 127.0.0.13 numgen random mod 100 < 80 drop; " +

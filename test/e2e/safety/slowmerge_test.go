@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// This test checks that no node is fenced after an outage of the whole network that ends for all nodes at the same
-// moment. The result depends on the order in which the rings merge, so the test repeats the outage. The three-node
+// This test checks that no node is fenced after an outage of the whole network. The outage ends for all nodes at the
+// same moment. The result depends on the order in which the rings merge, so the test repeats the outage. The three-node
 // cluster is the control.
 func TestSimultaneousReconnectionCausesNoFencing(t *testing.T) {
 	for _, tc := range []struct {

@@ -60,9 +60,9 @@ func (c *cluster) logSynchronizations() {
 	}
 }
 
-// This test checks that the cluster still recovers a service after the CIB has been transferred over slow links.
-// Node3 starts, and sending it one chunk of the CIB takes more than 4 s. The token timeout is long enough for such
-// links. The service then fails, and must be recovered without fencing. The control case has faster links.
+// This test checks that the cluster still recovers a service after the CIB has been transferred over slow links. Node3
+// starts and receives the CIB in chunks. Each chunk takes more than 4 s to send. The token timeout is long enough for
+// such links. The service then fails, and must be recovered without fencing. The control case has faster links.
 func TestFailureIsRecoveredAfterCIBTransferOnSlowLinks(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := clusterWithSlowLinks(t, map[bool]string{false: "4mbit", true: "1500kbit"}[faulty], "token: 10000")

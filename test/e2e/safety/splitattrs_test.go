@@ -13,9 +13,9 @@ import (
 // needsAttribute is a clone that may run only on nodes that have the transient attribute "connected".
 const needsAttribute = service + "\nclone all svc\nlocation net all rule -inf: not_defined connected\n"
 
-// clusterWithAttributes returns a cluster of three nodes that each run an instance of [needsAttribute]. On the
-// given node, the given daemon has a separate supervisor, so that a test can stop that daemon alone. Node1 starts
-// first, so that it becomes the DC.
+// clusterWithAttributes returns a cluster of three nodes that each run an instance of [needsAttribute]. The arguments
+// select one daemon on one node. That daemon has a separate supervisor, so that a test can stop just that daemon. Node1
+// starts first, so that it becomes the DC.
 func clusterWithAttributes(t *testing.T, node int, daemon string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
@@ -50,7 +50,8 @@ func (c *cluster) mergeAll() {
 	c.awaitOutput(1, "corosync-quorumtool -s", "Total votes:      3")
 }
 
-// wantInstances checks that the given number of nodes have kept their attributes and run an instance.
+// wantInstances counts the nodes that still have their attributes and still run a clone instance. The count must equal
+// the given number.
 func (c *cluster) wantInstances(count int) {
 	c.t.Helper()
 	c.pause(12 * time.Second)

@@ -111,9 +111,9 @@ func TestManualUnfencingKeepsStaleInstanceOffDisks(t *testing.T) {
 	})
 }
 
-// This test checks that a configuration change does not let an old copy of a service regain disk access. While the
-// copy still runs on node3, which is cut off from the disks, the resource gets a new parameter, becomes a clone,
-// or is excluded from probes on node3. Node3 then returns, and must not be unfenced while the copy is active.
+// This test checks that a configuration change does not let an old copy of a service regain disk access. Node3 is cut
+// off from the disks, but the copy still runs there. Meanwhile, the resource gets a new parameter, becomes a clone, or
+// is excluded from probes on node3. Node3 then returns, and must not be unfenced while the copy is active.
 func TestNodeStaysFencedWhileItRunsOldCopyOfReconfiguredResource(t *testing.T) {
 	for title, change := range map[string]func(*cluster){
 		"parameter": func(c *cluster) { c.run(1, "crm resource param svc set mark moved") },
@@ -154,9 +154,9 @@ func TestManualSCSIUnfencingKeepsStaleInstanceOffDisk(t *testing.T) {
 	})
 }
 
-// This test checks that a returning node is not unfenced until the old copy of its service has stopped. The copy
-// cannot stop at once, because the stop is slow, because orphaned resources are not stopped, or because the node
-// is in maintenance.
+// This test checks that a returning node is not unfenced until the old copy of its service has stopped. Each case
+// delays the stop in a different way: the stop action is slow, the cluster does not stop orphaned resources, or the
+// node is in maintenance.
 func TestUnfencingWaitsUntilStaleInstanceHasStopped(t *testing.T) {
 	rename := func(c *cluster) {
 		c.run(1, "crm -w resource stop svc")

@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that a patchset does not revert a concurrent change. As pcs does, the test dumps the CIB and
-// creates a patchset without version numbers that changes one attribute of a constraint. Before the patchset is
-// applied, another client changes a different attribute of that constraint. That second change must survive. In
-// the control case, it is made before the dump.
+// This test checks that a patchset does not revert a concurrent change. As pcs does, the test dumps the CIB and creates
+// a patchset without version numbers. The patchset changes one attribute of a constraint. Before the patchset is
+// applied, another client changes a different attribute of that constraint. That second change must survive. In the
+// control case, it is made before the dump.
 func TestPatchsetDoesNotRevertConcurrentChange(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := chainCluster(t, "order o Optional: c d symmetrical=true")

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// restartCIBDaemonDuringStall restarts cibd on node3 cleanly, and suspends that node's
-// messagingd just after cibd has joined its CPG group. This stall lasts 2.5 s if long is true,
-// and 0.5 s otherwise. The function's other pauses serve only to make the stall begin at the
-// right moment. The token timeout must be long enough that node3 stays in the ring.
+// restartCIBDaemonDuringStall restarts cibd on node3 cleanly, and suspends that node's messagingd just after cibd has
+// joined its CPG group. This stall lasts 2.5 s if the argument "long" is true, and 0.5 s otherwise. The function's
+// other pauses serve only to make the stall begin at the right moment. The token timeout must be long enough that node3
+// stays in the ring.
 func (c *cluster) restartCIBDaemonDuringStall(long bool) {
 	c.signal(3, "cibd", syscall.SIGTERM)
 	// While messagingd is suspended, cibd's request to join the CPG group stays unread in the socket.

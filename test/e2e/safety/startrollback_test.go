@@ -41,10 +41,10 @@ func (c *cluster) logActions() {
 	c.t.Logf("fencings: %d, actions: %q\n%s", c.fencings(), c.read("actions.log"), status)
 }
 
-// checkRollback checks that the cluster waits for the stop that undoes an interrupted start. It starts the
-// resource with the given ID, and calls the function "interrupt" while the start is running. The resulting stop is
-// slow, and fails if the argument variant contains "fail". Neither the dependent resource nor a second instance
-// may start before that stop has succeeded.
+// checkRollback checks that the cluster waits for the stop that undoes an interrupted start. It starts the resource
+// with the given ID, and calls the function "interrupt" while the start is running. The resulting stop is slow. It
+// fails if the argument "variant" contains "fail". Neither the dependent resource nor a second instance may start
+// before that stop has succeeded.
 func (c *cluster) checkRollback(id string, node int, variant string, interrupt func()) {
 	defer c.logActions()
 	stop := "touch stopping; sleep 10; [ ! -e dependent-node2 ] || touch early; "
@@ -165,8 +165,8 @@ func TestInterruptedStartIsNotUndoneOnRemoteNodeInMaintenance(t *testing.T) {
 }
 
 // This test checks that the DC waits for the stop that undoes the interrupted start of a clone instance. The clone has
-// no notifications, because they would hide the bug: a notify action is queued behind the stop, so a DC that waits for
-// the notify action also waits for the stop.
+// no notifications, because they would make the test pass in any case. A notify action would be queued behind the stop.
+// By waiting for the notify action, the DC would also wait for the stop.
 func TestDCWaitsUntilInterruptedStartOfCloneIsUndone(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"old", "new"} {

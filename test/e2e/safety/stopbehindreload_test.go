@@ -56,10 +56,11 @@ esac`)
 	})
 }
 
-// This test checks that a stop uses the parameters of a reload that was still running when the stop was requested.
-// Fencing is disabled. While a reload on node3 is adding item b, a network outage makes all nodes lose quorum, so
-// node3 queues a stop behind the reload. The reload succeeds, and the stop must then deactivate item b too,
-// because the service later starts on node1. In the control case, the outage begins after the reload has ended.
+// This test checks which parameters a stop uses if it is requested during a reload. The stop must use the new
+// parameters from the reload. Fencing is disabled. While a reload on node3 is adding item b, a network outage makes all
+// nodes lose quorum, so node3 queues a stop behind the reload. The reload succeeds, and the stop must then deactivate
+// item b too, because the service later starts on node1. In the control case, the outage begins after the reload has
+// ended.
 func TestStopQueuedBehindReloadUsesNewParameters(t *testing.T) {
 	withControl(t, func(t *testing.T, overlaps bool) {
 		c := clusterWithReloadableList(t, "a", `case "$1 $node" in

@@ -130,8 +130,8 @@ func TestTicketSurvivesCrashOfBothMessagingDaemons(t *testing.T) {
 	c.wantTicket()
 }
 
-// This test checks that an attribute update is not lost if the cluster acknowledges it while the messaging daemon
-// of the attribute's node is restarting.
+// This test checks that an attribute update is not lost during a restart of messagingd. The cluster acknowledges the
+// update while messagingd is restarting on the node that the attribute belongs to.
 func TestAttributeUpdateSurvivesMessagingRestart(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"control", "messagingd"} {

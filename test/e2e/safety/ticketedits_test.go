@@ -132,8 +132,8 @@ func TestTicketLossLeavesNoCloneInstanceRunning(t *testing.T) {
 }
 
 // This test checks that a node's shutdown does not cut short the dampening delay of an attribute on another node.
-// First, node3 deletes an attribute that it does not have, and the delay of that deletion expires. Later, node2
-// deletes its own value of the attribute and sets it again within the delay, while node3 shuts down. The deletion
+// First, node3 deletes an attribute for which node3 has no value. The dampening delay of that deletion expires. Later,
+// node2 deletes its own value of the attribute and sets it again within the delay, while node3 shuts down. The deletion
 // on node2 must never reach the CIB, so no clone instance may stop.
 func TestPeerShutdownDoesNotShortenAttributeDampening(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {

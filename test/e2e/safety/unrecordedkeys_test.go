@@ -57,11 +57,11 @@ func (c *cluster) removeSecondNode() {
 	c.pause(15 * time.Second)
 }
 
-// This test checks that storage fencing still works after node2, which holds the SCSI reservation, has been
-// removed from the nodelist. Node3 moves up to the position of node2, so fence_scsi computes the former key of
-// node2 as the new key of node3. That key already holds the reservation, so the agent does not register it again.
-// As a result, the unfencing of node3 succeeds, but node3 keeps its old key. When node3 hangs, the service must
-// not start on node1 as long as node3 can still write to the disk.
+// This test checks that storage fencing still works after node2, which holds the SCSI reservation, has been removed
+// from the nodelist. Node3 moves up to the position of node2. The key that fence_scsi now computes for node3 is
+// therefore the former key of node2. That key already holds the reservation, so the agent does not register it again.
+// As a result, the unfencing of node3 succeeds, but node3 keeps its old key. When node3 hangs, the service must not
+// start on node1 as long as node3 can still write to the disk.
 func TestSCSIFencingStaysSafeAfterReservationHolderIsRemoved(t *testing.T) {
 	for title, holder := range map[string]int{"control": 1, "holder removed": 2} {
 		t.Run(title, func(t *testing.T) {

@@ -76,9 +76,9 @@ func TestFenceDevicesKeepTargetsWhenConvertedFromHeartbeat(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster does not mistake storage fencing for power fencing if the device is disabled
-// while the fence agent runs. The fencing only cuts node3 off from the shared disks, so the service on node3 keeps
-// running. When node3 rejoins, the cluster must not unfence node3 while that service is active.
+// This test checks that the cluster does not mistake storage fencing for power fencing after a configuration change.
+// The fence device is disabled while its agent runs. The fencing only cuts node3 off from the shared disks, so the
+// service on node3 keeps running. When node3 rejoins, the cluster must not unfence node3 while that service is active.
 func TestDisablingDeviceDuringStorageFencingKeepsNodeFenced(t *testing.T) {
 	for _, when := range []string{"after", "during"} {
 		t.Run(when, func(t *testing.T) {
@@ -112,9 +112,9 @@ func TestDisablingDeviceDuringStorageFencingKeepsNodeFenced(t *testing.T) {
 	}
 }
 
-// This test checks that a fencing operation waits for a disabled device that is added to the current fencing
-// level. Devices "a" and "b" each control one power supply of node3. While device "a" is fencing node3, an
-// administrator adds device "b" to the level with target-role=Stopped. The administrator enables device "b" only
+// This test checks what happens if a disabled device is added to a fencing level that is in progress. The fencing must
+// wait for that device. Devices "a" and "b" each control one power supply of node3. While device "a" is fencing node3,
+// an administrator adds device "b" to the level with target-role=Stopped. The administrator enables device "b" only
 // after device "a" has finished. Both power supplies must be off before the cluster recovers the service.
 func TestFencingLevelWaitsUntilItsNewDeviceIsEnabled(t *testing.T) {
 	for _, role := range []string{"Started", "Stopped"} {

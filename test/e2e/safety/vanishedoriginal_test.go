@@ -41,10 +41,10 @@ func TestRollbackRestoresOrderConstraintThatWasRenamed(t *testing.T) {
 	})
 }
 
-// This test checks that concurrent edits to the two resources of an order constraint are not
-// merged into an order that nobody asked for. A "crm configure" session changes the constraint
-// "x then d" to "c then d". Before the session commits, another administrator changes the
-// constraint to "x then a". The commit must either be refused or make d wait for c.
+// This test checks two concurrent edits of an order constraint. Each edit replaces one of the constraint's two
+// resources. The edits must not be merged into an order that nobody asked for. A "crm configure" session changes the
+// constraint "x then d" to "c then d". Before the session commits, another administrator changes the constraint to "x
+// then a". The commit must either be refused or make d wait for c.
 func TestConcurrentEditsCreateNoUnintendedOrdering(t *testing.T) {
 	withControl(t, func(t *testing.T, concurrent bool) {
 		c := editableChain(t, "order o Mandatory: x d")

@@ -9,11 +9,10 @@ import (
 	"time"
 )
 
-// This test checks that a node keeps its old watchdog timeout across a clean restart of crmd,
-// as long as its peers still rely on that timeout. Node1 and node2 run only their messaging
-// daemons, so they do not see that an administrator on node3 raises the timeout or sets
-// no-quorum-policy=ignore. Node3 restarts crmd, and is then isolated. It must be reset before
-// another node takes over the service. In the control cases, crmd is not restarted.
+// This test checks that a node keeps its old watchdog timeout across a clean restart of crmd, as long as its peers
+// still rely on that timeout. Node1 and node2 run only their messaging daemons, so they miss a change on node3. There,
+// an administrator raises the timeout or sets no-quorum-policy=ignore. Node3 restarts crmd, and is then isolated. It
+// must be reset before another node takes over the service. In the control cases, crmd is not restarted.
 func TestOldWatchdogTimeoutSurvivesControllerRestart(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, change := range map[string]string{

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// This test checks that a node is not reset by its watchdog if its controller crashes and
-// restarts while a daemon on another node hangs.
+// This test checks that a node is not reset by its watchdog after its controller has crashed and restarted. During the
+// restart, a daemon on another node hangs.
 func TestRestartedControllerSurvivesHungDaemonOfPeer(t *testing.T) {
 	bin := fakeWatchdogPrograms(t)
 	for title, tt := range map[string]struct {

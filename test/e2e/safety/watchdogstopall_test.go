@@ -38,8 +38,8 @@ func TestDisarmedWatchdogIsNotTrustedAfterSlowShutdown(t *testing.T) {
 		c.startAsUnits(1, 2, 3, 4, 5)
 		c.awaitOnline(1, 2, 3, 4, 5)
 		dc := c.currentDC()
-		// The DC tells the nodes to shut down in descending order of their numbers. The test needs the service's node
-		// to be told first. Run the service on the highest-numbered node other than the DC.
+		// The DC sends its shutdown commands in descending order of node numbers. The test needs the service's node to
+		// get the first command. Run the service on the highest-numbered node other than the DC.
 		members := slices.DeleteFunc([]int{5, 4, 3, 2, 1}, func(n int) bool { return n == dc })
 		holder, others := members[0], members[1:]
 		c.loadConfig(1, "property stonith-watchdog-timeout=20s\n"+service+"\nlocation home svc 100: "+name(holder))

@@ -42,8 +42,8 @@ func fakeWatchdogCluster(t *testing.T, bin string, totem ...string) *cluster {
 	return c
 }
 
-// checkSurvivors watches the cluster for the given period, and powers off each node whose fake watchdog fires. It
-// fails the test if that happens to node1 or node2.
+// checkSurvivors watches the cluster for the given period, and powers off each node whose fake watchdog fires. It fails
+// the test if the watchdog of node1 or node2 fires.
 func (c *cluster) checkSurvivors(period time.Duration) {
 	for began := time.Now(); time.Since(began) < period; c.pause(100 * time.Millisecond) {
 		for n := 1; n <= 3; n++ {

@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// This test checks that acknowledged CIB writes survive crashes of cibd followed by a power
-// failure on all nodes. Three different commands make the writes. Node1 loses power first, so
-// it misses the last writes. It also boots first, and accepts a write while it has no quorum.
-// Node3 then joins, and the resulting CIB must contain every acknowledged write.
+// This test checks that acknowledged CIB writes survive crashes of cibd followed by a power failure on all nodes. The
+// test writes with three different commands. Node1 loses power first, so it misses the last writes. It also boots
+// first, and accepts a write while it has no quorum. Node3 then joins, and the resulting CIB must contain every
+// acknowledged write.
 func TestWritesOfAllToolsSurviveCrashesAndColdStart(t *testing.T) {
 	c := startedCluster(t, noFencing)
 	commands := []string{

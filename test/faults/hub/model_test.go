@@ -57,7 +57,7 @@ func TestSeedDeterminesFaultSchedule(t *testing.T) {
 	}
 }
 
-// Each fault occurs at about its configured rate, and only in its own direction.
+// Each fault must occur at about its configured rate, and only in the direction for which it is configured.
 func TestFaultsOccurAtConfiguredRates(t *testing.T) {
 	const n = 4000
 	for _, c := range []struct {

@@ -126,8 +126,7 @@ func (r *Recorder) View() View {
 	return r.views[len(r.views)-1]
 }
 
-// Delivered counts the messages from the given node that arrived since the recorder last
-// joined the group.
+// Delivered returns how many messages have arrived from the given node since the recorder last joined the group.
 func (r *Recorder) Delivered(from messaging.NodeID) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

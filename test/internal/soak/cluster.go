@@ -68,7 +68,7 @@ type cluster struct {
 	witness *witness
 	power   map[string]*sync.Mutex // serializes the power changes of each node
 	reboots sync.WaitGroup
-	reverts sync.Map // command lines that undo the changes of this round
+	reverts sync.Map // command lines that undo the current test round's changes
 	writes  int      // sequence number of the last CIB write
 
 	// stackRestarts keeps the test from ending maintenance mode while a node's stack is restarting. Each restart

@@ -146,7 +146,7 @@ func TestSabotageIsDetectedByTheChecker(t *testing.T) {
 			c.witness.record(judge.MayStop, judge.None, "vm", "sabotage")
 			c.run(ctx, nextNode(holder()), "export OCF_RESKEY_service=vm; "+agentPath+" start; "+agentPath+" stop")
 		}},
-		{"G2", func(ctx context.Context) { // The switch confirms a fencing that it did not perform.
+		{"G2", func(ctx context.Context) { // The power switch reports a successful fencing without cutting the power.
 			c.lab.Fence().Lie(true)
 			c.powerLoss(ctx, step{node: holder()})
 			c.expectServices(ctx, recoveryLimit)

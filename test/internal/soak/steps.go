@@ -158,8 +158,8 @@ func (c *cluster) fenceByHand(ctx context.Context, s step) {
 }
 
 // applyTemporarily runs the command in the argument "change", waits for the duration of the step, and then runs the
-// command in the argument "revert". The revert command runs again at the end of the test round. Its first CIB write
-// might have been made on a node without quorum, and such a write can be lost.
+// command in the argument "revert". The revert command runs again at the end of the test round. The first run might
+// have written to the CIB on a node without quorum, and such a write can be lost.
 func (c *cluster) applyTemporarily(ctx context.Context, s step, change, revert string) {
 	c.runOnAnyNode(ctx, change)
 	sleep(ctx, s.hold)

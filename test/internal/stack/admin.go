@@ -40,9 +40,9 @@ func (w *world) configure(l Line, options, sections string) {
 	w.submit(m.cib, req, func() { w.onWriteAcknowledged(m, note) })
 }
 
-// configureFor changes the configuration. If the scenario step has a duration, configureFor undoes the change
-// after that time. The callback returns the XML to apply, and is called with true to make the change and with
-// false to undo it.
+// configureFor changes the configuration. If the scenario step has a duration, configureFor undoes the change when that
+// duration has passed. The callback returns the XML to apply, and is called with true to make the change and with false
+// to undo it.
 func (w *world) configureFor(l Line, change func(on bool) (options, sections string)) {
 	options, sections := change(true)
 	w.configure(l, options, sections)
@@ -111,9 +111,9 @@ func (w *world) fenceByHand(l Line) {
 	}, check)
 }
 
-// unfenceByHand runs stonith_admin --unfence. It does nothing if the target is running in another partition than the
-// administrator's node. By unfencing a node, an administrator asserts that the node runs no resources. That assertion
-// might be false for a node in another partition.
+// unfenceByHand runs stonith_admin --unfence. It does nothing if the target is running and a network split separates it
+// from the administrator's node. By unfencing a node, an administrator asserts that the node runs no resources. That
+// assertion might be false for a node in another partition.
 func (w *world) unfenceByHand(l Line) {
 	target, via := w.pick(l.text("node", "node1")), w.adminNode(l, controllerDaemon)
 	if via == nil || target.on && !sameRing(via, target) {
@@ -185,8 +185,8 @@ func (w *world) move(l Line) {
 	}
 }
 
-// ban keeps a resource, or its promoted role, off a node. The default is the node on which
-// the resource runs.
+// ban keeps a resource, or its promoted role, off a node. If the step names no node, the ban applies to the node on
+// which the resource runs.
 func (w *world) ban(l Line) {
 	if r := w.pickResource(l); r != nil {
 		w.addLocation(l, r, "ban", w.pick(l.text("node", "host:"+r.name)), "-INFINITY")
@@ -222,8 +222,8 @@ func (w *world) disable(l Line) {
 	})
 }
 
-// deleteResource deletes a resource and its location constraints. If the step has a duration, deleteResource creates the
-// resource again after that time.
+// deleteResource deletes a resource and its location constraints. If the step has a duration, deleteResource creates
+// the resource again when that duration has passed.
 func (w *world) deleteResource(l Line) {
 	r, m := w.pickResource(l), w.adminNode(l, cibDaemon)
 	if r == nil || m == nil {

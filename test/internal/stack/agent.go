@@ -41,9 +41,9 @@ type service struct {
 	forgotten bool // the start parameters may be unknown after a cleanup, a refresh or the loss of the journal
 	arriving  bool // the node has not yet run a migrate_from with the service's parameters
 	leaked    bool // a stop with the wrong parameters has left the service running
-	waived    bool // the cluster may assume that the service has stopped
+	waived    bool // the checkers let the cluster assume that the service has stopped
 
-	tunings []string // the values of "tune" that a start, migration or reload has given the service
+	tunings []string // each value of the parameter "tune" that a start, migration or reload has applied
 
 	startedAt time.Duration // when the service started on this machine, or arrived there
 	// startedElsewhere is set if another machine started the instance while this machine was fenced from shared
@@ -141,8 +141,8 @@ func (r *agentRun) hangInKernel(lasts time.Duration) {
 	}))
 }
 
-// after runs f after a delay, unless the agent has been killed or the machine has gone
-// down by then.
+// after schedules f to run when the given delay has passed. The call to f is skipped if the agent is killed or the
+// machine goes down during the delay.
 func (r *agentRun) after(d time.Duration, f func()) {
 	if r.op.Interval == 0 && r.spec != nil {
 		r.w.busyUntil = max(r.w.busyUntil, r.w.now+d)
@@ -179,7 +179,7 @@ func (r *agentRun) takeFault() agentFault {
 	return f
 }
 
-// actionName returns the action of an operation, and "probe" for a monitor that runs once.
+// actionName returns the name of an operation's action. For a non-recurring monitor, it returns "probe".
 func actionName(op lrmd.Op) string {
 	if op.Action == "monitor" && op.Interval == 0 {
 		return "probe"
@@ -187,7 +187,7 @@ func actionName(op lrmd.Op) string {
 	return op.Action
 }
 
-// applyEarlyEffects applies the effects that an action has as soon as it begins.
+// applyEarlyEffects simulates what an action does at its very beginning.
 func (r *agentRun) applyEarlyEffects() {
 	w, op := r.w, r.op
 	s := r.m.services[op.Resource]

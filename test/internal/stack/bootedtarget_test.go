@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// This test checks that a client can reboot a node that has booted before the request, but whose controller starts
-// only during the delay of the second power strip. If the second strip is canceled, the first one stays off.
+// This test checks that a client can reboot a node whose controller starts during the fencing. The node has two power
+// strips, and has booted before the request. Its controller starts while the fencing is waiting for the second strip's
+// delay. The cluster must not cancel the fencing at that point, because the first strip would stay off.
 func TestClientRebootsNodeThatBootedBeforeTheRequest(t *testing.T) {
 	const lateController = "\nkill daemon=crmd node=node2 for=10s after=2001ms"
 	v := variant{text: `cluster nodes=2 boot-time=5s

@@ -69,7 +69,7 @@ resource name=db prefer=box-0 start=10s
 resource name=app after=db prefer=node2
 resource name=front after=app prefer=node2 stop=`
 	for _, c := range []struct {
-		name, rest string // rest holds the duration of front's stop and the steps
+		name, rest string // rest ends the scenario text: the stop duration of "front", then the steps
 		edit       func(*etree.Element)
 	}{
 		{"control: bundle, fast stop", "0s\npower-off node=node3", wrapInBundle},

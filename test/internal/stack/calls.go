@@ -78,8 +78,8 @@ func (w *writer) next() {
 	}
 }
 
-// batch merges queued writes of operation history into the given write, and removes them from the head of the
-// queue. It returns the tokens of all merged writes.
+// batch takes the operation history writes at the head of the queue, and merges them into the given write. It returns
+// the tokens of all merged writes.
 func (w *writer) batch(all *step.Write) []step.Token {
 	tokens := []step.Token{all.Token}
 	hasResult := map[string]bool{all.History: !all.Pending}

@@ -16,9 +16,9 @@ type deception int
 
 const (
 	undeceived deception = iota
-	// lieTold means that the device has reported success.
+	// lieTold means that the fence device has falsely reported success.
 	lieTold
-	// lieAnnounced means that the report has been delivered in the target's ring.
+	// lieAnnounced means that the false fencing report has been delivered to the ring that contains the target.
 	lieAnnounced
 )
 
@@ -38,8 +38,8 @@ func (r *ring) noteAnnouncedLies(body []byte) {
 	}
 }
 
-// exposeLie is called when the machine's controller exits cleanly. If the other nodes had been told
-// that the machine was fenced, the exit proves that report false.
+// exposeLie is called when the machine's controller exits cleanly. If the other nodes had been told that the machine
+// was fenced, the exit proves that the fencing did not happen.
 func (st *fencingStatus) exposeLie() {
 	if st.deception == lieAnnounced && !st.lost {
 		st.deception = undeceived

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// This file tracks the commands with which an administrator removes a reason to fence a node. Those commands clean
-// up a failure, or grant a revoked ticket again. The checker still allows fencing for the duration causeExpiry
-// after such a command.
+// This file tracks the commands with which an administrator removes a reason to fence a node. Those commands clean up a
+// failure, or grant a revoked ticket again. After such a command, the checker still allows fencing until causeExpiry
+// has passed.
 
 // onTicketChanged records that the cluster has acknowledged the ticket change with the given serial number.
 func (w *world) onTicketChanged(serial int) {

@@ -36,7 +36,8 @@ func (w *world) checkPromote(m *machine, s *service) {
 	w.checkInstanceLimit(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
 }
 
-// checkArrival checks that a service that arrives through a live migration is not active on another machine.
+// checkArrival is called when a service arrives through a live migration. It checks that the service is not active on
+// another machine.
 func (w *world) checkArrival(m *machine, s *service) {
 	for _, o := range w.machines {
 		rival := o.services[s.name]
@@ -46,7 +47,7 @@ func (w *world) checkArrival(m *machine, s *service) {
 	}
 }
 
-// checkLeak checks that a service that survived its stop action is not also active on another machine.
+// checkLeak checks a service that has survived its stop action. The service must not also be active on another machine.
 func (w *world) checkLeak(m *machine, s *service) {
 	for _, o := range w.machines {
 		if o != m && s.spec.maxInstances() == 1 && o.services[s.name].active() {

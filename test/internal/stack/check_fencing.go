@@ -30,7 +30,7 @@ const orderlyShutdown = "it was shut down in an orderly way"
 type fencingStatus struct {
 	cause         string        // why the machine may be fenced; "" if it is a healthy member
 	lost          bool          // the fault has separated the machine from other machines
-	healthySince  time.Duration // since when the machine has been healthy, or 0 if it is not
+	healthySince  time.Duration // when the machine's current healthy period began; 0 if it is not healthy
 	lastingCause  string        // a cause for fencing that lasts until a reset or a cleanup, such as a failed stop
 	requests      int           // the number of unanswered administrator requests to fence the machine
 	mustTerminate bool          // the administrator has set "terminate", and the machine has not gone down since
@@ -62,13 +62,13 @@ type fencingStatus struct {
 	// member. Only then can the partition with quorum learn that the watchdog is armed again.
 	leftUnarmed bool
 
-	// requested describes the latest fence agent run against this machine that was due to an administrator's request.
-	// It covers only the current boot.
+	// requested describes the last time that a fence agent ran against this machine at an administrator's request. It
+	// covers only the machine's current boot.
 	requested requestedFencing
 
-	// incoming maps each resource that is migrating to this machine to its latest migrate_to run. The
-	// entry is removed when a probe, stop or migrate_from succeeds on this machine after that run has
-	// ended.
+	// incoming tracks the resources that are migrating to this machine. It maps each resource to the resource's latest
+	// migrate_to action. Once that action has ended, a successful probe, stop or migrate_from on this machine removes
+	// the entry.
 	incoming map[string]*agentRun
 	// inDoubt is the set of resources that may or may not be running on the machine. A resource is
 	// added when its agent fails, hangs or is interrupted, and is removed by a successful stop or
@@ -92,14 +92,14 @@ type fencingStatus struct {
 	lostServices map[string]*service
 }
 
-// A requestedFencing describes a fence agent run that began while an administrator's fencing request
-// was pending.
+// A requestedFencing describes a run of a fence agent. The run began while an administrator's fencing request was
+// pending.
 type requestedFencing struct {
 	op     string // the ID of the fencing operation
 	runner *machine
-	// outlivesAnswer is set if the fencing might continue even though the administrator has been told that it
-	// failed. That happens if the fence agent ran in a different partition from the administrator's node. The
-	// partition that ran the agent does not know that the request has already been answered.
+	// outlivesAnswer is set if the fencing might continue after the administrator's request has been answered with an
+	// error. That happens if the fence agent ran in a different partition from the administrator's node. The partition
+	// that ran the agent does not know that the request has already been answered.
 	outlivesAnswer bool
 }
 
@@ -125,8 +125,8 @@ func (w *world) onPowerLoss(m *machine, why string) {
 	for _, s := range m.services {
 		s.spec.endedWithoutStop = true
 	}
-	// Remember the lost services only if their recovery has to wait for a fence device. Watchdog fencing uses no
-	// device, because the cluster only waits for a timeout. A guest node needs no device either, because the
+	// Remember the services of the lost machine only if their recovery has to wait for a fence device. Watchdog fencing
+	// uses no device, because the cluster only waits for a timeout. A guest node needs no device either, because the
 	// cluster fences it by recovering its container.
 	if w.cfg.fencing == "device" && (m.remote == nil || m.remote.container == "") && !m.fencingStatus.falselyFenced && m.hasDisks() {
 		m.fencingStatus.lostServices = m.services
@@ -253,8 +253,8 @@ func (st *fencingStatus) settleMigration(op lrmd.Op) {
 }
 
 // updateDoubts tracks which resources have an unknown state, and is called after each successful operation. A stop or
-// probe makes the state known on that machine. A migrate_to makes it unknown on the source until migrate_from
-// succeeds.
+// probe makes the state known on that machine. A migrate_to makes the state unknown on the source node until
+// migrate_from succeeds.
 func (w *world) updateDoubts(m *machine, op lrmd.Op) {
 	switch actionName(op) {
 	case "stop", "probe":
@@ -298,9 +298,8 @@ func (w *world) onFencingProved(by *controller, target *machine) {
 	}
 }
 
-// recordKnownDown marks a machine as known to be down by the controllers in a ring. The information needs time to
-// reach the controllers. The function therefore sets the mark one second later, and only if the ring is still
-// intact.
+// recordKnownDown records that the controllers in a ring know that a machine is down. The news needs time to reach the
+// controllers. The function therefore waits one second, and makes the record only if the ring is still intact.
 func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 	present, boots, plans := controllersOf(via), m.boots, m.bus
 	claims, since := m.fencingStatus.claims, w.now
@@ -420,9 +419,9 @@ func (w *world) causeToFence(m *machine) string {
 	return ""
 }
 
-// isStranded reports whether a remote node is about to become unreachable while it may be running services. That is
-// the case if there is a reason to fence the cluster node that hosts its connection, and no other node can take the
-// connection over.
+// isStranded reports whether a remote node is about to become unreachable while it may be running services. That is the
+// case if two conditions hold. There is a reason to fence the cluster node that hosts the remote connection, and no
+// other node can take the connection over.
 func (w *world) isStranded(m *machine) bool {
 	holder := m.managingNode()
 	if m.remote == nil || holder == nil || w.causeToFence(holder) == "" || !m.mayHaveServices() && len(m.agents) == 0 {
@@ -433,16 +432,16 @@ func (w *world) isStranded(m *machine) bool {
 	})
 }
 
-// checkFencing checks that fencing is justified. It runs just as the fence agent starts,
-// after any delay. That is the cluster's last chance to cancel the fencing.
+// checkFencing checks that fencing is justified. It runs just as the fence agent starts, after any delay. That moment
+// is the cluster's last chance to cancel the fencing.
 func (w *world) checkFencing(by, target *machine, op string) {
 	st := &target.fencingStatus
 	if st.requests > 0 {
 		st.requested = requestedFencing{op: op, runner: by}
 		return
 	}
-	// The cluster knows that the target is down if at least one current controller knows it. Controllers that started
-	// later learn it from the CIB.
+	// If at least one current controller knows that the target is down, the whole cluster counts as informed. A
+	// controller that started later can read the target's state from the CIB.
 	present := controllersOf(by.bus)
 	isInformed := func(c *controller) bool { return slices.Contains(st.knownDownBy, c) }
 	isUnsure := func(c *controller) bool { return isInformed(c) && c.knowledge.unsureUntil[target] > st.downSince }
@@ -464,7 +463,7 @@ func (w *world) checkFencing(by, target *machine, op string) {
 }
 
 // checkTerminations checks that a machine goes down in time after the administrator has set "terminate" for it. It
-// reports whether such a machine is still up.
+// reports whether any machine with that attribute is still up.
 func (w *world) checkTerminations() bool {
 	i := slices.IndexFunc(w.machines, func(m *machine) bool { return m.fencingStatus.mustTerminate })
 	if i >= 0 && w.now > w.faultsUntil+recoveryTime {

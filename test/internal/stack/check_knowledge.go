@@ -18,9 +18,9 @@ import (
 type knowledge struct {
 	inquorate   bool
 	inquorateAt time.Duration // when the controller last lacked quorum, if it has quorum now
-	// unsureUntil maps each machine to the latest time at which the machine could have booted without the
-	// controller noticing. The controller can be sure that the machine is down only if the machine went down after
-	// that time.
+	// unsureUntil maps each machine to the end of the last period in which the controller could have missed a boot of
+	// that machine. The controller can be sure that the machine is down only if the machine went down after that
+	// period.
 	unsureUntil map[*machine]time.Duration
 }
 

@@ -45,8 +45,8 @@ func showsOutdatedCIB(root *etree.Element) bool {
 	return dc != "" && len(attrs.Find(root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: dc, Name: crmd.AttrOutdatedCIB})) > 0
 }
 
-// missingStop looks for a disabled resource that is still running while the DC waits for an up-to-date CIB. The DC
-// must stop disabled resources even while it waits, unless a node has to be fenced first. The function returns a
+// missingStop applies while the DC waits for an up-to-date CIB. It looks for a disabled resource that is still running.
+// The DC must stop disabled resources even while it waits, unless a node has to be fenced first. The function returns a
 // description of the problem and the resource's name, or empty strings if there is no problem.
 func (w *world) missingStop(able []*machine) (kind, what string) {
 	awaitsFencing := func(m *machine) bool { return m.fencingStatus.lost || m.fencingStatus.lastingCause != "" }

@@ -28,7 +28,7 @@ const recoveryTime = 3 * time.Minute
 // A recovery holds the state of the checker for guarantee G4, which requires that resources are
 // recovered in time.
 type recovery struct {
-	since    time.Duration // when a recovery became outstanding; 0 if none is
+	since    time.Duration // when the pending recovery became necessary; 0 if no recovery is pending
 	waited   time.Duration // the waiting time that counts toward recoveryTime
 	settled  bool          // at the last tick, everything ran as configured
 	failures map[placement]int
@@ -141,9 +141,9 @@ func (w *world) isConnecting() bool {
 	})
 }
 
-// hasAgentSince reports whether an agent that started at or before the given time is still running. Such an agent might
-// be a hung monitor. Stop actions from an earlier scenario step might be queued behind that monitor, so the cluster can
-// look idle although it still has work to do.
+// hasAgentSince reports whether any agent has been running since the given time or longer. Such an agent might be a
+// hung monitor. Stop actions from an earlier scenario step might be queued behind that monitor, so the cluster can look
+// idle although it still has work to do.
 func (w *world) hasAgentSince(at time.Duration) bool {
 	return slices.ContainsFunc(w.machines, func(m *machine) bool {
 		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.began <= at })
@@ -267,8 +267,8 @@ func (w *world) hasLostTicket(m *machine, root *etree.Element) bool {
 	return false
 }
 
-// showsMissingWatchdogRecord reports whether watchdog fencing of a node failed because the CIB has no record of
-// the node's watchdog. That is a valid reason to fail, provided that the fencing history states it.
+// showsMissingWatchdogRecord reports whether watchdog fencing of a node failed because the CIB has no record of the
+// node's watchdog. The checker accepts such a failure, provided that the fencing history states the reason.
 //
 // The record can be missing if the node never armed its watchdog while it had quorum, or if a disk was replaced.
 // Without the record, the cluster must not consider the node fenced, because the node might be running services
@@ -350,7 +350,7 @@ func (w *world) missingRecovery(root *etree.Element, able []*machine) (kind, wha
 	return "", ""
 }
 
-// isLeftFailed reports whether the resource has failed and its on-fail setting prevents recovery.
+// isLeftFailed reports whether the resource has failed and cannot be recovered because of its on-fail setting.
 func (w *world) isLeftFailed(r *resource) bool {
 	if !slices.Contains([]string{"block", "stop", "ignore"}, r.line.text("on-fail", "")) {
 		return false
@@ -412,10 +412,10 @@ func (m *machine) monitors(s *service) bool {
 	return slices.ContainsFunc(m.executor.core.Snapshot().Recurring, func(op lrmd.Op) bool { return op.Resource == s.name })
 }
 
-// runsInCompetingHalf reports whether the resource runs on the other side of a split two-node
-// cluster that has a remote node and no fencing. The argument "able" holds the cluster node on
-// this side of the split. The result is true only if the cluster node on the other side
-// currently holds the connection to the remote node.
+// runsInCompetingHalf reports whether the resource runs on the other side of a split two-node cluster. It applies only
+// if the cluster has a remote node and fencing is disabled. The argument "able" holds the cluster node on this side of
+// the split. The result is true only if the cluster node on the other side currently holds the connection to the remote
+// node.
 //
 // If a two-node cluster without fencing is split, both cluster nodes have quorum, so they keep taking the remote
 // connection from each other. Each cluster node then stops the resources that its peer started on the remote node.

@@ -7,8 +7,8 @@ import "slices"
 
 // checkReload checks that a service is reloaded after a change of its reloadable parameter "tune". A start or a
 // migration can take the place of the reload, because those actions apply the new value too. Until the new value has
-// been applied, no recurring monitor or promotion may be called with that value. Such an operation could fail although
-// the service is healthy. Call checkReload when an agent begins an action.
+// been applied, the cluster must not pass that value to a recurring monitor or to a promotion. Such an operation could
+// fail although the service is healthy. Call checkReload when an agent begins an action.
 func (r *agentRun) checkReload() {
 	s, value := r.m.services[r.op.Resource], r.op.Params["tune"]
 	if !s.active() {

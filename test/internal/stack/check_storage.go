@@ -14,7 +14,8 @@ import (
 // This file checks storage fencing, which cuts a machine off from the shared disks but leaves it running. A service
 // counts as active only while its machine can access those disks.
 
-// cutOffNewsTime is how long the cluster may take to react after a member has been fenced from shared storage.
+// cutOffNewsTime is how long the cluster may take to react when a member loses its access to shared storage through
+// fencing.
 const cutOffNewsTime = 2 * time.Second
 
 // A storageStatus holds the history of a machine's access to the shared disks.
@@ -106,8 +107,8 @@ func (m *machine) noteHealthyStop(s *service) {
 }
 
 // checkRestart detects needless restarts caused by unfencing, and is called whenever an instance starts. If a machine
-// has never lost access to storage, its unfencing must not restart its services. A restart is allowed if it could be
-// due to a failure, a configuration change or an ordering dependency.
+// has never lost access to storage, unfencing the machine must not restart its services. A restart is allowed if it
+// could be due to a failure, a configuration change or an ordering dependency.
 func (w *world) checkRestart(m *machine, r *resource, instance string) {
 	st := &m.storage
 	startedAt, stopped := st.stopped[instance]

@@ -15,7 +15,7 @@ import (
 
 // This file checks that acknowledged configuration writes are never lost (guarantee G5).
 
-// A writeLog records the administrator's CIB writes that were acknowledged with quorum.
+// A writeLog records each CIB write of the administrator that a partition with quorum has acknowledged.
 type writeLog struct {
 	last    int // the serial number of the last write
 	notes   []*note

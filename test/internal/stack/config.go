@@ -19,7 +19,7 @@ type config struct {
 	fenceTime   time.Duration // how long the fence device takes to act
 	fenceLag    time.Duration // the time from the fence device's action to its answer
 	bootTime    time.Duration // the time from a reset to the next boot
-	startSpread time.Duration // the daemons of a node start within this time
+	startSpread time.Duration // the maximum random delay before a daemon starts
 	computeTime time.Duration // the maximum duration of a scheduler run
 	latency     time.Duration // the maximum delay of a message
 	resources   []*resource
@@ -36,7 +36,7 @@ type resource struct {
 	group  string
 	guest  string    // the guest node that runs inside the resource
 	first  *resource // the resource that must be started or promoted before this one
-	beside bool      // the resource is colocated with the resource that it is ordered after
+	beside bool      // this resource is also colocated with its prerequisite
 
 	// endedWithoutStop is set when an instance has crashed or lost power. The cluster cannot notice
 	// that at once, so dependent resources may keep running for a while.
@@ -117,7 +117,8 @@ func (r *resource) topLevelID() string {
 	return r.name
 }
 
-// maxInstances returns how many nodes may run an instance with the same name at once.
+// maxInstances returns how many nodes may run the same instance at once. Instances count as the same if they have the
+// same name.
 func (r *resource) maxInstances() int {
 	if r.kind == "clone" || r.kind == "promotable" {
 		return r.line.number("max", 100)

@@ -5,9 +5,9 @@ package stack
 
 import "fmt"
 
-// changeConnection edits the connection of the remote node. The argument "do" selects the edit: "disable" stops
-// the connection, and "set" changes a reloadable parameter. If the step has a duration, a disabled connection is
-// enabled again after that time.
+// changeConnection edits the connection of the remote node. The argument "do" selects the edit: "disable" stops the
+// connection, and "set" changes a reloadable parameter. If the step has a duration, a disabled connection is enabled
+// again when that duration has passed.
 func (w *world) changeConnection(l Line) {
 	const name = "far"
 	if w.machine(name) == nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The tests in this file cover the time between the stop and the start of a healthy connection. The resources on the
-// remote node keep running during that time.
+// The tests in this file stop a healthy remote connection and start it again. They cover the gap between those two
+// actions. The resources on the remote node keep running during the gap.
 
 // remoteBehindAddress describes a cluster for [tieConnectionToAddress].
 const remoteBehindAddress = `cluster
@@ -30,8 +30,8 @@ func tieConnectionToAddress(root *etree.Element) {
 	document.Add(constraints, "rsc_location", "id", "ip-not-far", "rsc", "ip", "node", "far", "score", "-INFINITY")
 }
 
-// linesAfterFirstStep returns a check that reports the lines of a trace that follow the first step and contain one of
-// the given texts.
+// linesAfterFirstStep returns a function that searches a trace for the given texts. The function ignores everything
+// before the first step, and returns the matching lines.
 func linesAfterFirstStep(texts ...string) func(string) string {
 	return func(trace string) string {
 		_, later, _ := strings.Cut(trace, "STEP ")
@@ -47,8 +47,8 @@ func linesAfterFirstStep(texts ...string) func(string) string {
 	}
 }
 
-// This test checks that a remote node is emptied, and not fenced, if it shuts down while its connection moves. In the
-// control case, the node shuts down after the move.
+// This test checks a remote node that shuts down while its connection is moving. The cluster must stop the node's
+// resources, and must not fence the node. In the control case, the node shuts down after the move.
 func TestBusyRemoteNodeShutsDownWhileItsConnectionRestarts(t *testing.T) {
 	v := variant{edit: tieConnectionToAddress, text: remoteBehindAddress + `resource name=web prefer=far
 standby node=host:far for=60s
@@ -56,8 +56,9 @@ shutdown node=far for=100s after=1s`}
 	keepsGuarantees(t, v.without(" after=1s"), v, linesAfterFirstStep("the fence agent starts"))
 }
 
-// This test checks that an orderly restart of the holder's executor does not fence a remote node that is being emptied
-// because its connection has been disabled. In the control case, the executor crashes instead.
+// This test checks that a remote node is not fenced because of a clean executor restart. The node's connection has been
+// disabled, so the cluster is stopping the node's resources. Meanwhile, the executor restarts on the cluster node that
+// holds the connection. In the control case, the executor crashes instead.
 func TestExecutorRestartDoesNotFenceRemoteNodeThatIsBeingEmptied(t *testing.T) {
 	const text = `cluster
 remote

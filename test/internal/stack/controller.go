@@ -136,8 +136,8 @@ func (c *controller) watchExecutor() {
 	})
 }
 
-// deliverSnapshot passes an executor's snapshot to the controller. As in the real daemon, the snapshot
-// arrives before any reply that is sent later.
+// deliverSnapshot passes an executor's snapshot to the controller. As in the real daemon, later replies cannot overtake
+// the snapshot.
 func (c *controller) deliverSnapshot(ev step.LRMSnapshot) {
 	c.deliver(resultStream, ev)
 	c.last[answerStream] = max(c.last[answerStream], c.last[resultStream])
@@ -390,8 +390,8 @@ func (c *controller) leave(a step.LeaveGroup, deadline time.Duration) {
 	})
 }
 
-// end terminates the controller process. If the controller exits with an error, the simulated service manager
-// restarts it, unless the error is that the node has been fenced.
+// end terminates the controller process. If the controller exits with an error, the simulated service manager restarts
+// it. The exception is a controller that exits because its node has been fenced.
 func (c *controller) end(err error) {
 	c.w.logf(c.m, "crmd exits: %v", err)
 	c.exit()

@@ -11,9 +11,9 @@ import (
 
 // In each scenario of this file, the source of a live migration is lost, and the fence device keeps failing.
 
-// This test checks that a revoked ticket stops a resource on the target of an interrupted migration. The source loses
-// its controller, but migrate_to completes, so the only copy runs on the healthy target. Another site may start the
-// resource after the revocation.
+// This test checks that a resource stops when its ticket is revoked, even after an interrupted migration. The source
+// loses its controller, but migrate_to completes, so the only copy runs on the healthy target. Another site may start
+// the resource after the revocation.
 func TestRevokedTicketStopsResourceOnMigrationTarget(t *testing.T) {
 	for _, outage := range []string{"kill daemon=crmd", "kill daemon=messagingd"} {
 		t.Run(outage, func(t *testing.T) {
@@ -47,8 +47,8 @@ write via=node1 after=400s`)
 	}
 }
 
-// This test checks that a resource with requires=quorum is recovered without waiting for the fencing of the source.
-// The checkers do not know that setting, so the test reads the trace instead.
+// This test checks that a resource with requires=quorum is recovered without waiting for the fencing of the source. The
+// simulation's checkers do not support requires=quorum, so the test reads the trace instead.
 func TestMigratingResourceThatNeedsNoFencingIsRecovered(t *testing.T) {
 	const migration = "\nmove resource=vm to=node3"
 	v := variant{meta: [][3]string{{"vm-meta", "requires", "quorum"}}, text: `cluster

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// This test checks that a node is not fenced after its clean shutdown because of a migration whose outcome is known.
-// Node1 is both the DC and the target of the migration. It fences the source, probes the resource, and shuts down.
-// When the source has rebooted and rejoined, the new DC must not fence node1.
+// This test checks that a migration with a known outcome does not cause the fencing of a node that has shut down
+// cleanly. Node1 is both the DC and the target of the migration. It fences the source, probes the resource, and shuts
+// down. When the source has rebooted and rejoined, the new DC must not fence node1.
 func TestFormerDCIsNotFencedWhenFencedMigrationSourceReturns(t *testing.T) {
 	const shutdown = "\nshutdown node=node1 for=5m after=1s"
 	for _, c := range []struct{ name, nodes, fault string }{
@@ -33,8 +33,9 @@ move resource=vm to=node1
 	}
 }
 
-// This test checks the same while two of three nodes are shut down. The source of the migration loses a daemon during
-// its shutdown. The target is the DC, and passes the resource on to the last node before it leaves.
+// This test checks that the target of a migration is not fenced after its clean shutdown. Two of three nodes shut down.
+// The source of the migration loses a daemon during its own shutdown. The target is the DC, and moves the resource on
+// to the remaining node before leaving the cluster.
 func TestFormerDCIsNotFencedAfterSourceLosesDaemonDuringShutdown(t *testing.T) {
 	const fault = "\nkill daemon=lrmd node=it after=100ms"
 	v := variant{text: `cluster

@@ -70,9 +70,8 @@ func describeFenceAgent(agent string) fence.Info {
 	return fence.Info{Actions: []string{"on", "off", "reboot", "status"}, OnAutomatic: reserves, OnTarget: reserves}
 }
 
-// A sightings map records which incarnation of each node was last seen by each other node in
-// the controllers' process group. The key names the observing node and the observed node. The
-// value is the observed node's boot count at the time.
+// A sightings map records how recently the nodes have seen each other in the controllers' process group. The key names
+// the observing node and the observed node. The value is the observed node's boot count when that node was last seen.
 type sightings map[sighting]int
 
 // A sighting is a pair of nodes. The field "by" is the observing node, and the field "of" is the node that was
@@ -169,9 +168,9 @@ func (c *controller) checkAccess(a step.CheckAccess) {
 // to start.
 //
 // The check is skipped in two cases. The first is a fencing level in which another device has already acted, because
-// the cluster always completes such a level. (The check does apply if the target has rebooted since that device acted.)
-// The second is storage fencing of a target that has already lost access to the disks, because such a fencing is
-// harmless.
+// the cluster always completes such a level. (The check does apply if the target has rebooted since the other device
+// acted.) The second is storage fencing of a target that has already lost access to the disks, because such a fencing
+// is harmless.
 func (w *world) onFenceAgentStart(run agentStart) {
 	m, circuit := run.target, run.device.circuit
 	w.logf(run.by, "the fence agent starts: %s %s with %s %s", run.action, m.name, run.device.name, run.fault)

@@ -5,8 +5,9 @@ package stack
 
 import "testing"
 
-// This test checks that a remote node is emptied, and not fenced, if it begins to shut down just before its connection
-// is stopped for a move. In the control case, the node shuts down after the move.
+// This test checks a remote node that begins to shut down just before its connection stops in order to move. The
+// cluster must stop the node's resources, and must not fence the node. In the control case, the node shuts down after
+// the move.
 func TestBusyRemoteNodeShutsDownJustBeforeItsConnectionRestarts(t *testing.T) {
 	v := variant{edit: tieConnectionToAddress, text: remoteBehindAddress + `resource name=web prefer=far
 standby node=host:far for=60s

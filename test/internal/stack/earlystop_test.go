@@ -11,7 +11,8 @@ import (
 // In each scenario of this file, the source of a live migration is lost, and returns before it is fenced. The resource
 // arrives on the target afterward, so an early stop or probe on the target proves nothing.
 
-// This test checks that the early stop on the target does not count as proof if migrate_to later reports a failure. A
+// This test checks a migration in which the cluster runs a stop on the target node before migrate_to has ended. That
+// stop must not count as proof that the resource is inactive there, even if migrate_to later reports a failure. A
 // failed migrate_to can still have delivered the resource.
 func TestEarlyStopOnTargetDoesNotCountAfterMigrationFails(t *testing.T) {
 	const outage = "\nkill daemon=crmd for=8s node=node2 on=migrate_to after=1s"
@@ -38,9 +39,10 @@ move resource=vm to=node1 after=100ms` + c.after}
 	}
 }
 
-// This test checks that a remote target does not count as idle because of the early stop. Its daemon stops in
-// maintenance mode while migrate_to is still running. When the maintenance ends, the resource must not start on the
-// source before the remote node has been probed or fenced.
+// This test checks a migration to a remote node. The cluster runs a stop on the remote node before the resource has
+// arrived there. The node must not count as idle because of that stop. The remote daemon stops in maintenance mode
+// while migrate_to is still running. When the maintenance ends, the resource must not start on the source before the
+// remote node has been probed or fenced.
 func TestRemoteTargetIsNotIdleAfterEarlyStop(t *testing.T) {
 	const text = `cluster
 remote
@@ -53,9 +55,10 @@ shutdown for=60s node=far after=8s`
 	keepsGuarantees(t, variant{text: strings.ReplaceAll(text, "=far", "=node3")}, variant{text: text}, nil)
 }
 
-// This test checks that the cluster settles after the source was paused while it was the DC and held the connection
-// to the remote target. The source resumes and orders a stop on the target through its outdated connection. The stop
-// never runs, so its pending record must not block the next migration.
+// This test checks that the cluster settles after the source node of a migration was paused. The source node is the DC,
+// and also holds the connection to the target, which is a remote node. When the source node resumes, it requests a stop
+// on the target through its outdated connection. The stop never runs, but is recorded as pending. That record must not
+// block the next migration.
 func TestRecoveryEndsAfterPausedSourceResumesWithOutdatedConnection(t *testing.T) {
 	const outage = "\nfreeze for=12s node=node1 on=migrate_to after=1s"
 	v := variant{text: `cluster

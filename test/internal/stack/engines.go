@@ -92,8 +92,8 @@ func (c *controller) begin(a step.Begin) {
 	})
 }
 
-// report queues an event for the controller. The event is dropped if, by the time the event arrives, this
-// transition is not the controller's current transition.
+// report queues an event for the controller. The event is dropped on arrival unless this transition is still the
+// controller's current transition.
 func (r *transitionRun) report(ev step.Event) {
 	r.c.post(transitionStream, func() {
 		if r.c.run == r {

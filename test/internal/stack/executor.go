@@ -62,7 +62,7 @@ type executor struct {
 	core    *queue.Core
 	journal *journal.Journal
 	boot    string
-	blocked map[*agentRun][]string // the resources that each unkillable agent blocks
+	blocked map[*agentRun][]string // for each unkillable agent, the resources that it blocks
 	runs    []*agentRun
 	tickAt  time.Duration
 	closing bool

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// This test checks that storage fencing waits for a migration whose order is still in transit when a client's
-// request reaches the DC. The test varies the time of the request, because the window is as short as the delivery
-// of one message.
+// This test checks that storage fencing waits for a migration that has just been requested. A client's fencing request
+// reaches the DC while the DC's migration command is still in transit. That window lasts only as long as the delivery
+// of one message, so the test varies the time of the fencing request.
 func TestStorageFencingWaitsForMigrationOrderInTransit(t *testing.T) {
 	for _, c := range []struct{ name, text string }{
 		{"remote source without a fault", `cluster latency=20ms
@@ -39,9 +39,10 @@ move resource=vm to=node1 after=2s`},
 	}
 }
 
-// This test checks that a stop on the target of a migration does not count as proof while migrate_to is still
-// running. The source is lost, so the DC stops the resource on the target. The source returns before it is fenced,
-// and completes the migration. The next plan places the resource on a third node.
+// This test checks a stop that runs on the target of a migration while migrate_to is still running. That stop must not
+// count as proof that the resource is inactive there. The source is lost, so the DC stops the resource on the target.
+// The source returns before it is fenced, and completes the migration. The next scheduler run places the resource on a
+// third node.
 func TestResourceIsStoppedOnTargetAfterReturningSourceCompletesMigration(t *testing.T) {
 	for _, device := range []string{"fabric", "switch delay=15s"} {
 		for _, fault := range []string{"partition", "freeze", "kill daemon=crmd"} {
@@ -63,8 +64,9 @@ resource name=vm kind=vm prefer=node2 migrate_to=18s
 move resource=vm to=node3
 kill daemon=messagingd for=60s node=node3 on=migrate_to after=2s`
 
-// This test checks that the returning target is not unfenced under the resource that has arrived there. The source's
-// record of the migration is gone by then, so only the attribute expected_arrivals shows the risk.
+// This test checks that the target of a migration is not unfenced while the migrated resource runs there. The target
+// leaves the ring and later returns. By its return, the source node's record of the migration is gone. Only the
+// attribute expected_arrivals shows that the resource might be on the target.
 func TestReturningTargetIsProbedBeforeItIsUnfenced(t *testing.T) {
 	for _, c := range []struct{ name, fault, step string }{
 		{"second migration", "messagingd", "move resource=vm to=node1 after=25s"},
@@ -77,14 +79,16 @@ func TestReturningTargetIsProbedBeforeItIsUnfenced(t *testing.T) {
 	}
 }
 
-// This test checks that the cluster does not keep trying to complete a migration to a node that is cut off. The node
-// refuses migrate_from until it is unfenced, and the DC refuses to unfence the node while the resource is active there.
+// This test checks that the cluster does not keep trying to complete a migration to a node that has been fenced from
+// storage. The node refuses to run migrate_from until the node is unfenced. However, the DC refuses to unfence the node
+// while the resource is active there.
 func TestMigrationToCutOffTargetIsAbandoned(t *testing.T) {
 	keepsGuarantees(t, variant{text: strings.Replace(lostTarget, "fabric", "switch", 1)}, variant{text: lostTarget}, nil)
 }
 
-// This test checks that a short network outage of a migration's target does not get the target unfenced under the
-// resource. The isolated target stops the resource, which arrives only afterward, when the network is back.
+// This test checks that the target of a migration is not unfenced while the migrated resource runs there. The target
+// has a short network outage, and runs a stop for the resource while it is isolated. The resource arrives only after
+// that stop, when the network is back.
 func TestTargetIsProbedAfterShortOutageDuringMigration(t *testing.T) {
 	const text = `cluster
 device kind=fabric
@@ -94,9 +98,9 @@ partition for=6s node=node3 on=migrate_to after=2s`
 	keepsGuarantees(t, variant{text: strings.Replace(text, "fabric", "switch", 1)}, variant{text: text}, nil)
 }
 
-// This test checks that migrate_from does not run on a node that has yet to be unfenced. The migration begins while
-// a client's fencing of its target is running. The target resets itself and rejoins before migrate_to ends. A refresh
-// erases the resource's history in the meantime.
+// This test checks that migrate_from does not run on a node that has yet to be unfenced. A client has asked to fence a
+// node, and a migration to that node begins during the fencing. The target resets itself and rejoins before migrate_to
+// ends. A refresh erases the resource's history in the meantime.
 func TestMigrateFromWaitsForUnfencingOfRebootedTarget(t *testing.T) {
 	const fencing = "\nfence node=node3"
 	v := variant{text: `cluster

@@ -10,8 +10,8 @@ import (
 )
 
 func TestFencingIsNotRepeatedAfterMessagingDaemonRestarts(t *testing.T) {
-	// With a fence time of 5s, the fence agent finishes long after messagingd has restarted. With 1s, the agent
-	// finishes at about the time of the restart.
+	// If the fence device takes 5s, the fence agent finishes long after messagingd has restarted. If the device takes
+	// 1s, the agent finishes at about the time of the restart.
 	for _, fenceTime := range []string{"5s", "1s"} {
 		v := variant{text: "cluster nodes=4 fence-time=" + fenceTime + "\nresource name=web prefer=node4\n" +
 			"power-off node=node4\nkill node=peer daemon=messagingd on=fence after=1s"}
@@ -24,8 +24,8 @@ func TestFencingIsNotRepeatedAfterMessagingDaemonRestarts(t *testing.T) {
 	}
 }
 
-// This test checks that several stored fencing scenarios keep the guarantees with different seeds for their random
-// delays.
+// This test checks that several stored fencing scenarios violate no guarantee. It runs each scenario with different
+// seeds for the random delays.
 func TestFencingScenariosStaySafeWithVariedTiming(t *testing.T) {
 	for _, name := range []string{
 		"slow-fence-agent-resets-a-node-that-booted-after-a-shutdown",

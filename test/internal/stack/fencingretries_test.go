@@ -28,9 +28,10 @@ power-off node=node3 for=30m after=0s`}
 	})
 }
 
-// This test checks that a new DC ignores old fencing failures when it applies stonith-max-attempts. A stop fails on
-// the remote node while the fence device is broken, and the administrator cleans up the failure. Much later, the
-// remote node loses power, and the device fails for a short time. The DC is shut down in between, except in the control case.
+// This test checks that a new DC ignores old fencing failures when it applies stonith-max-attempts. A stop fails on the
+// remote node while the fence device is broken, and the administrator cleans up the failure. Much later, the remote
+// node loses power, and the device fails for a short time. Between the two incidents, the DC is shut down, except in
+// the control case.
 func TestNewDCIgnoresPastFencingFailures(t *testing.T) {
 	const change = "shutdown node=dc for=2h after=5m\n"
 	v := variant{text: `cluster nodes=3

@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// A generator creates one random scenario. It uses swarm testing: each scenario is limited to a few
-// features and a few kinds of steps, so that those interact often.
+// A generator creates one random scenario. It uses swarm testing: each scenario is limited to a few features and a few
+// kinds of steps, so that the chosen features and steps interact often.
 type generator struct {
 	rng       *rand.Rand
 	nodes     int
@@ -22,7 +22,7 @@ type generator struct {
 	scenario  Scenario
 	// deviceFaults lists the ways in which the fence devices can break, separated by spaces.
 	deviceFaults string
-	// Most steps of a scenario use the same machine, resource and daemon, so that they interact.
+	// Most steps of a scenario use the same machine, resource and daemon, so that the steps affect each other.
 	machine, resource, daemon string
 	// If focused is true, nearly all steps target the machine in the field "machine", and the resources prefer
 	// that machine.

@@ -47,7 +47,7 @@ func GenerateFencing(seed uint64) Scenario {
 }
 
 // spareCIBOfMigrations keeps the generator from injecting faults into cibd if the scenario has resources that can
-// migrate. Without cibd, the source node cannot record a migration, which limits.md lists as a known limitation.
+// migrate. Without cibd, the source node cannot record a migration. That is a known limitation (see limits.md).
 func (g *generator) spareCIBOfMigrations() {
 	if g.has("vm") {
 		g.theme = new(*g.theme)
@@ -87,8 +87,8 @@ func (g *generator) addDevices(layout string) {
 	}
 }
 
-// drawFencingEpisode generates a group of steps that usually gets a node fenced. After storage fencing, the node
-// stays out of the cluster, so the steps often go on to restart the node and to interfere with its unfencing.
+// drawFencingEpisode generates a series of steps. The steps usually cause the fencing of a node. After storage fencing,
+// the node stays out of the cluster, so the steps often go on to restart the node and to interfere with its unfencing.
 func (g *generator) drawFencingEpisode(healed bool) {
 	verbs := strings.Fields(g.theme.interferences)
 	g.drawEpisode(g.maybeOneOf(60, strings.Fields(g.theme.conditions)...), g.word(g.theme.work), verbs, healed)
@@ -100,7 +100,8 @@ func (g *generator) drawFencingEpisode(healed bool) {
 	g.drawInterferences("restart", verbs)
 }
 
-// pickFencingMoment returns an event that is likely to follow a step in a cluster with several fence devices.
+// pickFencingMoment is for clusters with several fence devices. It returns an event that is likely to follow a scenario
+// step.
 func (g *generator) pickFencingMoment(verb string) string {
 	switch verb {
 	case "restart", "shutdown", "cold-start":

@@ -46,7 +46,7 @@ func GenerateOptions(seed uint64) Scenario {
 	return s
 }
 
-// withSomeOf adds each of the arguments to a line with a probability of p percent.
+// withSomeOf adds a random subset of the arguments to a scenario line. Each argument has a chance of p percent.
 func (g *generator) withSomeOf(l Line, p int, args []Arg) Line {
 	for _, a := range args {
 		l = l.withArg(a.Name, g.maybeOneOf(p, a.Value))
@@ -54,7 +54,8 @@ func (g *generator) withSomeOf(l Line, p int, args []Arg) Line {
 	return l
 }
 
-// pairsOf adds an nvpair element for each of the given options that has a value in the line l.
+// pairsOf looks up the given options in the scenario line l. It adds an nvpair element for each option that has a
+// value.
 func (x *xmlText) pairsOf(owner string, l Line, options []Arg) {
 	for _, o := range options {
 		x.pair(owner, o.Name, l.text(o.Name, ""))

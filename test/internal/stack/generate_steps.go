@@ -82,7 +82,7 @@ func (g *generator) drawEpisode(condition, work string, interferences []string, 
 		g.scenario = append(g.scenario, g.drawStep(condition, false))
 		soon := 35
 		if slices.Contains([]string{"kill", "hang", "crash-loop"}, condition) {
-			soon = 70 // Run this step soon, while the condition from the previous step still holds.
+			soon = 70 // Run this step soon, while the previous step's fault is still active.
 		}
 		l = l.withArg("after", g.maybeOneOf(soon, "0s", "20ms", "300ms", "2s"))
 	}

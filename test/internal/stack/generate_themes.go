@@ -12,7 +12,7 @@ import "strings"
 // Each field of a theme is a list of words from which the generator picks at random. A word that is listed twice
 // is picked twice as often.
 type theme struct {
-	features string // the features from which a scenario draws
+	features string // the features that a scenario can have
 	daemons  string // the daemons to kill, hang or crash
 	// These three fields list the step verbs for the three parts of an episode. The first part sets up a
 	// condition, the second part gives the cluster work to do, and the third part interferes with that work.

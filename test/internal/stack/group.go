@@ -30,8 +30,8 @@ type member struct {
 	deliver func(from messaging.MemberID, body []byte)
 }
 
-// join adds a member to its process group. If the messaging daemon dies later, the callback "lost" is called in
-// the member's client process.
+// join adds a member to its process group. If the messaging daemon dies later, the member's client process runs the
+// callback "lost".
 func (b *bus) join(m *member, lost func()) {
 	b.w.network.clients++
 	m.bus, m.id = b, messaging.MemberID{Node: b.m.id, Client: b.w.network.clients}

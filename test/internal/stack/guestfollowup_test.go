@@ -5,11 +5,11 @@ package stack
 
 import "testing"
 
-// This test checks that a group is recovered after the guest node that ran the group has been fenced. One member
-// of the group is unmanaged. The guest's container resource fails, and on-fail=stop keeps the container from being
-// restarted. While the container is stopping, an unrelated CIB write makes the DC run the scheduler. The completed
-// stop then counts as the fencing of the guest, and erases the guest's operation history. The DC must run the
-// scheduler once more after that erasure.
+// This test checks that a group is recovered after the guest node that ran the group has been fenced. One member of the
+// group is unmanaged. The guest's container resource fails, and on-fail=stop keeps the container from being restarted.
+// While the container is stopping, an unrelated CIB write makes the DC run the scheduler. The completed stop then
+// counts as the fencing of the guest, and erases the guest's operation history. The DC must run the scheduler once more
+// after the history has been erased.
 //
 // The last step of the scenario changes nothing, and only keeps the simulation running.
 func TestGroupIsRecoveredAfterGuestIsFenced(t *testing.T) {

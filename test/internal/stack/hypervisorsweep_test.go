@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// generateHypervisors returns a scenario in which virtual machines with prerequisites and dependents migrate, while
-// one end of a migration is lost and the administrator gives up to two commands.
+// generateHypervisors returns a scenario in which virtual machines migrate. Each virtual machine can have prerequisites
+// and dependent resources. The source or the target of a migration is lost, and the administrator runs at most two
+// commands.
 func generateHypervisors(seed uint64) Scenario {
 	rng := rand.New(rand.NewPCG(seed, 41))
 	pick := func(list ...string) string { return list[rng.IntN(len(list))] }

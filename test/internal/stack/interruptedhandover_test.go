@@ -52,8 +52,8 @@ func TestRemoteNodeShutsDownCleanlyWhileItsConnectionHostIsFenced(t *testing.T) 
 	})
 }
 
-// This test checks that a resource failure with on-fail=fence causes the fencing of the remote node that runs the
-// resource. The resource crashes while the cluster is fencing the node that held the remote connection.
+// This test checks that a remote node is fenced if a resource with on-fail=fence fails there. The resource crashes
+// while the cluster is fencing the node that held the remote connection.
 func TestRemoteNodeAndItsHostAreFencedConcurrently(t *testing.T) {
 	afterHolderDeath(t, "on-fail=fence", "crash-service resource=web", func(t *testing.T, timing int, far *machine) {
 		t.Helper()

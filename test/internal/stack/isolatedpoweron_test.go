@@ -5,10 +5,9 @@ package stack
 
 import "testing"
 
-// This test checks that a partition without quorum does not switch a node's power back on
-// while the majority is fencing that node. Node3 has two power supplies and is cut off from
-// the network. During the fencing, an administrator runs stonith_admin --unfence on node3 to
-// switch node3's outlets on. The control case omits that command.
+// This test checks that a partition without quorum does not switch a node's power back on while the majority is fencing
+// that node. Node3 has two power supplies and is cut off from the network. During the fencing, an administrator on
+// node3 runs stonith_admin --unfence to switch node3's outlets on. The control case omits that command.
 func TestMinorityCannotRestorePowerDuringFencing(t *testing.T) {
 	const command = "\nunfence node=node3 via=node3 on=fence after=2s"
 	v := variant{text: `cluster nodes=3 no-quorum-policy=freeze

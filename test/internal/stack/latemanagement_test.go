@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a withdrawal goes on if the DC reports a newly managed resource just after the last stop has
-// ended. Fencing is disabled, and the stop of "db" has a timeout of ten minutes. In the control case, the report arrives
-// while that stop is still running.
+// This test checks that a node whose CIB daemon is down still leaves the cluster after stopping its resources. Just
+// after the node's last stop has ended, the DC reports that another resource has become managed. Fencing is disabled,
+// and the stop of "db" has a timeout of ten minutes. In the control case, the DC's report arrives while "db" is still
+// stopping.
 func TestWithdrawalContinuesAfterLateManagementReport(t *testing.T) {
 	v := variant{
 		text: `cluster fencing=none latency=20ms

@@ -23,7 +23,7 @@ func delayMonitor(root *etree.Element) {
 // This test checks that maintenance mode cancels a monitor that is still waiting for its start delay. This must hold
 // even if the monitor's history entry reaches the CIB only after maintenance mode has begun. Maintenance mode is turned
 // off briefly, so the DC requests the monitor. A daemon on the monitor's node hangs until maintenance mode is on again,
-// which delays the record. In the control case, no daemon hangs.
+// which delays the history entry. In the control case, no daemon hangs.
 func TestMaintenanceCancelsMonitorThatIsRecordedLate(t *testing.T) {
 	for _, daemon := range []string{"crmd", "cibd"} {
 		t.Run(daemon, func(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that a resource does not start twice if the history of a remote node is erased late. After a
-// remote node has been fenced, the cluster node that holds the connection erases the remote node's operation
-// history. In this test, the CIB daemon of that cluster node hangs. The erasure therefore takes effect only after
-// another cluster node has connected to the remote node and started a resource there.
+// This test checks that a resource does not start twice if the history of a remote node is erased late. After a remote
+// node has been fenced, the cluster node that holds the connection erases the remote node's operation history. In this
+// test, the CIB daemon of that cluster node hangs. The history is therefore erased only after another cluster node has
+// connected to the remote node and started a resource there.
 func TestResourceDoesNotStartTwiceIfRemoteNodeHistoryIsErasedLate(t *testing.T) {
 	const (
 		loss  = "power-off node=host:far for=3s\n"

@@ -5,11 +5,12 @@ package stack
 
 import "testing"
 
-// This test checks that a new fencing request cannot reuse the result of an ongoing fencing once the target has
-// booted again. Node3 is cut off from the network, and the cluster reboots it through two power strips. Node3
-// boots as soon as the first strip is on again. An administrator then requests another reboot of node3. In the
-// "fault" case, this request arrives while the second strip is being switched on. In the "control" case, the
-// request arrives later. The cluster must switch node3 off again before it reports success for the request.
+// This test checks a fencing request that arrives while an earlier fencing of the same node is in progress. If the node
+// has already booted again, the new request must not reuse the earlier fencing's result. Node3 is cut off from the
+// network, and the cluster reboots it through two power strips. Node3 boots as soon as the first strip is on again. An
+// administrator then requests another reboot of node3. In the "fault" case, this request arrives while the second strip
+// is being switched on. In the "control" case, the request arrives later. The cluster must switch node3 off again
+// before it reports success for the request.
 func TestNodeIsFencedAgainIfRequestArrivesWhileItPowersOn(t *testing.T) {
 	for name, wait := range map[string]string{"control": "110s", "fault": "85s"} {
 		t.Run(name, func(t *testing.T) {

@@ -28,7 +28,7 @@ const (
 	limitLateAnswer          = "a node that rejoins while a fence agent runs is fenced again if the answer is late"
 )
 
-// A limitStatus holds the facts about a machine that decide whether a known limit applies.
+// A limitStatus holds facts about a machine. These facts decide whether a known limitation explains a failure.
 type limitStatus struct {
 	splitEndedAt time.Duration // when the node last returned to a ring from the smaller side of a split
 	// restartedInSplitAt is the most recent time at which the node's controller started or exited during a network
@@ -36,7 +36,7 @@ type limitStatus struct {
 	restartedInSplitAt time.Duration
 	// isAnswerLate describes the last fence agent that acted on the node. The flag is set if two conditions hold.
 	// First, the node rebooted between the start of the agent and the moment when the agent switched the node off.
-	// Second, the agent then takes longer than maxAnswerDelay to report its result.
+	// Second, the agent then took longer than maxAnswerDelay to report its result.
 	isAnswerLate bool
 }
 
@@ -102,8 +102,8 @@ func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
 	return ""
 }
 
-// limitOfSecondFencing is called when a node is fenced although it is already off. It returns the known limitation
-// that explains this, or "" if there is none.
+// limitOfSecondFencing is called when a node is fenced although it is already off. It returns the known limitation that
+// explains the fencing, or "" if there is none.
 func (w *world) limitOfSecondFencing(by, target *machine) string {
 	if len(w.cfg.devices) > 1 && by.procs[controllerDaemon].alive() &&
 		showsFencingFailure(by, target, "may have rejoined another partition") {

@@ -8,10 +8,9 @@ import (
 	"testing"
 )
 
-// This test checks that the cluster reconnects to a remote node that comes back before it
-// could be fenced. The fence device is broken. The remote daemon dies just after the
-// connection has moved to another cluster node, while the connection's first monitor is still
-// running. In the control case, the daemon dies later.
+// This test checks that the cluster reconnects to a lost remote node if the node comes back before any fencing has
+// succeeded. The fence device is broken. The remote daemon dies just after the connection has moved to another cluster
+// node, while the connection's first monitor is still running. In the control case, the daemon dies later.
 func TestRemoteNodeReconnectsAfterFailingDuringFirstMonitor(t *testing.T) {
 	const text = `cluster
 remote

@@ -34,9 +34,9 @@ func sweepWrites(t *testing.T, writingAfter func(delay string) outage) {
 // DC run the scheduler, and the fencing succeeds during that run.
 //
 // The previous transition is still stopping the resource "proxy" at that time. The transition from the new scheduler
-// run therefore replaces an unfinished transition, and contains no fencing action of its own. The DC must nevertheless
-// run the scheduler once more. The fencing has erased node2's operation history, but the input of the last scheduler
-// run still had that history. In the control cases, the CIB write happens earlier or later.
+// run therefore replaces an unfinished transition, and contains no fencing action of its own. The fencing has erased
+// node2's operation history, but the input of the new scheduler run still had that history. The DC must therefore run
+// the scheduler once more. In the control cases, the CIB write happens earlier or later.
 func TestSchedulerRunsAgainIfFencingFinishesDuringRun(t *testing.T) {
 	writingAfter := func(delay string) outage {
 		return outage{service: "db", watch: unmanageApp, text: `cluster fence-time=2s compute-time=300ms

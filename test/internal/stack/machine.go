@@ -62,7 +62,7 @@ type machine struct {
 	snapshot      cibSnapshot
 	journal       journalFile
 	lease         step.Lease  // the watchdog lease, which survives a controller restart but not a reboot
-	watchdog      int         // counts the times that the watchdog was fed or disarmed
+	watchdog      int         // how often the watchdog was fed or disarmed
 	agents        []*agentRun // the running agents, including those whose executor has died
 	services      map[string]*service
 	holds         map[string]bool // the remote connections and fence devices that were started here
@@ -82,8 +82,8 @@ func (m *machine) wall() time.Time { return epoch.Add(m.w.now + m.skew) }
 // bootID returns the kernel's ID of the current boot.
 func (m *machine) bootID() string { return fmt.Sprintf("%s-boot-%d", m.name, m.boots) }
 
-// untilPowerLoss wraps the function f. The returned function calls f, unless the machine has lost power at any
-// time after the call to untilPowerLoss.
+// untilPowerLoss returns a wrapper that calls the function f. Once the machine has lost power, the wrapper does
+// nothing, even after the next boot.
 func (m *machine) untilPowerLoss(f func()) func() {
 	boots := m.boots
 	return func() {
@@ -137,7 +137,8 @@ func (m *machine) reset(why string) {
 	m.bootLater()
 }
 
-// bootLater powers the machine on after the configured boot time, unless the machine is unplugged at that point.
+// bootLater powers the machine on after the configured boot time, unless the machine is unplugged when that time has
+// passed.
 func (m *machine) bootLater() {
 	m.w.afterFault(m.w.cfg.bootTime+m.w.randomBetween(0, time.Second), func() {
 		if !m.fencingStatus.unplugged {
@@ -190,7 +191,7 @@ func (m *machine) start(d daemon) {
 		p.after(loop.lives, func() {
 			m.absent[d] = max(m.absent[d], m.w.now+loop.down)
 			if d == messagingDaemon {
-				// The crash costs the node its quorum, which is a valid reason to stop services. Record that reason
+				// The node loses quorum in the crash, so it has a valid reason to stop services. Record that reason
 				// now, because the crash loop can continue after later scenario steps have begun.
 				m.w.noCauseToStop = false
 			}
@@ -231,7 +232,7 @@ func (m *machine) pause(d daemon, lasts time.Duration) {
 	})
 }
 
-// stopStack drains the node, stops its daemons in order and then calls done.
+// stopStack moves the resources off the node, stops the daemons in order, and then calls the function "done".
 func (m *machine) stopStack(done func()) {
 	m.stopped = done
 	switch {

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// An outage is a test scenario that interrupts a managed service. The cluster is expected to start the service
-// again.
+// The outage type describes a test scenario that interrupts a managed service. The cluster is expected to start the
+// service again.
 type outage struct {
 	text    string
 	service string
@@ -69,9 +69,9 @@ func (o outage) mustEnd(t *testing.T) {
 		plan.Warnings, plan.Changes)
 }
 
-// mustEndByItself checks that the cluster recovers the service although nothing else happens after the scenario's
-// last step. It also runs a control case, which adds an unrelated CIB write to the scenario. That write makes the
-// DC run the scheduler again.
+// mustEndByItself checks that the cluster recovers the service without any further event after the scenario's last
+// step. It also runs a control case, which adds an unrelated CIB write to the scenario. That write makes the DC run the
+// scheduler again.
 func (o outage) mustEndByItself(t *testing.T) {
 	t.Helper()
 	control := o

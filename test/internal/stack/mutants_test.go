@@ -3,9 +3,9 @@
 
 package stack
 
-// An edit replaces a piece of source code, which must occur exactly once in its file. In the
-// replacement text, $0 stands for the original code. The word MUTANT stands for a condition that is
-// true only while the mutant is being tested.
+// An edit replaces a piece of source code. The original code must occur exactly once in its file. In the replacement
+// text, $0 stands for the original code. The word MUTANT stands for a condition that is true only while the mutant is
+// being tested.
 type edit struct{ file, old, replacement string }
 
 // These edits are shared by several mutants. The product has more than one safeguard against some faults, and a

@@ -21,8 +21,7 @@ import (
 //	unit     name kind members interleave ordered notify max prefer, and the durations of actions
 //	order    first then first-action then-action beside
 //
-// Any other line is a step. A step's argument "at" is the time at which the step runs, counted from the moment
-// when the cluster has settled.
+// Any other line is a step. A step's argument "at" says how long after the cluster has settled the step begins.
 
 // A unit is a top-level resource: a primitive, a group, or a clone of either.
 type unit struct {
@@ -226,8 +225,8 @@ func isReady(m *machine, u *unit, action string, except *agentRun) bool {
 	})
 }
 
-// brokenOrder checks an agent run that has just begun. It returns a description of the ordering constraint that
-// the run violates, or "" if the run violates none.
+// brokenOrder checks an action that an agent has just begun. If the action violates an ordering constraint, brokenOrder
+// returns a description of that constraint. Otherwise it returns "".
 func (o *orderWorld) brokenOrder(r *agentRun) string {
 	inverse := map[string]string{"start": "stop", "promote": "demote"}
 	for _, l := range o.orders {
@@ -314,7 +313,7 @@ func (o *orderWorld) unfinishedWork() string {
 	return ""
 }
 
-// actionTimes plays a scenario and returns when each action began.
+// actionTimes plays a scenario and returns the time at which each action began.
 func actionTimes(lines []Line) map[string][]time.Duration {
 	o, steps := newOrderWorld(lines, nil)
 	o.begin()

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// This test checks that a node whose CIB daemon is down stops a group in order after the group has become managed
-// again. The node learns of that change from the DC, but its own copy of the CIB still shows the old setting. Fencing is
-// disabled. In the control case, the resources are managed again before the daemon fails.
+// This test checks the order in which a node stops a group while the node's CIB daemon is down. The group becomes
+// managed again during that outage. The node learns of the change from the DC, but its own copy of the CIB still shows
+// the old setting. Fencing is disabled. In the control case, the resources are managed again before the daemon fails.
 func TestNodeWithOutdatedCIBStopsInOrderAfterMaintenance(t *testing.T) {
 	for title, step := range map[string]string{
 		"cluster":  "maintenance",

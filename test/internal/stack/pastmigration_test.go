@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that the target of an old migration is not fenced when the source node of that migration is
-// lost. A VM migrates successfully from node2 to node3, and later moves on to node4. Node3 then shuts down, and
-// node2 loses power. The cluster must fence node2 but not node3. The test cases differ in the event that makes
-// node2 rewrite its operation history during the first migration.
+// This test checks that the target of an old migration is not fenced when the source node of that migration is lost. A
+// VM migrates successfully from node2 to node3, and later moves on to node4. Node3 then shuts down, and node2 loses
+// power. The cluster must fence node2 but not node3. During the first migration, node2 rewrites its operation history.
+// Each test case triggers that rewrite with a different event.
 func TestFormerMigrationTargetIsNotFencedWhenSourceFails(t *testing.T) {
 	for name, step := range map[string]string{
 		"no event":            "write",

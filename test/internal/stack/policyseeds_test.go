@@ -153,8 +153,9 @@ func (o *orderWorld) unreportedOutage() string {
 	return ""
 }
 
-// brokenRole checks an agent run that has just begun. It describes the problem if the run starts a second copy of
-// a resource, promotes a second instance, or violates the order of a group's members. Otherwise it returns "".
+// brokenRole checks an action that an agent has just begun. It returns a description of the problem if the action
+// starts a second copy of a resource, promotes a second instance, or violates the order of a group's members. Otherwise
+// it returns "".
 func (o *orderWorld) brokenRole(r *agentRun) string {
 	name, action := r.op.Resource, r.op.Action
 	u := o.units[strings.TrimRight(name, "x")]

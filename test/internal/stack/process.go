@@ -47,13 +47,13 @@ type process struct {
 	m       *machine
 	dead    bool
 	paused  int      // the number of faults that keep the process from running
-	backlog []func() // the events that became due while it was paused
+	backlog []func() // the events that became due while the process was paused
 	last    [streams]time.Duration
 	serving []*request
 	atExit  []func()
 }
 
-// A request is a call from a client process that the server process has not answered yet.
+// A request is a call from a client process to a server process. It exists until the server has answered.
 type request struct {
 	client *process
 	lost   func()
@@ -68,7 +68,7 @@ func (p *process) running() bool { return p.alive() && p.paused == 0 }
 // after runs f in the process when the duration d has passed.
 func (p *process) after(d time.Duration, f func()) { p.w.schedule(p.w.now+d, p, f) }
 
-// post runs f in the process after a short delay, and after all earlier events on the same stream.
+// post schedules f to run in the process after a short delay. All earlier events on the same stream run first.
 func (p *process) post(s stream, f func()) {
 	p.last[s] = max(p.last[s], p.w.now+p.w.randomBetween(50*time.Microsecond, p.w.cfg.latency))
 	p.w.schedule(p.last[s], p, f)

@@ -16,8 +16,8 @@ var rediscover = flag.Bool("rediscover", false, "check how many mutants the reco
 // minRediscovered is the minimum number of mutants that randomly generated scenarios must catch.
 const minRediscovered = 20
 
-// rediscoveringSeeds maps each mutant to a seed whose scenario fails with the mutant and passes without it.
-// Entries become stale after any change to the generator, and after some changes to the product's timing. The test
+// rediscoveringSeeds maps each mutant to a random seed. The seed's scenario fails with the mutant and passes without
+// it. Entries become stale after any change to the generator, and after some changes to the product's timing. The test
 // that uses this map therefore runs only on request. docs/testing.md describes how to find a new seed.
 var rediscoveringSeeds = map[string]uint64{
 	"cib-of-the-last-node-restarts":                  1549,

@@ -17,7 +17,7 @@ import (
 const (
 	linkPoll    = 500 * time.Millisecond
 	linkSilence = 5 * time.Second  // a session ends after this long without an answer
-	claimWait   = 30 * time.Second // how long a remote node with resources waits for a holder before it shuts down
+	claimWait   = 30 * time.Second // how long an active remote node delays its shutdown to await a connection
 )
 
 // A remoteSide is the state of a remote or guest node, apart from its executor.
@@ -26,9 +26,10 @@ type remoteSide struct {
 	container string        // the resource that runs the guest; "" for a remote node
 	host      *machine      // where the guest runs
 	holder    *machine      // the cluster node that holds the connection to the machine
-	claimedAt time.Duration // when the holder began to connect
+	claimedAt time.Duration // when the current connection's cluster node began to connect
 	session   *session
-	// expectsClaim is set if the last release was part of a move of the connection, and has left resources running.
+	// expectsClaim is set if the last connection was closed in order to move to another cluster node, and resources are
+	// still running on the machine.
 	expectsClaim bool
 	cut          int // the number of faults that keep the machine off the network
 }
@@ -67,8 +68,8 @@ func (r *remoteSide) shutDown() {
 	}
 }
 
-// stopUnlessClaimed stops the daemons of a machine that has no holder. If the connection is moving, it first gives
-// the next holder time to connect.
+// stopUnlessClaimed stops the daemons of a remote machine to which no cluster node is connected. If the connection is
+// moving, the method first gives the next cluster node time to connect.
 func (r *remoteSide) stopUnlessClaimed() {
 	m := r.m
 	if !r.expectsClaim {
@@ -103,7 +104,8 @@ func (w *world) bootGuest(host *machine, container *resource) {
 	}
 }
 
-// haltGuest turns off the guest of a container. If the container also runs on another host, the guest boots there.
+// haltGuest turns off the guest node that runs in a container resource. If the container also runs on another host, the
+// guest boots there.
 func (w *world) haltGuest(host *machine, container *resource) {
 	guest := w.machine(container.guest)
 	if guest == nil || guest.remote.host != host {

@@ -45,9 +45,9 @@ write after=40s
 maintenance on=migrate_to after=1s for=60s
 `
 
-// This test checks that a VM is probed on a remote node after an interrupted migration has left the VM there. The
-// connection to the remote node is lost and restored before the probe, and the probe must still run. The probes of four
-// other resources delay the VM's probe by eight seconds.
+// An interrupted migration leaves a VM on a remote node. This test checks that the cluster then probes the VM on that
+// node. The connection to the remote node is lost and restored before the probe, and the probe must still run. The
+// probes of four other resources delay the VM's probe by eight seconds.
 func TestMigratedVMIsStillProbedAfterRemoteNodeReconnects(t *testing.T) {
 	const text = "cluster node-action-limit=2\nremote\nresource name=aa copies=4 monitor=4s prefer=node1\n" + returnToRemote +
 		"move resource=vm to=node3 after=0s\ncold-start orderly=yes after=10s\n"

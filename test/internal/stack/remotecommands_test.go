@@ -31,8 +31,8 @@ func runWithRemoteCommands(t *testing.T, text string) *world {
 	return w
 }
 
-// remoteCommand executes the extra command in a step, if there is one. The only command is "do=move-connection",
-// which bans the connection of the remote node "far" from the cluster node that currently holds the connection.
+// remoteCommand executes the extra command in a step, if there is one. The only command is "do=move-connection", which
+// moves the connection of the remote node "far". It does so by banning the connection from its current cluster node.
 func (w *world) remoteCommand(l Line) {
 	if l.text("do", "") != "move-connection" {
 		return

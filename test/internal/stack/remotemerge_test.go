@@ -58,9 +58,9 @@ kill daemon=lrmd node=host:far after=`+after, 1)
 	}
 }
 
-// This test checks that a remote node is not fenced if its daemon is stopped during a network split between the
-// cluster nodes. The cluster node that holds the connection is in maintenance throughout. The remote daemon is
-// running again long before that maintenance ends.
+// This test checks that a remote node is not fenced if its daemon is stopped during a network split between the cluster
+// nodes. The cluster node that holds the connection is in maintenance throughout. The remote daemon starts again, and
+// the maintenance ends much later.
 func TestRemoteNodeIsNotFencedIfItsDaemonStopsDuringNetworkSplit(t *testing.T) {
 	for timing := range 8 {
 		expectNoFencing(t, `cluster nodes=3

@@ -37,9 +37,8 @@ maintenance for=30s
 
 const restartAllStacks = "cold-start orderly=yes after=5s\n"
 
-// This test checks that an idle remote node with resource-discovery-enabled=false is not
-// fenced when it leaves the cluster. Long before the node leaves, the cluster stack is
-// restarted on all nodes in maintenance mode.
+// This test checks that an idle remote node with resource-discovery-enabled=false is not fenced when it leaves the
+// cluster. First, the cluster stack is restarted on all nodes in maintenance mode. The remote node leaves much later.
 func TestIdleRemoteNodeWithProbesDisabledIsNotFenced(t *testing.T) {
 	const (
 		shutdown = "shutdown node=far for=200s after=100s\nwrite after=150s"

@@ -5,8 +5,8 @@ package stack
 
 import "testing"
 
-// This test checks that a DC that returns from a short outage does not fence a node over a migration that another DC
-// has handled meanwhile. The DC is neither the source nor the target. While it is away, the migration ends, and the
+// This test checks that a DC does not fence the target of a migration after the DC has had a short outage. The DC is
+// neither the source nor the target. Another DC handles the migration during the outage: the migration ends, and the
 // target stops the resource, is probed, and shuts down cleanly.
 func TestReturningDCDoesNotFenceMigrationTargetThatHasShutDown(t *testing.T) {
 	for _, device := range []string{"time=10s", "delay=15s"} {

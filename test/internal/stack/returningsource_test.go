@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// This test checks that an early stop on the target does not count as proof if the source is a remote node. The loss of
-// the connection records migrate_to as failed, although the agent keeps running. The resource arrives after the stop on
-// the target, and the source reconnects before it is fenced. In the control case, the migration ends before that stop.
+// This test checks a migration whose source is a remote node. The connection to the source is lost, so migrate_to is
+// recorded as failed, although the agent keeps running. The cluster stops the resource on the target, but that stop
+// must not count as proof that the resource is inactive there. The resource arrives after the stop on the target, and
+// the source reconnects before it is fenced. In the control case, the migration ends before that stop.
 func TestEarlyStopOnTargetDoesNotCountAfterRemoteSourceReconnects(t *testing.T) {
 	const text = `cluster
 remote
@@ -23,9 +24,10 @@ move resource=vm to=node1 after=12s`
 	keepsGuarantees(t, variant{text: strings.Replace(text, "migrate_to=30s", "migrate_to=8s", 1)}, variant{text: text}, nil)
 }
 
-// This test checks that a resource keeps running after it has migrated to a cluster node. The source is cut off for a
-// few seconds, completes the migration, stops its side for lack of quorum, and returns before it is fenced. The source
-// is not the DC; docs/operations/limits.md lists that case.
+// This test checks that a resource keeps running after it has migrated to a cluster node. The source node is cut off
+// for a few seconds, but completes the migration. It then runs a stop for the resource because it has lost quorum, and
+// returns before it is fenced. The test avoids a source node that is also the DC, because that case is a known
+// limitation (see docs/operations/limits.md).
 func TestMigratedResourceIsNotRestartedAfterSourceReturns(t *testing.T) {
 	const text = `cluster
 device kind=switch delay=15s

@@ -36,13 +36,13 @@ type ring struct {
 // A pendingRing is a ring that will be installed unless the network changes first.
 type pendingRing struct{ members []*bus }
 
-// A bus is a messaging daemon.
+// The bus type simulates a messaging daemon.
 type bus struct {
 	*process
 	ring     *ring    // nil until the daemon has formed its first ring
 	waiting  []func() // the messages to deliver when the ring works again
 	groups   [groups]*member
-	sawAll   bool // the daemon has been in a ring with all nodes, as two_node requires
+	sawAll   bool // the daemon has been in a ring with all nodes; two_node needs that for quorum
 	left     bool // the daemon has announced that it is stopping
 	watchers []func(messaging.QuorumView)
 }

@@ -73,7 +73,7 @@ func (l Line) String() string {
 
 func (l Line) isStep() bool { return !slices.Contains(configVerbs, l.Verb) }
 
-// withArg returns the line with one more argument. An empty value adds nothing.
+// withArg returns the line with the given argument appended. If the value is empty, it returns the line unchanged.
 func (l Line) withArg(name string, value any) Line {
 	if text := fmt.Sprint(value); text != "" {
 		l.Args = append(slices.Clip(l.Args), Arg{name, text})

@@ -14,15 +14,15 @@ import (
 const (
 	maxMomentWait = time.Minute
 	maxRestWait   = 10 * time.Minute
-	restTime      = 4 * time.Second // the cluster is at rest after this long without activity
+	restTime      = 4 * time.Second // the cluster counts as idle after this long without activity
 )
 
 // A script runs the steps of a scenario one after the other.
 type script struct {
 	steps   []Line
 	next    int
-	awaited string   // the kind of moment that the next step waits for
-	moment  moment   // the last moment that a step waited for
+	awaited string   // the kind of event that the next step waits for
+	moment  moment   // the most recent event that a step waited for
 	fenced  *machine // the machine that was fenced last
 }
 
@@ -176,8 +176,8 @@ func (w *world) dc() *machine {
 	return found
 }
 
-// hostOf returns the machine that runs a resource. For a promotable clone it prefers the
-// promoted instance, and for a remote node it returns the holder of the connection.
+// hostOf returns the machine that runs a resource. For a promotable clone, it prefers the machine with the promoted
+// instance. For a remote node, it returns the cluster node that holds the connection.
 func (w *world) hostOf(name string) *machine {
 	if far := w.machine(name); far != nil && far.remote != nil {
 		return far.remote.holder

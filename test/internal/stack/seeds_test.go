@@ -140,7 +140,7 @@ func (fam family) chooseSeeds(t *testing.T, count int) []uint64 {
 	return seeds
 }
 
-// runSeeds runs seeds on all processors and returns those that failed.
+// runSeeds runs the scenario of each seed, using all processors. It returns the seeds that failed.
 func (fam family) runSeeds(seeds []uint64) []failedSeed {
 	var next atomic.Int64
 	var workers sync.WaitGroup
@@ -160,8 +160,8 @@ func (fam family) runSeeds(seeds []uint64) []failedSeed {
 	return slices.DeleteFunc(results, func(f failedSeed) bool { return f.failure == nil })
 }
 
-// describeFailures lists the seeds that failed with the same signature, and shrinks the scenarios
-// of the first few.
+// describeFailures lists the seeds that failed with the same signature, and shrinks the scenarios of the first few
+// seeds.
 func (fam family) describeFailures(group []failedSeed) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d seeds:", len(group))

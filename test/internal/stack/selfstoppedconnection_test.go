@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// This test checks that a remote node is emptied if it shuts down after its holder has stopped the connection without a
-// DC. Fencing is disabled. In the control case, the node shuts down after another node has taken over the connection.
+// This test checks that a remote node's resources are stopped when the node shuts down. Just before the shutdown, the
+// cluster node that held the connection has stopped the connection on its own, without a DC. Fencing is disabled. In
+// the control case, the remote node shuts down after another cluster node has taken over the connection.
 func TestRemoteNodeIsEmptiedAfterHolderStopsConnectionWithoutDC(t *testing.T) {
 	for _, fault := range []string{"kill daemon=messagingd", "partition"} {
 		v := variant{edit: tieConnectionToAddress, text: `cluster fencing=none

@@ -5,9 +5,9 @@ package stack
 
 import "slices"
 
-// Shrink reduces s to a minimal scenario that fails with the same signature. It removes lines and arguments one at
-// a time, as long as the scenario still fails. It always keeps the "cluster" line, and the arguments that say what
-// a step acts on.
+// Shrink reduces s to a minimal scenario that fails with the same signature. It removes lines and arguments one at a
+// time, as long as the scenario still fails. It always keeps the "cluster" line, and the arguments that name the target
+// of each step.
 func Shrink(s Scenario, signature string) Scenario {
 	return shrink(s, func(candidate Scenario) bool {
 		f := Run(candidate, nil)

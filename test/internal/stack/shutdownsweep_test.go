@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// generateShutdownsAndLoss returns a scenario in which up to four nodes shut down and return at overlapping times,
-// while at most one node is lost.
+// generateShutdownsAndLoss returns a scenario in which up to four nodes shut down and later return. Their absences
+// overlap. In addition, at most one node is lost.
 func generateShutdownsAndLoss(seed uint64) Scenario {
 	rng := rand.New(rand.NewPCG(seed, 11))
 	pick := func(list ...string) string { return list[rng.IntN(len(list))] }

@@ -12,7 +12,7 @@ import (
 
 // The statements type holds the facts that the checkers have extracted from a controller's log messages.
 type statements struct {
-	isFenced bool // the controller has heard of its own fencing
+	isFenced bool // the controller has been told that its own node was fenced
 	// gaveUpOn lists the fencing targets that have reached stonith-max-attempts. A target is removed from the list when
 	// its fencing is requested again.
 	gaveUpOn []string

@@ -32,8 +32,8 @@ func expectOneTermination(t *testing.T, machine, text string) {
 	}
 }
 
-// This test checks that the attribute "terminate" gets a remote node fenced even if the node's connection closes
-// while the fence device is delayed or failing.
+// This test checks that setting the attribute "terminate" causes the fencing of a remote node. The fence device is
+// delayed or failing, and the node's connection closes in the meantime.
 func TestTerminateAttributeFencesRemoteNodeEvenIfConnectionCloses(t *testing.T) {
 	for device, deviceLines := range map[string]string{
 		"failing": "write\nbreak-device for=60s\n",
@@ -95,8 +95,8 @@ func TestTerminateAttributeFencesClusterNodeOnce(t *testing.T) {
 }
 
 // This test checks that the DC changes the attribute terminate=true of a lost node to "pending". The change is needed
-// because a node with an older release might become the DC later. Such a release takes "true" on a lost node to mean
-// that the node has already been fenced.
+// because a node with an older release might become the DC later. If such a release sees "true" on a lost node, it
+// assumes that the node has already been fenced.
 func TestDCMarksTerminateRequestAsPending(t *testing.T) {
 	const text = "cluster nodes=3\nwrite\nbreak-device for=40s\nterminate node=node2 after=1s\npartition node=node2 for=20s after=1s"
 	isPending := false

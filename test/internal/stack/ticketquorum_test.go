@@ -68,10 +68,9 @@ func TestGuaranteesHoldWhenTicketIsRevokedAndGrantedAgain(t *testing.T) {
 	}
 }
 
-// This test checks that revoking a ticket fences a node whose instance is in the middle of a
-// slow role change. The ticket constraint applies to the promoted role and has
-// loss-policy=fence. The fencing must not wait for the role change, because another site may
-// now promote the resource.
+// This test checks that a node is fenced if a ticket is revoked while the node's clone instance is slowly changing its
+// role. The ticket constraint applies to the promoted role and has loss-policy=fence. The fencing must not wait for the
+// role change, because another site may now promote the resource.
 func TestRevokedTicketFencesNodeDuringRoleChange(t *testing.T) {
 	const (
 		failedDemotion = "fail-action resource=db action=demote how=error times=1\n"

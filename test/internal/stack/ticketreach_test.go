@@ -43,9 +43,8 @@ func TestRevokedTicketStopsResourceDespiteDependentOnLostNode(t *testing.T) {
 	}
 }
 
-// This test checks that revoking a ticket immediately fences a node whose instance is in the
-// middle of a slow role change. This must hold even after a refresh, a cleanup or a daemon
-// restart during the role change.
+// This test checks that a node is fenced immediately if a ticket is revoked while the node's clone instance is slowly
+// changing its role. This must hold even after a refresh, a cleanup or a daemon restart during the role change.
 func TestTicketRevocationFencesNodeDuringInterruptedRoleChange(t *testing.T) {
 	const failed = "fail-action resource=db action=demote how=error times=1\n"
 	for name, c := range map[string]struct{ options, steps, on string }{

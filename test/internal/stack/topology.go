@@ -103,9 +103,9 @@ func (c *config) writeTopology(x *xmlText) {
 	x.add(`</fencing-topology>`)
 }
 
-// canFence reports whether the given nodes have a way to fence the target. If fence devices are used, there must
-// be a fencing level in which all devices work. A disk reservation device works only if a node other than the
-// target holds a reservation.
+// canFence reports whether the given nodes are able to fence the target. If fence devices are used, there must be a
+// fencing level in which all devices work. A disk reservation device works only if a node other than the target holds a
+// reservation.
 func (w *world) canFence(able []*machine, target *machine) bool {
 	if w.cfg.fencing != "device" {
 		return w.cfg.fencing != "none" && !w.cfg.devices[0].isBroken(w.now)

@@ -28,11 +28,11 @@ func checkPowerOff(t *testing.T, text, node string) {
 	}
 }
 
-// This test checks that a power-off switches an outlet off a second time if a reboot has switched the outlet on
-// again. The target is a remote node with two power outlets. A client requests a power-off, which switches off the
-// first outlet and is then postponed. Meanwhile, a client requests a reboot, which switches the first outlet on
-// again. When the power-off finally succeeds, the machine must be down. One control case uses a cluster node
-// instead of a remote node, and the other control case omits the reboot.
+// This test checks a power-off request that overlaps with a reboot request. If the reboot switches an outlet on again,
+// the cluster must switch that outlet off a second time. The target is a remote node with two power outlets. A client
+// requests a power-off, which switches off the first outlet and is then postponed. Meanwhile, a client requests a
+// reboot, which switches the first outlet on again. When the power-off finally succeeds, the machine must be down. One
+// control case uses a cluster node instead of a remote node, and the other control case omits the reboot.
 func TestPowerOffIsRepeatedAfterInterveningReboot(t *testing.T) {
 	const (
 		powerOff = `cluster nodes=4 boot-time=10s

@@ -38,9 +38,9 @@ func TestUnrecordedMigrationToRemoteNodeDoesNotCauseSecondStart(t *testing.T) {
 	}
 }
 
-// This test checks that a remote node does not count as idle when a VM is just beginning to migrate there. The
-// only fault is that the cluster node that holds the connection loses power just as the DC sends the migrate_to
-// action. In the control case, that node loses power one second later.
+// This test checks that a remote node does not count as idle when a VM is just beginning to migrate there. The scenario
+// has only one fault: just as the DC sends the migrate_to action, the cluster node that holds the connection loses
+// power. In the control case, that node loses power one second later.
 func TestRemoteTargetCountsAsActiveOnceMigrationBegins(t *testing.T) {
 	text := func(delay string) variant {
 		return variant{text: `cluster nodes=4

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// An outageCase is a test case that runs a scenario, and checks that a certain text appears in the trace soon
-// after a certain step.
+// An outageCase describes a scenario and a text that is expected in its trace. The text must appear soon after a given
+// step of the scenario.
 type outageCase struct {
 	scenario string        // the scenario's text, in which TRIGGER is a placeholder
 	trigger  string        // replaces TRIGGER in the run that provokes the bug

@@ -37,10 +37,10 @@ func playStartupFencing(t *testing.T, text string) (trace string) {
 	return log.String()
 }
 
-// This test checks that a freshly booted node ignores a late announcement of the fencing that rebooted it. Startup
-// fencing reboots node3, and the fence agent on node2 exits one second later. The DC's controller hangs in the
-// meantime, and announces the successful fencing only after node3 has booted. Node3 must not conclude that it was
-// fenced again after it booted.
+// This test checks a fencing whose success is announced only after the target has rebooted. The target must ignore the
+// announcement. Startup fencing reboots node3, and the fence agent on node2 exits one second later. The DC's controller
+// hangs in the meantime, and announces the successful fencing only after node3 has booted. Node3 must not conclude that
+// it was fenced again after it booted.
 func TestRebootedNodeIgnoresLateResultOfStartupFencing(t *testing.T) {
 	const cluster = "cluster nodes=3 boot-time=10s fence-lag=1s\nresource name=web\n"
 	for name, step := range map[string]string{

@@ -81,9 +81,8 @@ func (u *unseenStart) endMaintenanceOnNode1() {
 // This test checks that the cluster does not rely on the watchdog of node4, which no other
 // node has seen since a cold start.
 //
-// Node1 starts its whole cluster stack. Node2 starts only its messaging daemon, which is
-// enough for quorum. When maintenance mode ends, the only thing that blocks the watchdog
-// fencing of node4 is that node1's CIB might be outdated.
+// Node1 starts its whole cluster stack. Node2 starts only its messaging daemon, which is enough for quorum. When
+// maintenance mode ends, the watchdog fencing of node4 is blocked, but only because node1's CIB might be outdated.
 //
 // The fencing of node4 is no longer blocked once node2's CIB daemon starts. The cluster then has to retract node4's
 // watchdog record (the CIB entry that allows other nodes to rely on node4's watchdog). The fencing must not succeed in

@@ -53,10 +53,10 @@ func (v variant) without(part string) variant {
 	return v
 }
 
-// keepsGuarantees checks that two scenarios keep the guarantees. The scenario "faulty" is designed to provoke a
-// bug, and "control" is a similar scenario that lacks the trigger for the bug. Each scenario runs with several
-// seeds for its random delays, because the timing decides whether a failing agent does its work before it fails.
-// If check is not nil, it examines the trace of each run.
+// keepsGuarantees runs two scenarios, and checks that neither violates a guarantee. The scenario "faulty" is designed
+// to provoke a bug, and "control" is a similar scenario that lacks the trigger for the bug. Each scenario runs with
+// several seeds for its random delays, because the timing decides whether a failing agent does its work before it
+// fails. If check is not nil, it examines the trace of each run.
 func keepsGuarantees(t *testing.T, control, faulty variant, check func(trace string) string) {
 	t.Helper()
 	for i, v := range []variant{control, faulty} {

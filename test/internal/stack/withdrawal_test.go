@@ -86,10 +86,10 @@ kill node=node3 daemon=cibd for=5m`}
 // This test checks that a node does not leave the cluster while its executor is down. The node needs the executor in
 // order to stop its resources before it leaves.
 //
-// A node leaves the cluster once one of its daemons has been down for 18 s. On node2, the CIB
-// daemon fails first. The executor fails 8 s later and stays down for 14 s, so it is still
-// down when the CIB daemon's outage reaches 18 s. The test examines the trace, because the
-// general checkers allow a second copy of a resource if fencing is disabled.
+// A node leaves the cluster once one of its daemons has been down for 18 s. On node2, the CIB daemon fails first. The
+// executor fails 8 s later and stays down for 14 s, so the executor is still down when the CIB daemon's outage reaches
+// 18 s. The test examines the trace, because the general checkers allow a second copy of a resource if fencing is
+// disabled.
 func TestNodeWaitsForExecutorBeforeLeavingCluster(t *testing.T) {
 	v := variant{text: `cluster fencing=none
 resource name=web prefer=node2

@@ -27,7 +27,7 @@ type Failure struct {
 	Checker string
 	// Kind describes what went wrong. The text is the same for every seed that fails in this way.
 	Kind string
-	// Detail names the resources and nodes.
+	// Detail names the resources and nodes that are involved in the failure.
 	Detail string
 	// At is the virtual time since the start of the run.
 	At time.Duration
@@ -62,7 +62,7 @@ type world struct {
 	begunLevels []levelRun // the multi-device fencing levels in which at least one device has acted
 
 	agentFaults []agentFault
-	faultsUntil time.Duration // when the last fault injected so far ends
+	faultsUntil time.Duration // the time by which all faults injected so far will have ended
 	busyUntil   time.Duration // when all running agents and fence devices will have finished
 	activeAt    time.Duration // when the cluster last did something
 
@@ -181,7 +181,7 @@ func (w *world) machine(name string) *machine {
 	return nil
 }
 
-// isMajority reports whether n nodes are more than half of the configured ones.
+// isMajority reports whether n is more than half the number of configured nodes.
 func (w *world) isMajority(n int) bool {
 	configured := 0
 	for _, m := range w.nodes {

@@ -38,8 +38,8 @@ type Judge struct {
 	cfg Config
 
 	// The field held tracks the resource instances that might be active. An entry is false while the instance is
-	// starting, and true once the instance has started. For the promotable clone, the entries describe promotions
-	// instead of starts.
+	// starting, and true once the instance has started. For the promotable clone, an entry is false during the
+	// promotion and true after it.
 	held     map[instance]bool
 	clones   map[instance]bool // active instances of the promotable clone
 	unfenced map[instance]bool // instances on lost nodes; removed when the node is fenced or probed
@@ -119,7 +119,7 @@ func (j *Judge) Observe(e Event) []Violation {
 // clone, promoted.
 func (j *Judge) Holders(resource string) []string { return nodesOf(j.held, resource) }
 
-// Missing returns the services that do not run as configured.
+// Missing returns the services that are not running as the configuration requires.
 func (j *Judge) Missing() []string {
 	var missing []string
 	for _, r := range slices.Concat(j.cfg.Chains...) {
