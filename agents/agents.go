@@ -101,9 +101,9 @@ type Subreaper struct {
 	// The Lingers callback is called with the subreaper's process if the subreaper is still running after the
 	// agent has ended.
 	Lingers func(Process)
-	// Handover is the optional path of a file in which the subreaper saves the agent's outcome. If Handover is set, the
-	// agent keeps running even after the subreaper's parent process has exited. A later request for the same command
-	// gets the saved outcome instead of running the agent a second time.
+	// The Handover field is optional. It is the path of a file in which the subreaper saves the agent's outcome. If
+	// Handover is set, the agent keeps running even after the subreaper's parent process has exited. A later request
+	// for the same command gets the saved outcome instead of running the agent a second time.
 	Handover string
 }
 

@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/agents/ocf"
 )
 
-// This test checks the results of a probe and a stop for an agent that does not exist. The probe must report
-// "not installed" or "not running". The stop must report "not installed" or success. Both rules apply however the
-// resource is configured. An execution error would cause the node to be fenced.
+// This test checks the results of a probe and a stop for an agent that does not exist. The probe must report "not
+// installed" or "not running". The stop must report "not installed" or success. Both rules apply regardless of the
+// resource's configuration. An execution error would cause the node to be fenced.
 func TestProbeAndStopOfMissingAgentNeverFail(t *testing.T) {
 	none := t.TempDir()
 	classes := map[string]interface {

@@ -118,13 +118,13 @@ type Change struct {
 	Patchset []byte
 	// Client is the program that made the change (update-client).
 	Client string
-	// Snapshot holds the whole document. It is set instead of Patchset in two cases: in
-	// the first change that a watch delivers, and when the document was replaced because
-	// this node joined the cluster or partitions merged.
+	// Snapshot holds the whole document. It is set instead of Patchset in two cases. The first case is the initial
+	// change that a watch delivers. The second case is a replacement of the document, which can happen when this node
+	// joins the cluster or when partitions merge.
 	Snapshot []byte
 	// The field Line is an opaque token that identifies an uninterrupted sequence of changes. [WatchAfter] needs the
-	// token to resume a watch after this change. The token is "" if the watch cannot be resumed. The version alone does
-	// not identify a change, because two different sequences can use the same version number.
+	// token to resume a watch after this change. The token is "" if the watch cannot be resumed. The token is needed
+	// because two different sequences of changes can use the same version number.
 	Line string
 }
 
@@ -229,7 +229,7 @@ type AttrUpdate struct {
 const AttrStorage = "cib-not-stored"
 
 // AttrBootID is the name of the transient attribute that holds a node's boot ID. The DC writes this attribute. The
-// value shows in which boot of the node the other transient attributes were set.
+// value shows whether the node has rebooted since its other transient attributes were set.
 const AttrBootID = "#boot-id"
 
 // AttrDiscarded is the name of a transient attribute that warns of lost configuration changes. When partitions

@@ -94,7 +94,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("cib: call %s refused: %s", e.Op, e.Msg)
 }
 
-// Is makes an error caused by ACLs match ErrDenied.
+// The Is method lets errors.Is match ErrDenied if the ACLs denied the request.
 func (e *Error) Is(target error) bool { return target == ErrDenied && e.Code == CodeNoPriv }
 
 // Errors of watches and connections.

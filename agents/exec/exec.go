@@ -25,8 +25,8 @@ const (
 	// UnkillableAfter is how long a killed process may take to exit before it is
 	// abandoned.
 	UnkillableAfter = 5 * time.Second
-	// maxDrain limits how much output is read after the program has exited. It is the
-	// largest pipe capacity that an unprivileged process can set.
+	// maxDrain limits how much output is read after the program has exited. The value is the largest pipe capacity that
+	// an unprivileged process can set.
 	maxDrain = 1 << 20
 )
 

@@ -220,8 +220,8 @@ func TestIOErrorIsNotReportedAsMissingAgent(t *testing.T) {
 	}
 }
 
-// A triggeredClock is a clock that lets the test decide when a one-minute timer fires. The timer fires when the
-// test closes the channel in the field "due".
+// A triggeredClock is a clock whose one-minute timers are controlled by the test. Such a timer fires when the test
+// closes the channel in the field "due".
 type triggeredClock struct {
 	clock.Clock
 	due chan struct{}

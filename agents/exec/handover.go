@@ -54,7 +54,7 @@ func takeSavedOutcome(c Command) (Outcome, bool) {
 		return Outcome{}, false
 	}
 	if saved.Outcome.Stuck && c.Started != nil {
-		c.Started(saved.Program) // The caller has to wait for that process to exit.
+		c.Started(saved.Program) // The caller must wait for the stuck process to exit.
 	}
 	return saved.Outcome, true
 }

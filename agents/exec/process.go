@@ -83,9 +83,10 @@ func KillOrphans(p agents.Process, mark string) bool {
 	return true
 }
 
-// FindMarked finds processes that an earlier instance of this program started but did not record. It returns each
-// session leader that has the given marker (a KEY=value entry) in its environment and that the callback accepts. The
-// processes are returned in the order in which the callback saw them.
+// FindMarked finds processes that an earlier instance of this program started but did not record. It looks for session
+// leaders whose environment contains the given marker (a KEY=value entry). It passes each of these processes to the
+// callback, and returns those that the callback accepts. The processes are returned in the order in which the callback
+// saw them.
 //
 // If a marked process starts a daemon, the daemon inherits the marker. The callback must therefore return false
 // for daemons.

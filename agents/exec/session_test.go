@@ -65,8 +65,8 @@ func TestUnrelatedProcessGroupsAreNotKilledWithAgent(t *testing.T) {
 		10: {Parent: 5, Group: 10, Session: 10},  // the agent
 		11: {Parent: 1, Group: 11, Session: 10},  // an orphan in the agent's session
 		12: {Parent: 10, Group: 12, Session: 12}, // a command in a new session
-		13: {Parent: 12, Group: 13, Session: 13}, // its child in yet another session
-		14: {Parent: 1, Group: 14, Session: 13},  // an orphan in that session
+		13: {Parent: 12, Group: 13, Session: 13}, // a child of process 12, in yet another session
+		14: {Parent: 1, Group: 14, Session: 13},  // an orphan in session 13
 		20: {Parent: 5, Group: 20, Session: 20},  // another agent
 		30: {Parent: 1, Group: 30, Session: 30},  // a daemon
 	})

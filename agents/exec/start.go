@@ -105,8 +105,9 @@ func (s *streams) startIn(dir string, c Command) (*os.Process, error) {
 const shell = "/bin/sh"
 
 // isPlainScript reports whether a file looks like a shell script that has at least one command. A file without commands
-// is rejected because it might be a truncated agent. The shell exits with code 0 on such a file, so every action would
-// appear to succeed. A file is also rejected if it has a misplaced "#!" line that names another interpreter.
+// is rejected because it might be a truncated agent. The shell would run such a file and exit with code 0, so every
+// action would appear to succeed. A file is also rejected if it has a misplaced "#!" line that names another
+// interpreter.
 func isPlainScript(path string) bool {
 	f, err := os.Open(path) //nolint:gosec // The caller was about to execute this file.
 	if err != nil {

@@ -62,8 +62,8 @@ type subreaper struct {
 	process agents.Process
 	conn    *os.File
 	reports chan report // closed when the connection ends
-	// mayHaveRun is set as soon as the caller begins to send the command to the subreaper. Read it only
-	// after the reports channel has been closed.
+	// mayHaveRun is set as soon as the caller begins to send the command to the subreaper. Read mayHaveRun only after
+	// the reports channel has been closed.
 	mayHaveRun bool
 	canceled   bool // the caller has sent cancelSignal
 }

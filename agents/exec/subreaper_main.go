@@ -146,9 +146,9 @@ func (s *supervisor) run(ctx context.Context, c Command) (Outcome, agents.Proces
 // killProgram kills the program and returns the IDs of the killed process groups. Normally it also kills the
 // sessions that the program created.
 //
-// The exception is a run that is canceled after the subreaper's caller has exited. The program has not timed out in
-// that case, and might have started a healthy service in one of its sessions. killProgram leaves those sessions
-// running, so that a later stop action can shut the service down cleanly.
+// There is one exception: the subreaper's caller has exited, and the program is then canceled. The program has not
+// timed out in that case, and might have started a healthy service in one of its sessions. killProgram leaves those
+// sessions running, so that a later stop action can shut the service down cleanly.
 func (s *supervisor) killProgram(ctx context.Context, leader int) []int {
 	select {
 	case <-s.callerGone:

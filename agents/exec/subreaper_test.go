@@ -50,8 +50,8 @@ func TestSubreaperDoesNotChangeResult(t *testing.T) {
 				return r
 			}
 			want := result(c)
-			// Make the script wait for its orphan only in the run that uses a subreaper. Without a subreaper, PID
-			// 1 adopts the orphan, and in a container PID 1 might never reap it.
+			// Make the script wait for its orphan only if the script runs below a subreaper. Without a subreaper, PID 1
+			// adopts the orphan, and in a container PID 1 might never reap it.
 			if name == "orphan" {
 				c.Env = append(c.Env, "WAIT=1")
 			}

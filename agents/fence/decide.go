@@ -105,8 +105,8 @@ func (o Options) Excludes(node string) bool {
 	return (check == StaticList || check == StatusCheck && len(o.HostList) > 0) && !o.InStatic(node)
 }
 
-// InDynamic reports whether the list returned by the device contains the node's name or
-// its port.
+// InDynamic reports whether a node appears in the output of the device's "list" action. The node can be listed either
+// by its name or by its port.
 func (o Options) InDynamic(node string, listed []string) bool {
 	return containsFold(listed, node) || containsFold(listed, o.Port(node))
 }
@@ -235,10 +235,9 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 	return []byte(strings.Join(lines, "\n") + "\n"), nil
 }
 
-// SelectsTarget reports whether the target of the call determines which outlet or machine the agent acts on. That
-// requires the call to pass the target to the agent. If the result is false, the device might act on the same machine
-// for every target. The result is always false for a cluster-glue plugin, because many plugins ignore the target's
-// name.
+// SelectsTarget reports whether the fence agent is told which node to fence, and picks the outlet or machine
+// accordingly. If the result is false, the device might act on the same machine for every target. The result is always
+// false for a cluster-glue plugin, because many plugins ignore the target's name.
 func (c Call) SelectsTarget(o Options, i Info) bool {
 	args := o.targetArguments(i)
 	if o.HostArgument == "" && len(args) > 0 {
@@ -264,7 +263,7 @@ func (c Call) hasFixed(param string) bool {
 	return set && !isInternalParam(param) && !strings.EqualFold(v, "dynamic")
 }
 
-// targetArguments returns the names of the parameters through which the agent is told the target's port. Agents ignore
+// targetArguments returns the names of the parameters that pass the target's port to the agent. Agents ignore
 // parameters that they do not know.
 func (o Options) targetArguments(i Info) []string {
 	switch {

@@ -130,9 +130,9 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	}
 	cmd.Timeout, cmd.Started = call.Timeout, call.Started
 	if call.Timeout > 0 {
-		// Subtract the time already spent on reading the secrets and the metadata, and set a deadline that also covers
-		// starting the agent. The cluster's timeout began when the cluster made the request, and the cluster assumes
-		// that the agent does nothing after that timeout.
+		// Shorten the timeout by the time that was spent on reading the secrets and the metadata. Also set a deadline,
+		// so that the time needed to start the agent counts too. The cluster's timeout began when the cluster made the
+		// request, and the cluster assumes that the agent does nothing after that timeout.
 		if cmd.Timeout -= ck.Now() - began; cmd.Timeout <= 0 {
 			return agents.Failed(agents.GenericError, agents.StatusTimeout,
 				"Fence agent's metadata or secrets could not be read in time; check for a hung disk")
@@ -141,8 +141,8 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	}
 	cmd.Keep = 1 << 20 // a device may list thousands of nodes
 	if call.Action == "off" || call.Action == "reboot" || call.Action == "on" {
-		// Let a subreaper process enforce the timeout, in case this process hangs or dies. An agent that ran past
-		// its timeout could change the power state of a node that is back in service.
+		// Let a subreaper process enforce the timeout, in case this process hangs or dies. Otherwise the agent might
+		// keep running, and power off or reboot the node after the node is back in service.
 		cmd.Subreaper = &agents.Subreaper{Mark: subreaperMark, Resource: call.Device, Action: call.Action, Lingers: exec.KillDescendants}
 	}
 	o := c.cfg.Exec.Run(ctx, cmd)
@@ -189,8 +189,8 @@ func (c *Class) buildCommand(ctx context.Context, path string, call Call) (exec.
 }
 
 // The env method returns the environment of an agent. It sets PCMK_service to the name of Pacemaker's fencer. The
-// fence-agents library has short timeouts of its own, and turns them off only if it sees that name. If those timeouts
-// stayed on, an action on a slow device would fail regardless of the timeout configured in the cluster.
+// fence-agents library has short timeouts of its own, and turns them off only if PCMK_service has that value. If those
+// timeouts stayed on, an action on a slow device would fail regardless of the timeout configured in the cluster.
 func (c *Class) env(more []string) []string {
 	env := slices.DeleteFunc(slices.Clone(c.cfg.Env), func(entry string) bool {
 		return strings.HasPrefix(entry, "PCMK_service=") || strings.HasPrefix(entry, "HA_service=")

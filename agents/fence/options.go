@@ -227,9 +227,9 @@ func hostPrefix(s string) string {
 // earlier one for the same node. The boolean result is false if a pair is malformed, ends in a comma or contradicts an
 // earlier one.
 //
-// A pair is also skipped if the next word looks like a further outlet of the same node, as in "node1:1 2". If that
-// pair were accepted, only the first outlet would be switched off. A node with two power supplies would then keep
-// running but count as fenced.
+// A pair is also skipped if the next word looks like another outlet of the same node, as in "node1:1 2". If that pair
+// were accepted, only the first outlet would be switched off. A node with two power supplies would then keep running
+// but count as fenced.
 func ParseHostMap(s string) (map[string]string, bool) {
 	m := map[string]string{}
 	good := true

@@ -27,8 +27,8 @@ func TestStraySeparatorInHostMapPreventsFencing(t *testing.T) {
 	}
 }
 
-// This test checks that the entry for node1 is kept if the next entry in the host map, node2, lacks an outlet. The
-// map must still be reported as invalid.
+// This test parses a host map in which node1 has an outlet but the next entry, node2, has none. The entry for node1
+// must be kept, and the map must be reported as invalid.
 func TestHostMapKeepsTheEntryBeforeAnIncompleteEntry(t *testing.T) {
 	if m, ok := ParseHostMap("node1:1;node2"); ok || m["node1"] != "1" {
 		t.Errorf("got %v and %t, want the outlet of node1 and false", m, ok)

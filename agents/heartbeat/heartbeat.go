@@ -103,7 +103,7 @@ type script struct {
 	req       agents.Request
 	params    map[string]string // the request's parameters, with the secrets resolved
 	remaining time.Duration
-	lastCode  int // the script's own exit code in the last call
+	lastCode  int // the untranslated exit code from the latest run of the script
 }
 
 func (s *script) call(ctx context.Context, action string) agents.Result {
@@ -171,10 +171,10 @@ var (
 	wordOK      = lazy.Regexp(`\bOK\b`)
 )
 
-// outputSaysRunning reports whether the output of a status action describes a running service. Heartbeat's two
-// resource managers disagree about two kinds of output, which this function handles as follows. The upper-case
-// word "RUNNING" means that the service is running only if the exit code is 0. "OK" inside a longer word means
-// that the service is running unless the output also says that the service is stopped.
+// outputSaysRunning reports whether the output of a status action describes a running service. Heartbeat's two resource
+// managers disagree about two kinds of output, which this function handles as follows. If the output contains the
+// upper-case word "RUNNING", the service counts as running only if the exit code is 0. If the output contains "OK"
+// inside a longer word, the service counts as running, unless the output also says that the service is stopped.
 func outputSaysRunning(output string, code int) bool {
 	switch {
 	case notRunning().MatchString(output):

@@ -49,7 +49,7 @@ type Parameter struct {
 	Required   bool
 	Unique     bool // also set if the parameter is in a unique group
 	Reloadable bool
-	Private    bool // holds a secret; guessed from the name if no parameter is marked private
+	Private    bool // the value is a secret; guessed from the name if the agent marks no parameter as private
 	Deprecated bool
 }
 

@@ -114,8 +114,8 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	req.Params = params
 	if len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
 		// Fail the action, because some parameters cannot be passed to the agent. Monitor and stop actions are exempt,
-		// and run without those parameters. That is safe: a start with the same parameters always fails here, so the
-		// resource cannot be running with them.
+		// and run without those parameters. The exemption is safe. A start with those parameters always fails at this
+		// check, so the resource cannot be running with them.
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid,
 			"cannot pass %s to the agent: the value contains a NUL byte or is too long", strings.Join(left, ", "))
 	}

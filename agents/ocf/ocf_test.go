@@ -183,8 +183,8 @@ func TestUnrunnableAgentReportsFailure(t *testing.T) {
 	}
 }
 
-// This test checks that a probe reports "not running" and a stop succeeds, however invalid the resource's
-// configuration is. If these actions failed, the node would be fenced.
+// This test checks that a probe reports "not running" and a stop succeeds, even if the resource's configuration is
+// invalid. If these actions failed, the node would be fenced.
 func TestProbeAndStopSucceedWithInvalidConfiguration(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "p", "T", "#!/bin/sh\n[ $1 = monitor ] && exit 7\nexit 0\n")

@@ -278,9 +278,9 @@ func (t Table) messageWrite(slot int, m Message, from string, stamp uint64) *Wri
 	return w
 }
 
-// A Reading is the result of reading one disk in search of one node's slot. It contains the disk's slots up to and
-// including the node's slot. If the node has no slot, it contains all slots. If the caller responds to a Reading
-// with a write, the disk is not read again until the write has finished.
+// A Reading holds the data that was read from one disk during a search for one node's slot. It contains the disk's
+// slots up to and including the node's slot. If the node has no slot, it contains all slots. If the caller responds to
+// a Reading with a write, the disk is not read again until the write has finished.
 type Reading struct {
 	Table
 	Disk         int // index in the list of devices

@@ -38,10 +38,10 @@ type Sender struct {
 type delivery struct {
 	fault    error         // why delivery is incomplete; nil once a test or clear message has succeeded
 	lastRead time.Duration // when the mailbox was last read
-	hasSlot  bool          // the last read found the mailbox
+	hasSlot  bool          // the mailbox was found when the disk was last read
 	sent     bool
-	// The fields below describe the poison pill on this disk: the pill's content, the index of its slot, and the
-	// period during which every read has found the pill.
+	// The fields below describe the poison pill on this disk. They hold the pill's content and the index of its slot.
+	// The pill was seen on every read of the disk between the times "since" and "until".
 	pill         Slot
 	slotIndex    int
 	since, until time.Duration

@@ -119,8 +119,8 @@ func (n *node) feed(timeout time.Duration) {
 	})
 }
 
-// runDiskIO performs the disk I/O for a Watcher or Sender until step returns false. A write
-// that has been issued takes effect even if the node crashes before it completes.
+// runDiskIO performs the disk I/O for a Watcher or Sender until step returns false. Once a write has been issued, it
+// takes effect even if the node crashes while the write is in flight.
 func (n *node) runDiskIO(sender bool, read func(Reading) *Write, pause func() time.Duration, step func() bool) {
 	goes := true
 	var tick func()

@@ -51,8 +51,8 @@ type Watcher struct {
 type diskState struct {
 	fault          error         // error from the last read of the disk
 	timeouts       Timeouts      // the timeouts in the last valid header
-	feedUntil      time.Duration // the watchdog may be fed until this time without another successful read
-	claimSettlesAt time.Duration // time by which another node's claim to the same slot would be visible
+	feedUntil      time.Duration // the latest successful read allows feeding the watchdog until this time
+	claimSettlesAt time.Duration // if another node has claimed the same slot, its claim is visible by this time
 	// seenEmpty is set if this Watcher has found the mailbox empty, or has claimed the slot itself. A poison pill
 	// that appears afterward is considered new and must be obeyed. The exception is a delayed pill from an earlier
 	// fencing (see [Watcher.isLate]).
@@ -102,8 +102,8 @@ func (w *Watcher) Unchecked() []string {
 
 // SetUnchecked tells a resumed Watcher which disks might still hold a poison pill from an earlier fencing. The caller
 // gets the list by calling [Watcher.Unchecked] on the previous Watcher. If the list is outdated, the Watcher might
-// mistake a new pill for an old one. That mistake is harmless. A disk that holds any pill, old or new, never counts
-// toward the number of disks that the Watcher needs in order to feed the watchdog.
+// mistake a new pill for an old one. That mistake is harmless. The Watcher feeds the watchdog only if enough disks are
+// free of pills, and an old pill disqualifies a disk just as a new pill does.
 func (w *Watcher) SetUnchecked(devices []string) {
 	for i, path := range w.settings.Devices {
 		w.disks[i].seenEmpty = !slices.Contains(devices, path)
@@ -170,8 +170,8 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 // no slot during the startup delay, because the watchdog is not armed yet.
 //
 // As soon as the slot exists, a peer can use it to fence this node. The Watcher therefore obeys every poison pill in
-// the new slot, even while the Watcher is still starting. The reason is that the node might already be running
-// resources: a node can free its slot without stopping them.
+// the new slot, even while the Watcher is still starting. Ignoring a pill would be unsafe, because the node might be
+// running resources. A node can free its slot while its resources keep running.
 func (w *Watcher) claimSlot(d *diskState, r Reading) (*Write, error) {
 	if !w.started && r.Ended < w.began+w.Delay() {
 		return nil, errDelayed
@@ -197,7 +197,7 @@ func (w *Watcher) adoptTimeouts(t Timeouts) {
 	}
 	w.timeouts = t
 	for i := range w.disks {
-		w.disks[i].feedUntil = 0 // This deadline was computed from the previous timeouts.
+		w.disks[i].feedUntil = 0 // The deadline was based on the old timeouts and is no longer valid.
 	}
 }
 
@@ -238,8 +238,8 @@ func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, err
 // started. Such a pill is possible because fencing succeeds as soon as a majority of the disks hold the pill. The
 // write to a remaining disk can stall until after the node has rebooted and rejoined the cluster.
 //
-// Once the watchdog is armed, the Watcher can safely ignore a delayed pill. A disk that holds any pill never counts
-// toward the number of disks that the Watcher needs in order to feed the watchdog.
+// Once the watchdog is armed, the Watcher can safely ignore a delayed pill. The Watcher feeds the watchdog only if
+// enough disks are free of pills, and even an ignored pill disqualifies its disk.
 func (w *Watcher) isLate(pill Slot) bool {
 	return w.started && slices.ContainsFunc(w.disks, func(d diskState) bool { return d.lastStale.isSameDelivery(pill) })
 }

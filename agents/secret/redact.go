@@ -18,8 +18,8 @@ const (
 	// minRedactedLen is the minimum length in bytes of a value that is redacted. A shorter value
 	// is too weak a secret to be worth hiding, and redacting it would garble the text.
 	minRedactedLen = 3
-	// minSubstringLen is the minimum length that a secret must have in order to be redacted inside a longer word.
-	// A shorter secret is redacted only where it forms a whole word.
+	// minSubstringLen determines whether a secret is redacted when it appears inside a longer word. That happens only
+	// if the secret has at least this length. A shorter secret is redacted only where it forms a whole word.
 	minSubstringLen = 8
 )
 

@@ -91,7 +91,7 @@ func read(dir, resource, name string) (string, error) {
 	}
 	path := filepath.Join(dir, resource, name)
 	// [Folder.Set] might be replacing the secret right now. Read the checksum files both before and after the value.
-	// However the reads interleave with the update, one of the checksums then matches the value.
+	// Then one of the checksums always matches the value, no matter when the update happens.
 	before, _ := readFile(path + ".sign")
 	text, err := readFile(path)
 	if err != nil {

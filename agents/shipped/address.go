@@ -44,7 +44,7 @@ const infiniteLifetime = int(^uint32(0))
 // even if other parameters are invalid.
 func (c *Call) parseAddress() (address, error) {
 	a := address{bits: -1, preferred: infiniteLifetime, addrLabel: -1}
-	a.lastSeenOn, _ = strconv.Atoi(readText(c.stateFile(interfaceState))) // Without the file, the index is 0.
+	a.lastSeenOn, _ = strconv.Atoi(readText(c.stateFile(interfaceState))) // 0 if the file is missing
 	text := c.param("ip", "")
 	if text == "" {
 		return a, errors.New("parameter ip is not set: give the address, such as 192.0.2.10")

@@ -61,8 +61,8 @@ func (c *Call) announce(ctx context.Context, a address, link netlink.Link) {
 	_ = cmd.Process.Release()
 }
 
-// addressAnnounce repeats the ARP or NDP announcements of an address. The start action runs it
-// in a background process.
+// addressAnnounce repeats the ARP or NDP announcements of an address. The start action runs this function in a
+// background process.
 func addressAnnounce(ctx context.Context, c *Call) agents.ExitCode {
 	a, err := c.parseAddress()
 	if err != nil {

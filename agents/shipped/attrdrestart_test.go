@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// This test checks that agents retry attrd_updater if it exits with code 102, as it does while the CIB daemon
-// restarts. The agents must not fail, because a failed stop would cause the node to be fenced.
+// This test checks that agents run attrd_updater again if it exits with code 102. attrd_updater returns that code while
+// the CIB daemon is restarting. The agents must not fail, because a failed stop would cause the node to be fenced.
 func TestAgentActionsSucceedWhileCIBDaemonRestarts(t *testing.T) {
 	for _, agent := range []string{"attribute", "SysInfo"} {
 		t.Run(agent, func(t *testing.T) {

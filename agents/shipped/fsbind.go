@@ -53,8 +53,8 @@ func isCopy(list []mount, m mount) bool {
 //
 // Once a bind mount is private, unmounting its submounts has no effect on other mount namespaces, such as those of
 // systemd services. The submounts would remain in those namespaces and keep the bind mount busy. This function
-// therefore first detaches the submounts in the other namespaces. It skips a namespace if the later unmount of the
-// bind mount will not propagate there.
+// therefore first detaches the submounts in the other namespaces. It changes only those namespaces that will also lose
+// the bind mount, through propagation, when the caller unmounts it.
 func (c *Call) isolate(bind mount) error {
 	for _, v := range otherMountViews() {
 		m, mounted := mountAt(v.mounts, bind.dir)

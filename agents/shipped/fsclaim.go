@@ -43,8 +43,8 @@ func (c *Call) claimPrefix(d *disk) string {
 }
 
 // claimDisk records in a state file that the disk belongs to this resource. It writes the record only if two conditions
-// hold. First, the disk must be mounted at the resource's mount point. Second, that mount must be the oldest mount of
-// the resource's files.
+// hold. First, the disk must be mounted at the resource's mount point. Second, the same files must not have been
+// mounted anywhere else before that mount was made.
 func (c *Call) claimDisk(f filesystem, list []mount) {
 	d := f.configuredDisk()
 	m, mounted := mountAt(list, f.dir)
@@ -60,13 +60,13 @@ func (c *Call) claimDisk(f filesystem, list []mount) {
 	}
 }
 
-// claimedDisk returns the disk that the resource has claimed, or nil.
+// claimedDisk returns the disk that is recorded in the resource's state file, or nil if no disk is recorded.
 func (c *Call) claimedDisk(f filesystem) *disk {
 	d := f.configuredDisk()
 	if d == nil {
 		return nil
 	}
-	text, _ := os.ReadFile(c.stateFile(claimSuffix)) // A missing file means that there is no claim.
+	text, _ := os.ReadFile(c.stateFile(claimSuffix)) // If the file is missing, no disk is recorded.
 	root, ok := strings.CutPrefix(string(text), c.claimPrefix(d))
 	if !ok || root == "" {
 		return nil
@@ -101,7 +101,7 @@ func (d *disk) claimedMounts(list []mount) []mount {
 	return found
 }
 
-// isHeld reports whether the disk that the resource has claimed is still in use on this node.
+// isHeld reports whether the disk that is recorded in the resource's state file is still in use on this node.
 func (d *disk) isHeld(list []mount) bool {
 	if slices.ContainsFunc(list, d.isSourceOf) {
 		return len(d.claimedMounts(list)) > 0

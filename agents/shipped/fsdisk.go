@@ -23,7 +23,7 @@ import (
 type disk struct {
 	file   string // the device file, which may be gone
 	device string // major:minor of the file system in the mount table
-	root   string // the claimed directory within the disk's file system, or "" without a claim
+	root   string // the resource's directory within the disk's file system; "" if no state file records it
 	// wasMounted is set if the resource has mounted the disk, or has recorded the disk in a state file. If the device
 	// is still busy after the unmount, the stop fails only if wasMounted is set. If the resource never mounted the
 	// disk, the device might be busy for an unrelated reason, for example because it belongs to a volume group.
@@ -132,10 +132,9 @@ func (d *disk) unmountIn(v mountView) error {
 	return nil
 }
 
-// The users method returns the processes that use a file on the disk, in any mount namespace and under any path.
-// It also returns every process of a namespace in which the kernel has locked the disk's mount. The kernel locks
-// the mounts that a user namespace inherits. The only way to remove a locked mount is to end every process in its
-// namespace.
+// The users method returns the processes that use a file on the disk, in any mount namespace and under any path. It
+// also returns every process of a namespace in which the kernel has locked the disk's mount. A mount is locked if a
+// user namespace has inherited it. The only way to remove a locked mount is to end every process in its namespace.
 func (d *disk) users() []int {
 	mounts := map[int]bool{}
 	for _, v := range otherMountViews() {

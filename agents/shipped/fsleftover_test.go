@@ -115,8 +115,8 @@ func TestFilesystemAgentIgnoresUnrelatedMountOfSameDisk(t *testing.T) {
 	}
 }
 
-// This test checks that a stop kills a process in another mount namespace that has memory-mapped a file on the
-// disk, and that the stop then succeeds. The process imitates a systemd service with PrivateTmp=yes.
+// In this test, a process runs in another mount namespace and has memory-mapped a file on the disk. The stop action
+// must kill the process and then succeed. The process imitates a systemd service with PrivateTmp=yes.
 func TestFilesystemStopKillsServiceWithMemoryMappedFile(t *testing.T) {
 	if !inNamespace(t) {
 		return

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// This test checks that a stop kills a process that holds a Unix socket whose path is on the file system. A bound
-// Unix socket keeps a mount busy, just as an open file does.
+// This test starts a process that binds a Unix socket to a path on the file system. The stop action must kill that
+// process. A bound Unix socket keeps a mount busy, just as an open file does.
 func TestFilesystemStopKillsProcessWithUnixSocket(t *testing.T) {
 	if !inNamespace(t) {
 		return

@@ -21,8 +21,8 @@ const (
 	// fastStopTimeout is how long a stop with fast_stop waits for processes to release the mount. The processes receive
 	// SIGTERM during the first half of that time and SIGKILL during the second half.
 	fastStopTimeout = 6 * time.Second
-	// defaultStopTimeout is used if the stop action has no configured timeout. stopMargin is the
-	// time that is reserved at the end of the timeout for reporting a failure.
+	// defaultStopTimeout is used if the stop action has no configured timeout. stopMargin is the time that is reserved
+	// at the end of the timeout, so that the agent can still report a failure.
 	defaultStopTimeout, stopMargin = 20 * time.Second, 2 * time.Second
 )
 
@@ -46,7 +46,7 @@ func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
-	c.claimDisk(f, list) // so that a retry of this stop can still find the disk
+	c.claimDisk(f, list) // Record the disk, so that a retry of this stop can still find it.
 	d := c.findDisk(f, list)
 	began, stopTimeout := time.Now(), c.stopTimeout()
 	for {

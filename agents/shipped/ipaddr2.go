@@ -339,7 +339,7 @@ func addressStop(ctx context.Context, c *Call) agents.ExitCode {
 		}
 	}
 	c.restoreLVS(ctx, a)
-	_ = os.Remove(c.stateFile(interfaceState)) // The next start replaces a leftover record.
+	_ = os.Remove(c.stateFile(interfaceState)) // If the removal fails, the next start overwrites the file.
 	return agents.OK
 }
 

@@ -47,8 +47,8 @@ func TestMain(m *testing.M) {
 
 const inside = "QUORATE_TEST_NAMESPACE"
 
-// inNamespace reruns the test in new network and mount namespaces. It returns true in the
-// rerun, where the test should continue, and false in the original process.
+// inNamespace reruns the test in new network and mount namespaces. In the new process, it returns true, and the test
+// should continue. In the original process, it returns false.
 func inNamespace(t *testing.T) bool {
 	t.Helper()
 	if os.Getenv(inside) != "" {

@@ -117,7 +117,7 @@ func (v mountView) moveThread() error {
 // unrelated mounts such as the host's /dev.
 func unmountAbove(list []mount, m mount, flags int) error {
 	for _, child := range slices.Backward(list) {
-		if child.parent == m.id && child.dir == m.dir { // This child covers m, so it must be unmounted first.
+		if child.parent == m.id && child.dir == m.dir { // The child is mounted over m, so unmount the child first.
 			if err := unmountTree(list, child, flags); err != nil {
 				return err
 			}

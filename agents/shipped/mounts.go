@@ -224,7 +224,7 @@ func (u usageCheck) contains(path string) bool {
 // boundSockets returns the Unix sockets that are bound to paths on the mount, and thus keep it busy. Each key has the
 // form "socket:[inode]", as in /proc/PID/fd.
 func (u usageCheck) boundSockets() map[string]bool {
-	const inodeColumn = 6 // The path follows, and may contain spaces.
+	const inodeColumn = 6 // The socket's path comes after this column, and may contain spaces.
 	sockets := map[string]bool{}
 	for line := range strings.Lines(readText("/proc/net/unix")) {
 		fields := strings.Fields(line)

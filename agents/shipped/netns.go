@@ -58,15 +58,15 @@ func withNetworkNamespace(f action) action {
 		case c.action == "monitor":
 			c.updateRecord(namespaceState, id)
 		case c.action == "stop":
-			_ = os.Remove(c.stateFile(namespaceState)) // A leftover record is harmless.
+			_ = os.Remove(c.stateFile(namespaceState)) // It does no harm if the removal fails.
 		}
 		return rc
 	}
 }
 
-// checkFormerNamespace checks whether the IP address was left behind in a network namespace that has lost its
-// name. The argument is the configured name of the namespace. A stop action removes the address from the nameless
-// namespace. Any other action fails if the address is still there.
+// checkFormerNamespace checks whether the IP address was left behind in a network namespace that has lost its name. The
+// argument is the configured name of the namespace. During a stop action, the function removes the address from the
+// nameless namespace. Any other action fails if the address is still there.
 func (c *Call) checkFormerNamespace(ctx context.Context, name string) agents.ExitCode {
 	former := readText(c.stateFile(namespaceState))
 	if former == "" {
@@ -84,7 +84,7 @@ func (c *Call) checkFormerNamespace(ctx context.Context, name string) agents.Exi
 	case c.action == "stop":
 		return addressStop(ctx, c)
 	}
-	a, _ := c.parseAddress() // The action itself reports invalid parameters.
+	a, _ := c.parseAddress() // Ignore the error, because the action reports invalid parameters itself.
 	assigned, err := a.findAssigned()
 	switch {
 	case err != nil:

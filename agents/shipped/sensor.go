@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A sensor is an agent that manages no service. While the resource is started, each
-// monitor action takes a measurement and stores it in node attributes.
+// A sensor is an agent that manages no service. As long as the resource is running, each monitor action takes a
+// measurement and stores it in node attributes.
 type sensor struct {
 	// state returns the path of the file that records that the resource is started.
 	state func(*Call) string

@@ -166,8 +166,8 @@ func (c *Call) intParam(name string, def int) (int, bool) {
 	return n, err == nil && n >= 0
 }
 
-// durationParam returns the value of a duration parameter, which is either a possibly
-// fractional number of seconds or a number with a unit.
+// durationParam returns the value of a duration parameter. The parameter is either a number with a unit, or a plain
+// number of seconds such as 1.5.
 func (c *Call) durationParam(name string, def time.Duration) (time.Duration, bool) {
 	v := strings.TrimSpace(c.param(name, ""))
 	if v == "" {

@@ -121,8 +121,8 @@ func TestStatefulAgentChangesRoles(t *testing.T) {
 	r.want("stop", agents.OK)
 }
 
-// This test checks that a probe sets the promotion score of a running instance again. The score is a transient
-// attribute, and a node loses its transient attributes when it rejoins the cluster.
+// This test checks that a probe restores the promotion score of a running instance. The score is a transient attribute,
+// and a node loses its transient attributes when it rejoins the cluster.
 func TestStatefulProbeRestoresPromotionScore(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")

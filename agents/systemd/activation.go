@@ -18,13 +18,12 @@ type activation struct {
 	Oneshot        bool   `json:"oneshot"`
 	Exited         bool   `json:"exited"` // the service was seen active without a main process
 	HadDaemon      bool   `json:"had_daemon"`
-	StopRequested  bool   `json:"stop_requested"` // the cluster has begun a stop, which has not succeeded
+	StopRequested  bool   `json:"stop_requested"` // the cluster has begun a stop, but it has not succeeded yet
 	StopSucceeded  bool   `json:"stop_succeeded"` // the service has failed, but its stop commands were seen to succeed
-	StatusWorks    bool   `json:"status_works"`   // the service's init script has reported that the service runs
-	// RanOutOfMemory is set if the out-of-memory killer ended the service before the cluster
-	// began to stop it. The killed process is assumed to have been the service's daemon. A
-	// kill during the stop does not set the field, because the killed process might have been
-	// a stop command.
+	StatusWorks    bool   `json:"status_works"`   // the init script's status action has reported "running"
+	// RanOutOfMemory is set if the out-of-memory killer ended the service before the cluster had requested a stop. The
+	// killed process is assumed to have been the service's daemon. A kill during the stop does not set the field,
+	// because the killed process might have been a stop command.
 	RanOutOfMemory bool `json:"ran_out_of_memory,omitempty"`
 }
 
@@ -100,8 +99,8 @@ func (s *activationStore) update(name string, u unit, change func(*activation)) 
 	return a
 }
 
-// requestStop records that a stop of the named unit has been requested. It does nothing unless the unit has been
-// observed by this process.
+// requestStop records that a stop of the named unit has been requested. It does nothing unless the store already has a
+// record for the unit, and that record says that the unit has stop commands.
 func (s *activationStore) requestStop(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -16,11 +16,11 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// SuperviseAgent resolves deadlocks between systemd and the agent that runs the action req. The supervision lasts until
-// the caller calls the returned function. While the machine shuts down, an agent's "systemctl stop" waits for a stop
-// job that systemd has already queued. That job might in turn wait for a unit that cannot stop until the cluster has
-// stopped. SuperviseAgent breaks such a deadlock by making systemd run the job without waiting, as the stop action of a
-// systemd resource does.
+// SuperviseAgent resolves deadlocks between systemd and a resource agent while the agent runs the action req. The
+// supervision lasts until the caller calls the returned function. While the machine shuts down, an agent's "systemctl
+// stop" waits for a stop job that systemd has already queued. That job might in turn wait for a unit that cannot stop
+// until the cluster has stopped. SuperviseAgent breaks such a deadlock by making systemd run the job without waiting,
+// as the stop action of a systemd resource does.
 //
 // The returned function does not wait for the supervision to end, so that a hung systemd cannot delay the action's result.
 func (c *Class) SuperviseAgent(ctx context.Context, req agents.Request) (end func()) {
@@ -39,11 +39,13 @@ func (c *Class) SuperviseAgent(ctx context.Context, req agents.Request) (end fun
 	return cancel
 }
 
-// executorUnit stands for the executor's own unit, whose processes include the agents.
+// executorUnit is a placeholder for the name of the executor's own systemd unit. The resource agents run in that unit
+// too.
 const executorUnit = ""
 
-// resolveNestedStops resolves the deadlocks of every "systemctl stop" that is running in one of the given units. The
-// stop command of a unit that is stopped in this way may call systemctl too, so the method follows such chains.
+// resolveNestedStops looks for "systemctl stop" commands that are running in the given units, and resolves the
+// deadlocks that block those commands. Such commands can be nested: unit A stops unit B, and the stop command of B
+// stops unit C. The method follows these chains.
 func (c *Class) resolveNestedStops(ctx context.Context, callers []string, limit time.Time) error {
 	var errs []error
 	_, _ = walk(callers, func(caller string) (next []string, _ error) {
@@ -60,8 +62,8 @@ func (c *Class) resolveNestedStops(ctx context.Context, callers []string, limit 
 	return errors.Join(errs...)
 }
 
-// systemctlArguments returns the arguments of a systemctl process, without the name of the program. It returns nil for any
-// other process, and for a process in a container, which talks to another systemd.
+// systemctlArguments returns the arguments of a systemctl process, without the name of the program. It returns nil for
+// any other process. It also returns nil if systemctl runs in a container, because a container has its own systemd.
 func systemctlArguments(pid uint32) []string {
 	// Check the name first. Reading the command line of a process can block while the process hangs on a file system.
 	if name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); err != nil || string(name) != "systemctl\n" {
@@ -75,7 +77,8 @@ func systemctlArguments(pid uint32) []string {
 	return strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")[1:]
 }
 
-// selectsOtherManager reports whether an argument of systemctl directs it away from this machine's systemd.
+// selectsOtherManager reports whether an argument, such as --user or --host, makes systemctl act on something other
+// than this machine's main systemd instance.
 func selectsOtherManager(arg string) bool {
 	option, _, _ := strings.Cut(arg, "=")
 	if strings.HasPrefix(option, "--") {

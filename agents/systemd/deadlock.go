@@ -29,8 +29,8 @@ const (
 	// workerUnit is a unit that does some of the resource's work. It is either a part (PartOf=) or a dependent unit. A
 	// dependent unit qualifies if it uses BindsTo= or if the resource's unit starts it.
 	workerUnit
-	clientUnit    // a dependent that only uses the resource
-	otherResource // a dependent that is a resource itself
+	clientUnit    // a dependent unit that uses the resource but does none of its work
+	otherResource // a dependent unit that is itself a cluster resource
 )
 
 // A stopJob is a stop job that is queued or running.
@@ -154,8 +154,8 @@ func (c *Class) awaitStopJobs(ctx context.Context, name string, limit time.Time)
 	}
 }
 
-// resolveOwnDeadlocks is like [Class.resolveDeadlocks], but also covers any "systemctl stop" that the stop commands
-// of the resource's units run.
+// resolveOwnDeadlocks is like [Class.resolveDeadlocks], but also handles nested stops. A nested stop happens if the
+// stop command of one of the resource's units calls "systemctl stop".
 func (c *Class) resolveOwnDeadlocks(ctx context.Context, name string, limit time.Time) (jobGraph, error) {
 	jobs, err := c.resolveDeadlocks(ctx, name, limit)
 	_ = c.resolveNestedStops(ctx, jobs.running(), limit) // After an error, the next poll tries again.

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// TrackMount creates or removes the hold unit of a Filesystem resource after one of its actions has returned r. systemd
-// shows every mount as a unit. In a shutdown, it would unmount a network file system before the cluster has stopped the
-// services that use it.
+// TrackMount creates or removes the hold unit of a Filesystem resource after an action. The argument r is the action's
+// result. The hold unit keeps systemd from unmounting the file system during a shutdown. systemd treats every mount as
+// a unit, and would otherwise unmount a network file system while the cluster's services still use it.
 func (c *Class) TrackMount(ctx context.Context, req agents.Request, r agents.Result) {
 	name := mountUnitName(req.Params["directory"])
 	switch {

@@ -36,9 +36,9 @@ type footprint struct {
 	StartedAt uint64 `json:"started_at,omitempty"`
 	// Parts holds the names of the parts and workers that the unit had when it was last seen active.
 	Parts []string `json:"parts,omitempty"`
-	// Oneshots has an entry for each oneshot service that belongs to the resource (as a part or worker) and might have
-	// run while the resource was active. The value is a cutoff, given as a monotonic time in microseconds. If the
-	// service started and stopped before the cutoff, the outcome of that stop is ignored.
+	// Oneshots has an entry for each of the resource's oneshot services (parts and workers) that might have run while
+	// the resource was active. The value is a cutoff time on the monotonic clock, in microseconds. If the service both
+	// started and stopped before the cutoff, it does not matter whether that stop failed.
 	Oneshots map[string]uint64 `json:"oneshots,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
@@ -132,10 +132,10 @@ func (s *footprintStore) update(name string, change func(*footprint)) footprint 
 // The get method returns the footprint of a resource.
 func (s *footprintStore) get(name string) footprint { return s.update(name, func(*footprint) {}) }
 
-// readPIDFiles looks for daemons that an unfinished or failed start has launched. It reads their PIDs from the PID
-// files, adds them to the resource's footprint, and returns the footprint. A process is ignored if it was created
-// before the start action began, because a stale PID file can name any process. The files are read without the lock,
-// because they might be on a file system that hangs.
+// readPIDFiles looks for daemons that were launched by a start action that has failed or has not finished. It reads
+// their PIDs from the PID files, adds them to the resource's footprint, and returns the footprint. A process is ignored
+// if it was created before the start action began, because a stale PID file can name any process. The files are read
+// without the lock, because they might be on a file system that hangs.
 func (s *footprintStore) readPIDFiles(name string) footprint {
 	before := s.get(name)
 	for _, part := range slices.Sorted(maps.Keys(before.PIDFiles)) {
@@ -187,8 +187,8 @@ func (c *Class) queryUnit(ctx context.Context, name string) (unit, error) {
 	return u, nil
 }
 
-// hasAliasChanged reports whether a resource's alias has stopped referring to the unit that was recorded for it
-// earlier. It also returns true if systemd does not answer.
+// hasAliasChanged reports whether a resource's unit name is an alias that no longer points to the unit recorded in the
+// resource's footprint. It also returns true if systemd does not answer.
 func (c *Class) hasAliasChanged(ctx context.Context, name, recorded string) bool {
 	u, err := c.mgr.unit(ctx, name)
 	return err != nil || u.id != recorded

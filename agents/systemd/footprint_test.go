@@ -130,7 +130,7 @@ func TestStopKillsDaemonLeftByFailedStart(t *testing.T) {
 			var daemon mainProcess
 			if tc.isOlderThanStart {
 				daemon = startDaemon(t)
-				class(t, &fake{}).pause(t.Context(), 3*clockTick) // The age of a process is known only to a tick.
+				class(t, &fake{}).pause(t.Context(), 3*clockTick) // Process ages are only accurate to a clock tick.
 			}
 			units := map[string]unit{"web.service": {load: "loaded", active: "failed", pidFiles: map[string]string{"": pidFile}}}
 			runInNewProcess(t, dir, units, "start")

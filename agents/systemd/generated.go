@@ -82,12 +82,12 @@ func (c *Class) undoStart(ctx context.Context, name, path string) agents.Result 
 	deadline, _ := ctx.Deadline()
 	r := c.runDirectly(ctx, path, "stop", time.Until(deadline), func(code int) agents.ExitCode { return agents.ExitCode(code) })
 	if isSuccess(r) {
-		_ = c.mgr.resetFailed(ctx, c.primaryName(name)) // This fails if the unit is no longer loaded.
+		_ = c.mgr.resetFailed(ctx, c.primaryName(name)) // An error can mean that the unit is no longer loaded.
 	}
 	return r
 }
 
-// runDirectly runs an action of an init script, and keeps the script from passing that action on to systemd.
+// runDirectly runs an action of an init script, and prevents the script from delegating that action to systemd.
 func (c *Class) runDirectly(ctx context.Context, path, action string, timeout time.Duration, code func(int) agents.ExitCode) agents.Result {
 	o := exec.Runner{Clock: c.cfg.Clock}.Run(ctx, exec.Command{
 		Path: path, Args: []string{action}, Dir: "/", Timeout: timeout,

@@ -36,7 +36,7 @@ import (
 const (
 	holdPrefix = "cluster-hold-"
 	// drainUnit is a systemd unit whose stop job lasts until the controller has drained the node. The hold units wait
-	// for that job. They therefore keep waiting even if a start job has replaced the controller's own stop job.
+	// for that job. Waiting for the controller's own stop job would not be enough, because a start job can replace it.
 	drainUnit = "quorate-drain.service"
 	// remoteUnit is the unit of the executor on a remote node.
 	remoteUnit = "pacemaker_remote.service"
@@ -71,20 +71,21 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 	c.ensureHold(ctx, req, name, c.mgr.hold)
 }
 
-// ensureHold calls the given function to create the hold unit of an active resource. A recurring monitor does that only
-// if the hold unit is missing, because its creation has failed or because someone has stopped it.
+// ensureHold calls the given function to create the hold unit of an active resource. For a recurring monitor,
+// ensureHold first checks that the hold unit is missing. The hold unit can be missing if an earlier attempt to create
+// it has failed, or if someone has stopped it.
 func (c *Class) ensureHold(ctx context.Context, req agents.Request, name string, hold func(context.Context, string) error) {
 	if req.Interval > 0 && !c.isHoldMissing(ctx, name) {
 		return
 	}
 	ok := c.changeHold(ctx, name, hold)
 	if !ok && req.Interval == 0 {
-		go c.holdLate(context.WithoutCancel(ctx), name, hold) // The resource might have no recurring monitor to retry.
+		go c.holdLate(context.WithoutCancel(ctx), name, hold) // There might be no recurring monitor that tries again.
 	}
 }
 
-// isHoldMissing reports whether systemd says that a hold unit is not active. It is false if systemd does not answer,
-// as during a slow daemon reload. The next monitor then checks again.
+// isHoldMissing reports whether systemd says that a hold unit is not active. The result is false if systemd does not
+// answer, as during a slow daemon reload. The next monitor then checks again.
 func (c *Class) isHoldMissing(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
@@ -150,7 +151,7 @@ func (c *connection) startHold(ctx context.Context, name string, units []string)
 	_, _ = c.StartUnitContext(ctx, drainUnit, "fail", nil)
 	stack := []string{"pacemaker.service", "corosync.service", "quorate.target"}
 	if self, _ := c.ownUnit(ctx); self == remoteUnit {
-		stack = []string{remoteUnit} // A stop of the other units leaves the resources of a remote node running.
+		stack = []string{remoteUnit} // On a remote node, resources keep running if the other cluster units stop.
 	}
 	_, err := c.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", []sd.Property{
 		sd.PropDescription("Shutdown order of the cluster resource " + name),
@@ -160,7 +161,7 @@ func (c *connection) startHold(ctx context.Context, name string, units []string)
 		sd.PropAfter(units...),
 		sd.PropBefore(append([]string{drainUnit}, controllerUnits...)...),
 		{Name: "IgnoreOnIsolate", Value: dbus.MakeVariant(true)},
-		{Name: "CollectMode", Value: dbus.MakeVariant("inactive-or-failed")}, // A failed unit would keep the name in use.
+		{Name: "CollectMode", Value: dbus.MakeVariant("inactive-or-failed")}, // Unload a failed unit, to free its name.
 		{Name: "PartOf", Value: dbus.MakeVariant(stack)},
 	}, nil)
 	if isSystemdError(err, "UnitExists") {
@@ -184,9 +185,9 @@ func (c *connection) unitsToHold(ctx context.Context, name string) ([]string, er
 	return c.withoutLaterUnits(ctx, append(units, id))
 }
 
-// withoutLaterUnits omits the units that start after the controller. The hold unit starts before the controller, so
-// ordering it after one of those units would create an ordering cycle. The shutdown would then hang, or systemd would
-// drop a job.
+// withoutLaterUnits removes from a list the units that systemd starts later than the controller. The hold unit starts
+// before the controller, so ordering it after one of those units would create an ordering cycle. The shutdown would
+// then hang, or systemd would drop a job.
 func (c *connection) withoutLaterUnits(ctx context.Context, units []string) ([]string, error) {
 	later, err := walk(controllerUnits, func(name string) ([]string, error) { return c.before(ctx, name) })
 	return slices.DeleteFunc(units, func(name string) bool { return slices.Contains(later, name) }), err

@@ -17,7 +17,7 @@ import (
 type waitingSystemd struct {
 	*fake
 	startQueued bool
-	lostStops   int // stop requests that never reach systemd
+	lostStops   int // number of stop requests that are lost before they reach systemd
 }
 
 func (m *waitingSystemd) job(ctx context.Context, verb, _ string) (string, error) {

@@ -73,7 +73,7 @@ const clockTick = 10 * time.Millisecond
 // isRunning reports whether the process is still running. The result is false for a zombie, and if a newer process
 // has reused the PID. The result is true if /proc cannot be read.
 func (m mainProcess) isRunning() bool {
-	const slack = time.Second // systemd may take its timestamp just before it creates the process.
+	const slack = time.Second // systemd's timestamp can be slightly earlier than the creation of the process.
 	if m.pid == 0 {
 		return false
 	}
@@ -99,9 +99,9 @@ func ageOf(stat procstate.Stat) time.Duration {
 	return time.Duration(uptime.Nano()) - time.Duration(stat.Start)*clockTick //nolint:gosec // The time is below the uptime.
 }
 
-// hasLostMainProcess reports whether the main process of a running service has ended without systemd noticing. A
-// daemon can replace its main process with a new one, so the result is false if the PID file names a running
-// process. The result is always false for a service without a PIDFile= setting.
+// hasLostMainProcess reports whether the main process of a running service has ended and systemd has not noticed. A
+// daemon can replace its main process with a new one, so the result is false if the PID file names a running process.
+// The result is always false for a service without a PIDFile= setting.
 func hasLostMainProcess(properties map[string]any) bool {
 	main := mainProcessOf(properties)
 	pidFile, _ := properties["PIDFile"].(string)

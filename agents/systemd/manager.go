@@ -24,27 +24,26 @@ type unit struct {
 	dropIns      []string
 	triggers     []string // the sockets, timers, services and similar units that can start this unit
 	stale        bool     // the unit's files have changed since systemd loaded them
-	lacksFile    bool     // the unit has no file; a mount stays loaded even then
+	lacksFile    bool     // the unit has no unit file (a mount unit can be loaded without one)
 	isResource   bool     // see [resourceSet.contains]
 	hasJob       bool     // a job is queued or running
 	abandoned    bool     // the unit is not active, but processes that systemd should have ended still run
 	service      service  // mostly empty unless the unit is a service that is active or has failed
-	runningParts []member // the running members that are not resources themselves
-	parts        []string // the names of the members that have to stop along with the unit; see [partsToStop]
+	runningParts []member // the running units that do the resource's work, except other cluster resources
+	parts        []string // names of the units that must stop together with this unit; see [partsToStop]
 	oneshotParts []string // the parts with Type=oneshot and RemainAfterExit=yes that are starting or active
 	// forgetsFailure is set if systemd unloads the unit as soon as the unit fails. A failed unit then looks like a
 	// unit that has stopped cleanly.
 	forgetsFailure bool
-	// These fields name oneshot services that are parts of the unit; see
-	// [Class.checkOneshotParts]. unstoppablePart names an active service whose stop commands
-	// systemd no longer knows. unstoppedPart names a service whose stop commands have not
-	// succeeded. It is set only if the unit itself is inactive or failed.
+	// These fields name oneshot services that are parts of the unit; see [Class.checkOneshotParts]. unstoppablePart
+	// names an active service whose stop commands systemd no longer knows. unstoppedPart names a service whose stop
+	// commands have not succeeded. unstoppedPart is set only if the unit itself is inactive or failed.
 	unstoppablePart, unstoppedPart string
 	// These two fields are set only for an active umbrella unit; see [judgeParts].
 	startingPart, deadPart string
 	// The remaining fields are set only if the unit is not active.
-	leftoverPart string // name of a part or worker that still runs although the unit has ended by itself
-	busyPart     string // like leftoverPart, but it may also name a timer, a socket or a service that is starting
+	leftoverPart string // name of a part or worker that is still running after the main unit has exited by itself
+	busyPart     string // like leftoverPart, but can also name a timer, a socket, or a service that is starting
 	lostPart     string // name of a part that still runs, but that systemd no longer ties to the unit; see [Class.addLostParts]
 	mountedPart  string // name of a mount that stops along with the unit, but is still mounted
 	killMode     string
@@ -54,7 +53,7 @@ type unit struct {
 	// worker.
 	pidFiles     map[string]string
 	survivors    []uint32 // the PIDs of the processes that remain in the unit's control group
-	stoppingPart string   // name of a related unit, other than a client, that is still stopping or has left processes
+	stoppingPart string   // name of a related unit (not a client) that is still stopping or has leftover processes
 	// hasStoppingClient is set if a client (a dependent unit that is neither a part nor a worker) is still
 	// stopping.
 	hasStoppingClient bool
@@ -83,11 +82,11 @@ type manager interface {
 	reload(ctx context.Context) error
 	resetFailed(ctx context.Context, name string) error
 	files(ctx context.Context) ([]string, error)
-	// The hold method creates the hold unit for an active unit that needs one. The unhold method removes the hold
-	// unit, if there is one.
+	// A hold unit keeps systemd from stopping a resource's unit too early during a shutdown. The hold method creates a
+	// hold unit for an active unit, if one is needed. The unhold method removes the hold unit, if there is one.
 	hold(ctx context.Context, name string) error
 	unhold(ctx context.Context, name string) error
-	// holdMount is like hold, but for the mount of a Filesystem resource.
+	// The holdMount method is like the hold method, but protects the mount of a Filesystem resource.
 	holdMount(ctx context.Context, name string) error
 	// isHeld reports whether the hold unit for the named unit is active.
 	isHeld(ctx context.Context, name string) (bool, error)

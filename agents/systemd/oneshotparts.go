@@ -50,8 +50,8 @@ func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) err
 		if a.hasLostStopCommand(part) {
 			u.unstoppablePart = cmp.Or(u.unstoppablePart, partName)
 		}
-		// A part can still be in the state "failed" because of a stop that failed long ago. Ignore such an old failure,
-		// which was handled before the resource was last started.
+		// A part can still be in the state "failed" because of a stop that failed long ago. Ignore the failure if it
+		// happened before the resource was last started, because it has already been handled.
 		isCurrent := a.Exited || a.ID >= oneshots[partName]
 		if hasEnded(*u) && isCurrent && c.hasFailedStop(partName, part) {
 			u.unstoppedPart = cmp.Or(u.unstoppedPart, partName)
@@ -60,7 +60,8 @@ func (c *Class) checkOneshotParts(ctx context.Context, name string, u *unit) err
 	return nil
 }
 
-// forgetOneshotParts discards the activation records of the parts of a resource that is known to be stopped.
+// forgetOneshotParts discards the activation records of a resource's oneshot parts. It is called once the resource is
+// known to be stopped.
 func (c *Class) forgetOneshotParts(ctx context.Context, name string) {
 	for part := range c.footprints.get(name).Oneshots {
 		if _, isResource := c.resources.Load(part); !isResource || neighborsIn(ctx).rulesOut(part) {

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A failingPart is a manager with one resource and one oneshot part, whose stop command is killed.
+// A failingPart is a fake systemd with one resource, which has one oneshot part. The part's stop command is killed
+// before it finishes.
 type failingPart struct {
 	manager
 	isStopped, outOfMemory bool

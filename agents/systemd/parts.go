@@ -73,9 +73,9 @@ func dependentsOf(properties map[string]any) []string {
 }
 
 // unitsStoppedWhenUnneeded returns the units that have StopWhenUnneeded=yes and are started by the given unit or by its
-// parts. The search is recursive, so it also finds such units if they are started by a unit in the result. systemd
-// stops all these units after the given unit, unless something else needs them. Units that are cluster resources
-// themselves are omitted.
+// parts. The search is recursive: if a unit in the result starts another unit with StopWhenUnneeded=yes, that unit is
+// included too. systemd stops all these units after the given unit, unless something else needs them. Units that are
+// cluster resources themselves are omitted.
 func (c *connection) unitsStoppedWhenUnneeded(
 	ctx context.Context, properties map[string]any, parts []string, resources *resourceSet,
 ) ([]string, error) {
@@ -176,8 +176,8 @@ func (r relatives) stoppedUnits() []string {
 }
 
 // possibleWorkers returns the units that might be workers of a main unit, given the main unit's properties. The
-// candidates are the main unit's parts, the units that name the main unit in BindsTo=, and the units that the main
-// unit causes to start.
+// candidates are the main unit's parts, the units that name the main unit in BindsTo=, and the units that the main unit
+// starts.
 func possibleWorkers(properties map[string]any) []string {
 	return append(partsOf(properties), namesIn(properties, "BoundBy", "Wants", "Requires", "BindsTo", "Upholds", "Triggers")...)
 }
@@ -222,7 +222,8 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 		if slices.Contains(related.stoppedUnits(), s.Name) {
 			u.addPIDFile(s.Name, part.pidFiles[""])
 			if part.service.oneshot && part.service.remains {
-				// Track the part's stop through signals, because the part can start and stop again between two queries.
+				// Follow systemd's signals to learn whether the part stops cleanly. Queries are not enough, because the
+				// part can start and stop again between two queries.
 				c.stops.watch(s.Name)
 				u.declaredOneshots = append(u.declaredOneshots, s.Name)
 			}

@@ -40,8 +40,8 @@ type neighbors struct {
 	current func() agents.Neighbors
 }
 
-// rulesOut reports whether the unit with the given names is certainly not a cluster resource. It is not enough that the
-// unit is missing from the list of active resources, because the unit could be a stopped resource.
+// rulesOut reports whether the unit with the given names is certainly not a cluster resource. A unit that is missing
+// from the list of active resources might still be a resource, namely one that is stopped.
 func (n neighbors) rulesOut(names ...string) bool {
 	if n.current == nil {
 		return false

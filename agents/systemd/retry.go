@@ -59,9 +59,8 @@ func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 	}
 	switch action {
 	case "stop":
-		// If the start of an init script has failed, only the script's status action can tell
-		// whether the daemon is running. The timeout has already expired, so there is no time
-		// to run that action.
+		// If the start of an init script has failed, only the script's status action can tell whether the daemon is
+		// running. The timeout has already expired, so the status action cannot be run.
 		mayBeHalfStarted := u.service.script != "" && u.service.isHalfStarted
 		return isStopped(u) && !c.hasFailedStop(name, u) && remainingPart(u) == "" && u.unstoppedPart == "" && !mayBeHalfStarted
 	case "start", "monitor", "status":

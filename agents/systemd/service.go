@@ -27,8 +27,8 @@ type service struct {
 	// hasExited is set if systemd reports the service as active although the service's daemon
 	// is known to have ended.
 	//
-	// hidesExit is set if the service still has a process, but a later death of its daemon would go unnoticed. systemd
-	// would mistake that death for the normal end of a setup command.
+	// hidesExit is set if the service still has a process, but systemd would not report it if the daemon died. systemd
+	// would mistake the daemon's exit for the normal end of a setup command.
 	hasExited, hidesExit bool
 	hasLostMain          bool // the main process has ended, but systemd has not noticed
 	isHalfStarted        bool // the start is still in progress, or has failed

@@ -89,12 +89,13 @@ func refusesStopJob(u unit) bool { return isMissing(u) && u.active == "inactive"
 // u is inactive or failed. It returns "" if there is no such part.
 func remainingPart(u unit) string { return cmp.Or(u.leftoverPart, u.mountedPart) }
 
-// stopParts stops the parts of a unit that systemd does not stop by itself. The callback selects the next such part
-// from the unit's state, or returns "". stopParts returns an error if a part is still active after its stop job.
+// stopParts stops a unit's parts one by one, in cases where systemd has left them running. The callback receives the
+// unit's state and returns the next part to stop, or "" if none is left. stopParts returns an error if a part is still
+// active after its stop job.
 func (c *Class) stopParts(ctx context.Context, name string, next func(unit) string) error {
 	var stopped []string
 	for {
-		// Leave a mount until the other parts have stopped, because they might still use it.
+		// Before stopping a mount, wait until the other parts have stopped, because they might still use the mount.
 		u, err := c.waitUntil(ctx, name, func(u unit) bool { return filepath.Ext(next(u)) != ".mount" || u.stoppingPart == "" })
 		part := next(u)
 		if err != nil || part == "" {
@@ -118,14 +119,15 @@ func (c *Class) stopParts(ctx context.Context, name string, next func(unit) stri
 	}
 }
 
-// checkStopped returns the result of a stop action after systemd's stop job has ended. The argument result is the
-// result of that job, and the last argument is the unit's state before the stop.
+// checkStopped returns the result of a stop action after systemd's stop job has ended. The arguments include the
+// outcome of that job and the unit's state before the stop.
 func (c *Class) checkStopped(ctx context.Context, name, result string, before unit) agents.Result {
 	limit := halfway(ctx)
 	u, err := c.waitUntilSettled(ctx, name)
 	// If a client (a dependent unit that only uses the resource) is still stopping, wait for it too, but for at most
-	// half of the remaining time. The unit might be misclassified, and really do some of the resource's work. That
-	// happens if the resource starts the unit with a command instead of declaring a dependency on it.
+	// half of the remaining time. The wait is needed because a unit can look like a client although it does some of the
+	// resource's work. That happens if the resource starts the unit with a command instead of declaring a dependency on
+	// it.
 	for err == nil && u.hasStoppingClient && time.Now().Before(limit) && c.pause(ctx, deadlockPoll) {
 		u, err = c.waitUntilSettled(ctx, name)
 	}
@@ -204,8 +206,8 @@ func (c *Class) hasFailedStop(name string, u unit) bool {
 	if !u.service.stopUnproven && !u.service.stopFailed {
 		return false
 	}
-	// If only stopFailed is set, the stop might have failed long ago, before a later attempt to start the service.
-	// Report that failure only if the activation record shows that the cluster saw the service active.
+	// The flag stopFailed alone might refer to an old stop, which failed before the latest attempt to start the
+	// service. Report that failure only if the activation record shows that the cluster saw the service active.
 	a := c.activations.observe(name, u, true)
 	return a.needsStopCommand() && !a.StopSucceeded && (u.service.stopUnproven || a.Exited)
 }

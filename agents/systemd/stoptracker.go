@@ -25,10 +25,10 @@ type stopTracker struct {
 // stopProgress holds what the signals have shown about one service. An activation of the service is
 // identified by its ActiveEnterTimestampMonotonic property.
 type stopProgress struct {
-	result    string // the latest Result property; it applies to the state in systemd's next signal
+	result    string // the latest value of the Result property; systemd's next signal has the matching state
 	began     uint64 // the last activation whose ExecStop= commands have begun
 	succeeded uint64 // the last activation whose ExecStop= commands have succeeded
-	failed    uint64 // the last activation whose ExecStop= commands have failed, until the failure is reset
+	failed    uint64 // the last activation whose ExecStop= commands have failed; cleared in the state "dead"
 }
 
 // unitPath returns the D-Bus object path that systemd uses in the signals for a unit. The argument id must be the

@@ -79,7 +79,7 @@ func New(cfg Config) *Class {
 	}
 }
 
-// suffixes lists the unit types. The types that are usual as resources come first.
+// suffixes lists the unit types. The types that are commonly used as resources come first.
 var suffixes = []string{
 	".service", ".socket", ".mount", ".timer", ".path", ".device", ".automount", ".swap",
 	".target", ".snapshot", ".slice", ".scope",
@@ -295,8 +295,8 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	case (a.StopRequested || a.Exited) && c.hasFailedStop(name, u):
 		// The state "failed" does not prove that a stop has failed, because a unit can also be in that state after a
 		// successful stop. Therefore, report a failed stop only if the cluster has requested the stop or has seen the
-		// service active. In both cases the cluster was tracking the service's stop commands. The lack of a recorded
-		// success therefore means that those commands failed.
+		// service active. In both cases the cluster was tracking the service's stop commands. If no success was
+		// recorded, those commands must therefore have failed.
 		return failedStopResult(name)
 	case u.unstoppedPart != "":
 		return failedStopResult(u.unstoppedPart)
@@ -351,7 +351,8 @@ func isStopped(u unit) bool {
 	return !isActive(u) && u.active != "activating" && u.active != "deactivating" && !u.hasJob && !u.abandoned && u.stoppingPart == ""
 }
 
-// hasEnded reports whether a unit is in one of the two states in which systemd runs nothing for it.
+// hasEnded reports whether a unit is in the state "inactive" or "failed". In these states, systemd runs nothing for the
+// unit.
 func hasEnded(u unit) bool { return u.active == "inactive" || u.active == "failed" }
 
 func isSettled(u unit) bool { return isActive(u) || isStopped(u) }
@@ -411,7 +412,8 @@ func (c *Class) Metadata(ctx context.Context, _, typ string) (string, error) {
 	return metadata.Systemd(typ, u.description), nil
 }
 
-// List returns the units of the types that are usual as resources. Services are listed without their suffix.
+// List returns the names of the units whose types are commonly used as resources. Services are listed without their
+// suffix.
 func (c *Class) List(ctx context.Context, _ string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()

@@ -57,18 +57,18 @@ func kindOf(name string, properties map[string]any, related relatives) memberKin
 type member struct {
 	name      string
 	kind      memberKind
-	isOwnPart bool // it is not a cluster resource itself
-	isWanted  bool // the member is not a cluster resource itself
-	isRunning bool // the resource's unit starts the member, directly or through other parts
-	isBusy    bool // it is active or starting, whatever its type
+	isOwnPart bool // the member is not a cluster resource itself
+	isWanted  bool // the resource's unit starts the member, directly or through other parts
+	isRunning bool // the member is an active service, or an active mount that is not a cluster resource
+	isBusy    bool // the member is active or starting, regardless of its unit type
 	// hasEnded is set if the member has failed, could not be started or has lost its main
 	// process. For a [partMember], a successful exit also counts as having ended. For a member
 	// that is started on demand, for example by a socket unit, only the loss of the main
 	// process counts.
 	hasEnded   bool
 	isStarting bool
-	isOneshot  bool // it is a starting or active service with Type=oneshot and RemainAfterExit=yes
-	isTask     bool // it is a starting oneshot service that will not remain active
+	isOneshot  bool // the member has Type=oneshot and RemainAfterExit=yes, and is starting or active
+	isTask     bool // the member is a oneshot service that is starting, and will not stay active afterward
 	mayStay    bool // the member is not a part or worker, so it may keep running after the resource stops
 	main       mainProcess
 	after      []string // the units that must stop after this member
@@ -196,8 +196,8 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 	return err
 }
 
-// partsToStop returns the members that have to stop along with the resource, in the order in which to stop them. It
-// omits slices and devices. Timers and similar units come first, because they could start another part again.
+// partsToStop selects the units that must stop together with the resource, and returns them in stop order. It omits
+// slices and devices. Timers and similar units come first, because they could start another part again.
 func partsToStop(members []member) []member {
 	hasType := func(m member, suffixes ...string) bool { return slices.Contains(suffixes, filepath.Ext(m.name)) }
 	left := slices.DeleteFunc(slices.Clone(members), func(m member) bool {
@@ -220,9 +220,9 @@ func partsToStop(members []member) []member {
 // judgeParts derives the state of an umbrella unit from its members. It returns two unit names, each of which is
 // "" if no unit qualifies.
 //
-// The first result names a part that is still starting. A start action must wait for that part. The second result
-// names a member that has ended although the umbrella unit wants or requires it. The second result is set only if
-// no other member is running or starting.
+// The first result names a part that is still starting. A start action must wait for that part. The second result names
+// a member that the umbrella unit wants or requires, but that has ended. The second result is set only if no other
+// member is running or starting.
 //
 // The failure of one member is ignored while another member runs, because the failed member might be only a helper
 // or an unused instance. Likewise, once a service is running, a start action does not wait for a oneshot task such

@@ -63,7 +63,7 @@ func (d *difference) compare(g *Guard, old, now *etree.Element) {
 			d.checkDelete(g, was.list[i])
 		}
 	}
-	last := -1 // the user must not reorder elements without write access to them
+	last := -1 // used to detect a reordering of elements that the user may not write
 	for i, c := range is.list {
 		j, known := was.at[is.keys[i]]
 		if !known {

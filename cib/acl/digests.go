@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// digestAttrs are the attributes of an operation history entry that are computed from the resource's
+// digestAttrs lists the digest attributes of an operation history entry. The digests are computed from the resource's
 // parameters. A user who cannot read a password could brute-force it from these digests.
 var digestAttrs = []string{"op-digest", "op-restart-digest", "op-secure-digest"}
 
@@ -21,9 +21,9 @@ func (a Access) isSecretDigest(e *etree.Element, attr *etree.Attr) bool {
 	return a.secret[e] && slices.Contains(digestAttrs, attr.Key)
 }
 
-// findSecretOps returns the operation history entries of each resource that has a hidden parameter, that is, a
-// parameter that the user may not read. If a hidden parameter is defined outside a primitive, for example in a
-// template or group, findSecretOps assumes that all resources have that parameter.
+// findSecretOps finds the resources that have a hidden parameter, and returns their operation history entries. A
+// parameter is hidden if the user may not read it. If a hidden parameter is defined outside a primitive, for example in
+// a template or group, findSecretOps assumes that all resources have that parameter.
 func (a Access) findSecretOps(root *etree.Element) map[*etree.Element]bool {
 	resources := document.Section(root, "resources")
 	hidden := a.countHiddenParams(resources)

@@ -48,7 +48,7 @@ func (g *Guard) Document() *etree.Element { return g.before }
 // Hides reports whether any part of the document is hidden from the user.
 func (g *Guard) Hides() bool { return len(g.hidden) > 0 }
 
-// Hidden returns the paths of the elements in a document that the user may not read.
+// Hidden returns the path of each element that the user may not read in the given document.
 func (g *Guard) Hidden(root *etree.Element) map[string]bool {
 	paths := map[string]bool{}
 	now := g.rules.On(root)
@@ -60,7 +60,7 @@ func (g *Guard) Hidden(root *etree.Element) map[string]bool {
 	return paths
 }
 
-// Unseen returns the XML nodes that the user's view of the CIB omits. The argument must be an unmodified copy of
+// Unseen returns the XML nodes that are hidden from the user. The argument must be an unmodified copy of
 // [Guard.Document], and the result refers to the nodes of that copy.
 func (g *Guard) Unseen(root *etree.Element) map[etree.Token]bool {
 	unseen := map[etree.Token]bool{}

@@ -207,7 +207,7 @@ func (c *checker) checkFencing() {
 			continue
 		}
 		if strings.HasPrefix(document.Get(p, "type"), "fence_heuristics_") {
-			continue // A heuristic fences nothing.
+			continue // A heuristic agent only runs a check and cannot fence a node.
 		}
 		names, ok := c.fenceTargets(p)
 		if !ok {

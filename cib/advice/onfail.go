@@ -15,9 +15,8 @@ import (
 // checkIgnoredFailures looks for operations on which on-fail=ignore is unsafe or has no
 // effect.
 //
-// Its hints are marked as possibly deliberate ([Hint.Chosen]), so that crm_verify omits them
-// when crmsh or pcs calls it. Those tools would otherwise reject a configuration that
-// Pacemaker accepts.
+// Its hints have the flag [Hint.Chosen], which means that the setting might be deliberate. crm_verify omits such hints
+// when it is called by crmsh or pcs. Those tools would otherwise reject a configuration that Pacemaker accepts.
 func (c *checker) checkIgnoredFailures() {
 	for op := range document.All(document.Section(c.root, "resources"), "op") {
 		onFail, isSet := document.Lookup(op, "on-fail")

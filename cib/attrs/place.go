@@ -79,8 +79,8 @@ func Spelling(root *etree.Element, id, name string) string {
 	return name
 }
 
-// The owner method returns the parent of the attribute sets that p refers to, such as a node element or the
-// crm_config section. It returns nil if that element does not exist.
+// The owner method returns the element that contains the attribute sets for p. That element can be, for example, a node
+// element or the crm_config section. It returns nil if that element does not exist.
 func (p Place) owner(root *etree.Element) *etree.Element {
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
@@ -202,9 +202,9 @@ func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string 
 	return homeSet(root, owner, tag, usual, anySet, func(*etree.Element) bool { return true })
 }
 
-// SetForNewPair chooses the attribute set for a new nvpair. It is like [HomeSet], but also skips a set if the new value
-// would be overridden there by another set that has no rule. It returns a new, empty element that represents the chosen
-// set in a modify request.
+// SetForNewPair chooses the attribute set for a new nvpair. It is like [HomeSet], but has one more condition: the new
+// value must not be overridden by another set. Sets that have a rule are ignored for this check. It returns a new,
+// empty element that represents the chosen set in a modify request.
 func SetForNewPair(root, owner *etree.Element, tag, usual, name string, anySet bool) *etree.Element {
 	order := rule.PrecedenceOf(root, owner, tag).Unconditional()
 	id := homeSet(root, owner, tag, usual, anySet, func(set *etree.Element) bool { return order.Prevails(set, name) })
@@ -268,7 +268,7 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 				in, nv = source, deciding
 			}
 		}
-		id, p.Name = document.ID(nv), document.Get(nv, "name") // p may have only an ID
+		id, p.Name = document.ID(nv), document.Get(nv, "name") // p might specify only the ID and not the name
 		document.Set(set, "id", document.ID(in))
 	} else if p.Set == "" && p.Scope == ScopeStatus { // replicas of all releases must choose the same set
 		document.Set(set, "id", HomeSet(root, p.owner(root), set.Tag, document.ID(set), true))
@@ -283,7 +283,7 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	}
 	if id == "" {
 		id = SanitizeID(document.ID(set) + "-" + p.Name)
-		if p.Scope != ScopeStatus { // [writeRequests] must choose the same ID as the first release
+		if p.Scope != ScopeStatus { // in the status section, new IDs must match those of the first release
 			id = UnusedID(root, id)
 		}
 	}

@@ -91,9 +91,9 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 			ErrFull, name, MaxEntries)
 	}
 	if up.SetDampen {
-		// setDampening fails if too many attributes already have a dampening delay. In that
-		// case, refuse to create a new attribute. An existing attribute is still updated, but
-		// its delay is not remembered for later updates.
+		// The call to setDampening fails if too many attributes already have a dampening delay. In that case, refuse to
+		// create a new attribute. An existing attribute is still updated, but its delay is not remembered for later
+		// updates.
 		if err := t.setDampening(name, up); err != nil && !known {
 			return Timer{}, err
 		}
@@ -202,8 +202,8 @@ func (t *Table) Expire(name string) {
 }
 
 // Timers returns one timer for each attribute that has a pending value. Each timer runs for the attribute's full
-// dampening delay. The table does not store a delay that was given for a single update only. Without a stored delay,
-// the timer runs for 5 seconds, which is typical for a ping resource.
+// dampening delay. That delay can be unknown, because the table does not store a delay that applies to only one update.
+// The timer then runs for 5 seconds, which is a typical delay for a ping resource.
 func (t *Table) Timers(root *etree.Element) (timers []Timer) {
 	const typicalDelay = 5 * time.Second
 	seen := map[string]bool{}

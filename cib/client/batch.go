@@ -98,8 +98,8 @@ func (c *Client) sendQueued() {
 	}()
 }
 
-// sendBatch sends several updates in one call. The call has no deadline, because each
-// waiting caller watches its own context and the daemon applies its own write timeout.
+// sendBatch sends several updates in one call. The call needs no deadline. Each caller that waits for one of the
+// updates has its own context, and the daemon has its own timeout for writes.
 func (c *Client) sendBatch(list []*queuedUpdate) {
 	req := &cibv1.SetAttrsRequest{Updates: make([]*cibv1.SetAttrRequest, len(list))}
 	for i, w := range list {

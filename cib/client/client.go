@@ -70,7 +70,7 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 		return cib.Result{}, &cib.Error{Code: cib.CodeDataErr, Op: req.Op, Msg: fmt.Sprintf(
 			"Request of %d bytes exceeds the limit of %d", len(req.Data), cib.MaxRequest)}
 	}
-	if text, err := document.Text(req.Data); err == nil { // if this fails, the daemon reports the error
+	if text, err := document.Text(req.Data); err == nil { // on failure, let the daemon report the error
 		req.Data = text
 	}
 	req.User = cmp.Or(req.User, c.user)

@@ -32,7 +32,7 @@ type callStream[S any] struct {
 	close    context.CancelFunc
 
 	mu     sync.Mutex         // held for the duration of a request
-	calls  int                // guarded by mu; requests since a stream was last opened
+	calls  int                // guarded by mu; number of requests since a stream was last opened
 	stream S                  // guarded by mu
 	end    context.CancelFunc // guarded by mu; nil if no stream is open
 }

@@ -31,9 +31,9 @@ const (
 	preallocSize = 32 << 10
 )
 
-// changeLog is the log of configuration changes. The log is split into files named
-// changes-N.log ("parts"), which are stored next to cib.xml. The first record of each part
-// names the version of cib.xml on which the part builds.
+// changeLog is the log of configuration changes. The log is split into files named changes-N.log ("parts"), which are
+// stored next to cib.xml. The first record of each part identifies the version of cib.xml to which the part's changes
+// apply.
 type changeLog struct {
 	dir       string
 	part      *os.File // the part being written, or nil
@@ -102,7 +102,7 @@ func (c *changeLog) closePart() {
 	}
 }
 
-// isIntact reports whether the open log file is still in the CIB directory, and still has its size. Someone may have
+// isIntact reports whether the open log file is still in the CIB directory and has the expected size. Someone may have
 // emptied or replaced the directory, or truncated the file, since the file was opened.
 func (c *changeLog) isIntact() bool {
 	// Do not ask statx for timestamps. Once a file's timestamps have been queried, Linux updates them on the next

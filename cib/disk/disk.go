@@ -58,7 +58,7 @@ type Store struct {
 	stored       *etree.Element
 	mark         Mark // the Mark of the stored document
 	consistent   bool
-	digest       string // digest of cib.xml; cleared once a log record refers to it
+	digest       string // digest of cib.xml; cleared once the digest has been written to the change log
 	size         int    // size of cib.xml in bytes
 	pendingBytes int    // bytes of changes that are not in cib.xml yet
 	// damagedParts lists the log files in which Load found damage. These files are kept until cib.xml has been
@@ -159,7 +159,7 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 			list = list[:i]
 			root = f.reparse()
 			for _, ch := range list {
-				root, _ = patch.Apply(root, ch.Forward) // these changes applied cleanly a moment ago
+				root, _ = patch.Apply(root, ch.Forward) // cannot fail: the first attempt applied these same changes
 			}
 			break
 		}
@@ -176,7 +176,7 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 	return root, notes
 }
 
-// IsForeign reports whether the loaded file was written by another program or by hand, and thus has no digest.
+// IsForeign reports whether the loaded file lacks a digest. Such a file was written by another program or by hand.
 func (s *Store) IsForeign() bool { return s.digest == "" }
 
 // ReadLatest reads the file cib.xml of a directory and applies the changes that were logged after it. Unlike
@@ -187,7 +187,7 @@ func ReadLatest(dir string) (*etree.Element, error) {
 	if err != nil {
 		return nil, err
 	}
-	root, _ := s.replay(f, true, nil) // The daemon skips the same changes if the log is damaged.
+	root, _ := s.replay(f, true, nil) // If the log is damaged, skip the same changes that the daemon would skip.
 	return root, nil
 }
 
@@ -307,8 +307,9 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		s.consistent = false
 	}
 	if s.isReplayed {
-		// Store the loaded version by itself, so that the new versions can be logged. Otherwise the log would have a
-		// gap, and a recovery from a backup would end there. After a failure, the save below tries again.
+		// Write the loaded version to cib.xml first, so that the new versions can be appended to the change log.
+		// Otherwise the new versions would be missing from the log, and a recovery from a backup could not get past
+		// that gap. Ignore an error, because the code below then tries again to write cib.xml.
 		_ = s.Settle()
 	}
 	s.consistent = s.consistent && !s.Lost()
@@ -322,8 +323,8 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		next := withoutStatus(v.Root)
 		n := len(records)
 		logged := Marked{Root: next, Mark: v.Mark, Combined: v.Combined}
-		// The first record after a rewrite of cib.xml holds the whole Mark, as a backup of the Mark in cib.xml. Later
-		// records hold only the part of the Mark that has changed.
+		// After cib.xml has been rewritten, the first log record holds a complete copy of the metadata (the Mark), in
+		// case cib.xml is damaged later. Further records hold only the part of the metadata that has changed.
 		if base == "" {
 			logged.Mark = v.Mark.diffFrom(mark)
 		}

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This test checks that a backup and the change log together restore the latest document if cib.xml is damaged, even
-// if the previous process ended before it had rewritten cib.xml. The next process then stores its first change by
-// rewriting cib.xml. That must not leave a gap in the log, because a gap makes all later records useless too.
+// This test checks that the latest document can be restored from a backup and the change log if cib.xml is damaged. In
+// the test, a process logs changes and exits without rewriting cib.xml. The next process rewrites cib.xml when it
+// stores its first change. That change must also be in the log, because a gap in the log would make all later records
+// useless.
 func TestChangeLogHasNoGapAfterACrash(t *testing.T) {
 	for name, crashes := range map[string]bool{"control": false, "crash": true} {
 		t.Run(name, func(t *testing.T) {

@@ -22,7 +22,7 @@ type Mark struct {
 	Head string // logged with every change; contains no spaces
 }
 
-// Marked is a version of the document with its mark.
+// A Marked value holds one version of the document together with its metadata (a [Mark]).
 type Marked struct {
 	Root *etree.Element
 	Mark Mark
@@ -30,7 +30,7 @@ type Marked struct {
 	Combined bool
 }
 
-// Mark returns the mark of the document that was loaded or stored last.
+// Mark returns the metadata of the document that was most recently loaded or stored.
 func (s *Store) Mark() Mark { return s.mark }
 
 const markBegin = "<!-- quorate mark "
@@ -42,7 +42,7 @@ func (m Mark) appendComment(data []byte) []byte {
 	return fmt.Appendf(data, "%s%s %s%s", markBegin, m.Head, m.Base, commentEnd)
 }
 
-// parseMark returns the mark in a file, which is on the line before the digest.
+// parseMark extracts the metadata (the [Mark]) from a CIB file. The metadata is on the line before the digest.
 func parseMark(data []byte) Mark {
 	end := bytes.LastIndex(data, []byte(digestBegin))
 	if end < 1 {
@@ -68,8 +68,7 @@ func withoutTrailer(data []byte) []byte {
 	return data
 }
 
-// diffFrom returns the part of m that must be logged. It clears Base if the
-// previous mark had the same Base.
+// diffFrom returns the part of m that must be logged. It omits the Base field if that field has not changed.
 func (m Mark) diffFrom(before Mark) Mark {
 	if m.Base == before.Base {
 		m.Base = ""
@@ -77,7 +76,7 @@ func (m Mark) diffFrom(before Mark) Mark {
 	return m
 }
 
-// withChanges applies a list of changes to the mark and returns the result.
+// withChanges applies a list of changes to the metadata (a [Mark]) and returns the result.
 func (m Mark) withChanges(changes []Change) Mark {
 	for _, ch := range changes {
 		if ch.mark.Head == "" || ch.mark.Base != "" {

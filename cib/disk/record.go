@@ -37,8 +37,8 @@ const maxHead = 64
 // package and must start quickly.
 var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) })
 
-// appendRecord appends the log record for the change between two documents, or nothing if
-// the documents are equal. Both documents must have an empty status section.
+// appendRecord appends a log record that describes the change from one document to another. It appends nothing if the
+// documents are equal. Both documents must have an empty status section.
 func (c *changeLog) appendRecord(b []byte, base string, old *etree.Element, v Marked) []byte {
 	e, next, mark := document.New("change"), v.Root, v.Mark
 	if base != "" {
@@ -65,8 +65,8 @@ func (c *changeLog) appendRecord(b []byte, base string, old *etree.Element, v Ma
 	return slices.Insert(b, begin, fmt.Appendf(nil, recordHead, crc32.Checksum(body, castagnoli()), len(body))...)
 }
 
-// cutRecord splits off the body of the first record. ok is false if there is no complete record, either at
-// the end of the log or because a power loss tore the last write.
+// cutRecord splits off the body of the first record. ok is false if there is no complete record, either at the end of
+// the log or because a power loss interrupted the last write.
 func cutRecord(data []byte) (body, rest []byte, ok bool) {
 	line := bytes.IndexByte(data[:min(len(data), maxHead)], '\n') + 1
 	if line == 0 {

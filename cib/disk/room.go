@@ -18,8 +18,8 @@ import (
 // ErrReadOnly means that the file system of the CIB directory is read-only.
 var ErrReadOnly = errors.New("disk: the CIB directory is read-only")
 
-// Room checks whether a document of n bytes can be stored. If not, it returns the error that an attempt to store
-// the document would cause. If the CIB directory is missing, Room recreates it.
+// Room checks whether a document of n bytes can be stored. If not, it returns the same error that saving the document
+// would return. If the CIB directory is missing, Room recreates it.
 func (s *Store) Room(n int) error {
 	var st unix.Statfs_t
 	inside := s.dir + "/." // makes statfs fail if the path is not a directory

@@ -128,7 +128,8 @@ func At(e *etree.Element, tags ...string) *etree.Element {
 	return e
 }
 
-// All iterates in document order over e and its descendants that have the given tag. An empty tag matches all.
+// All searches e and its descendants for elements with the given tag, and yields them in document order. An empty tag
+// matches all.
 func All(e *etree.Element, tag string) iter.Seq[*etree.Element] {
 	return func(yield func(*etree.Element) bool) { walk(e, tag, yield) }
 }
@@ -148,8 +149,8 @@ func walk(e *etree.Element, tag string, yield func(*etree.Element) bool) bool {
 	return true
 }
 
-// ByID returns the first element among e and its descendants that has the given tag and id, or nil. An
-// empty tag matches all.
+// ByID searches e and its descendants for the given tag and id. It returns the first match, or nil. An empty tag
+// matches all.
 func ByID(e *etree.Element, tag, id string) *etree.Element {
 	for c := range All(e, tag) {
 		if v, ok := Lookup(c, "id"); ok && v == id {

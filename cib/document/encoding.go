@@ -18,10 +18,10 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-// Text converts file content to the form that [ParseString] expects: decompressed, if it is bzip2, and
-// encoded in UTF-8. As in XML 1.0, the encoding is determined by the byte order mark, then by the first
-// bytes, then by the XML declaration. Line and column numbers are preserved. Data that needs no conversion
-// is returned without copying.
+// Text converts file content to the form that [ParseString] expects: uncompressed UTF-8. Input that is compressed with
+// bzip2 is decompressed. As in XML 1.0, the encoding is determined by the byte order mark, then by the first bytes,
+// then by the XML declaration. Line and column numbers are preserved. Data that needs no conversion is returned without
+// copying.
 func Text(data []byte) ([]byte, error) { return text(data, DefaultLimits()) }
 
 func text(data []byte, lim Limits) ([]byte, error) {

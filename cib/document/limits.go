@@ -68,8 +68,8 @@ func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
 }
 
 // The After method returns the [Weight] of a tree after a change. The receiver is the tree's Weight before the change.
-// It examines only the changed elements. It returns an error if the new tree exceeds the limits, or if [CheckChanges]
-// would reject the change.
+// The method examines only the changed elements. It returns an error if the new tree exceeds the limits, or if
+// [CheckChanges] would reject the change.
 func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 	var err error
 	var before *etree.Element
@@ -139,7 +139,8 @@ func (w *Weight) checkLimits(lim Limits) error {
 	return nil
 }
 
-// checkElement checks the limits that apply to a single element, whose formatted size is given.
+// checkElement checks the limits that apply to a single element. The caller passes the element's size as formatted
+// text.
 func (lim Limits) checkElement(depth, size int, e *etree.Element) error {
 	switch {
 	case depth > lim.Depth:

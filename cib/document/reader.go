@@ -75,7 +75,7 @@ type reader struct {
 	depth          int
 	cur            *etree.Element
 	root           *etree.Element
-	mark           int  // first byte not yet copied while a value is unescaped
+	mark           int  // while a value is being unescaped, the offset of the next byte to copy
 	usesNamespaces bool // the document uses namespaces, so prefixes must be checked
 }
 

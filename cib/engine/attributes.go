@@ -124,9 +124,9 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 			document.Add(nodes, "nvpair", "id", document.ID(nv), "name", place.Name)
 		}
 	}
-	// Send the request even if the attributes already have the requested values. The values might come from a write
-	// that was never acknowledged, and a later merge of partitions can discard such a write. The new request makes the
-	// values durable before the caller is told that the update succeeded.
+	// Send the request even if the attributes already have the requested values. The values might come from an
+	// unacknowledged write, which a later merge of partitions could discard. The new request makes the values durable
+	// before the caller is told that the update succeeded.
 	req.Data = document.Compact(nodes)
 	if entries := nodes.ChildElements(); !up.Delete && len(entries) > 0 && !place.NeedsCreate(root) {
 		// Apply the request to the node's own element instead of the whole nodes section, so that the write fails
@@ -140,10 +140,10 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 	return err
 }
 
-// notAttempted returns the error for an attribute update that was never sent. The argument is the error of the cib_sync
-// request that had to precede the update. Normally that error is returned unchanged. However, an error with OutcomeOpen
-// or OutcomeMade would suggest that the update might have taken effect. Such an error is replaced by one that says that
-// nothing was changed.
+// notAttempted returns the error for an attribute update that was never sent. The update had to wait for a cib_sync
+// request, which failed. The argument is the error of that request. Normally that error is returned unchanged. However,
+// an error with OutcomeOpen or OutcomeMade would suggest that the update might have taken effect. Such an error is
+// replaced by one that says that nothing was changed.
 func notAttempted(err error) error {
 	if failed, ok := errors.AsType[*cib.Error](err); ok && (failed.What == cib.OutcomeOpen || failed.What == cib.OutcomeMade) {
 		return &cib.Error{

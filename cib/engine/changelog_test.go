@@ -52,7 +52,7 @@ func (c *loggingCluster) create(ids ...string) {
 	time.Sleep(3 * time.Second)
 }
 
-// lastCreated returns the resources that the latest change created, according to the log of one node.
+// lastCreated reads one node's change log, and returns the resources that were created by the latest change.
 func (c *loggingCluster) lastCreated(i int) (ids []string, err error) {
 	now := c.engines[i].current.Load()
 	version := now.version

@@ -36,7 +36,7 @@ const (
 	firstRetry  = 20 * time.Millisecond
 	maxRetry    = 250 * time.Millisecond // short, because retries are cheap and waiting slows down failover
 	logEvery    = 30 * time.Second
-	maxVersions = 256 // versions queued for the disk; when the queue is full, a new one replaces the last
+	maxVersions = 256 // capacity of the disk writer's queue; if it is full, a new version replaces the last one
 )
 
 // Config configures an [Engine].
@@ -106,8 +106,8 @@ type Engine struct {
 	storageError atomic.Pointer[string]
 	out          queue[[]byte]
 	saves        queue[*replica.Persist]
-	// discards holds the documents whose changes were lost in a merge and that have not
-	// been saved yet.
+	// The discards queue holds documents that were discarded when partitions merged. They are waiting to be saved to
+	// disk.
 	discards queue[*etree.Element]
 	snapshot snapshotFile
 	watch    watchers
@@ -227,9 +227,10 @@ func (e *Engine) load() (replica.Config, error) {
 	return stored, nil
 }
 
-// checkWritable returns an error if a document is so invalid that even a write of dc-uuid would be refused. With such a
-// document, no controller could become the DC. A replica must not join the cluster with such a document. The document
-// could replace the CIB of the other nodes, and the cluster would then be unable to recover any resource.
+// checkWritable returns an error if a document is so invalid that the daemon would refuse even to update the attribute
+// dc-uuid. With such a document, no controller could become the DC. A replica must not join the cluster with such a
+// document. The document could replace the CIB of the other nodes, and the cluster would then be unable to recover any
+// resource.
 func checkWritable(root *etree.Element) error {
 	req := cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="check"/>`), DryRun: true}
 	_, err := operation.Apply(root, req, operation.Meta{File: true})

@@ -123,13 +123,13 @@ func (e *Engine) forwardQuorumViews(ctx context.Context) error {
 	}
 }
 
-// A burster is a process group that can send several messages at once. The sender calls ExpectBurst before it sends the
-// messages, and the group then passes them to the messaging layer together. Without that call, the first message would
-// travel alone and cost each replica an extra disk sync.
+// A burster is a connection to a process group that supports sending several messages at once. The sender calls
+// ExpectBurst before it sends the messages, and the group then passes them to the messaging layer together. Without
+// that call, the first message would travel alone and cost each replica an extra disk sync.
 type burster interface{ ExpectBurst() }
 
 func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messaging.Group) {
-	writers, sent := 0, time.Duration(0) // the number of writes in flight at the previous send, and its time
+	writers, sent := 0, time.Duration(0) // how many writes were in flight at the previous send, and when that was
 	for {
 		bodies, ok := e.out.take(ctx)
 		if !ok {

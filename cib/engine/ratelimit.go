@@ -17,7 +17,7 @@ import (
 const (
 	paceBurst = 32                    // loop iterations allowed in a burst
 	paceStep  = 10 * time.Millisecond // minimum interval between a watcher's iterations after a burst
-	diskStep  = 30 * time.Millisecond // minimum interval between disk syncs that no reply is waiting for
+	diskStep  = 30 * time.Millisecond // minimum interval between disk syncs, unless a reply depends on the sync
 	// If at least batchThreshold writes are in flight, the sender waits up to maxBatchDelay
 	// for more messages so that it can batch them. After a pause of burstTimeout without
 	// messages, the next message is sent at once.
@@ -29,7 +29,8 @@ const (
 // A rateLimiter limits how often a goroutine's loop iterates. The zero value is ready to
 // use.
 type rateLimiter struct {
-	// due is the time at which all iterations so far would be complete if each took the minimum interval.
+	// The due field is the time at which the loop would have finished all of its iterations so far, if it had waited
+	// the minimum interval for each one.
 	due time.Duration
 }
 

@@ -83,8 +83,8 @@ func checkRandomWritesAreStored(t *testing.T, extraTag string) {
 	t.Log("accepted writes:", accepted)
 }
 
-// storeAndCompare stores a configuration change, and describes how the configuration that a restart would load
-// differs from the one in memory.
+// storeAndCompare stores a configuration change. It then compares the configuration on disk with the one in memory, and
+// returns a description of any difference.
 func (c *writeChecker) storeAndCompare(isConfigChange bool) (problem string) {
 	root := c.root
 	defer func() {

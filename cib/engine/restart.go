@@ -15,10 +15,9 @@ import (
 // synchronization. This time is shorter than the default timeout of a monitor operation.
 const maxReadDelay = 10 * time.Second
 
-// A readGate delays read requests after a restart of this daemon alone, that is, without a restart of the rest of
-// the cluster stack. The restarted replica has no status section until it has synchronized. If the daemon answered
-// read requests earlier, resource agents would conclude that their attributes are unset and that no resource is
-// running.
+// A readGate delays read requests if this daemon has restarted while the rest of the cluster stack kept running. The
+// restarted replica has no status section until it has synchronized. If the daemon answered read requests earlier,
+// resource agents would conclude that their attributes are unset and that no resource is running.
 type readGate struct {
 	opened chan struct{}
 	once   sync.Once

@@ -53,8 +53,8 @@ type snapshotFile struct {
 	room    int                 // bytes that may still be appended; guarded by mu
 }
 
-// open returns the snapshot that a previous run of the daemon saved since the last boot,
-// and the age of that snapshot.
+// The open method returns the snapshot that an earlier daemon process saved, and the age of that snapshot. It ignores a
+// snapshot from before the last boot.
 func (f *snapshotFile) open(runDir string) ([]byte, time.Duration) {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if runDir == "" || err != nil {
@@ -106,8 +106,8 @@ func (f *snapshotFile) extend(number uint64, s *replica.Snapshot) bool {
 	}
 	f.written = number
 	if f.failing {
-		// The last write failed, so there is no snapshot file that could become outdated. The next periodic snapshot
-		// retries the write.
+		// The previous attempt to write a snapshot failed, so no snapshot file exists that could become outdated. The
+		// next periodic snapshot tries again to write the file.
 		return true
 	}
 	data := f.record(change)

@@ -43,7 +43,7 @@ type storage struct {
 	// started. In that case, restarting the daemon would not make the directory writable.
 	startedStale bool
 	unsaved      []*replica.Persist // versions of the document that are not stored yet
-	mark         replica.Mark       // mark of the latest version
+	mark         replica.Mark       // replication metadata of the latest version
 	saved        uint64             // index of the latest version that was stored
 	discards     []*etree.Element   // discarded documents, which must be saved before any version
 	rescued      bool               // RunDir holds a temporary copy of a CIB that could not be stored
@@ -188,7 +188,7 @@ func (e *Engine) saveVersions() error {
 	versions := make([]disk.Marked, len(e.disk.unsaved))
 	last := e.disk.saved
 	for i, p := range e.disk.unsaved {
-		skips := p.Index != last+1 // versions are dropped while the disk fails or falls behind
+		skips := p.Index != last+1 // true if versions were dropped because the disk failed or was slow
 		versions[i] = disk.Marked{Root: p.Root, Mark: disk.Mark(p.Mark), Combined: p.Replaced || skips}
 		last = max(last, p.Index)
 	}

@@ -64,9 +64,9 @@ func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
 	return dir, killed
 }
 
-// This test checks that a change that could not be written to disk survives when the daemon is killed and
-// restarted. The restarted daemon cannot count on getting the change from the other replicas, because they might
-// have stopped in the meantime.
+// In this test, the daemon fails to write a change to disk, and is then killed and restarted. The change must survive.
+// The restarted daemon cannot count on getting the change from the other replicas, because they might have stopped in
+// the meantime.
 func TestUnsavedChangeSurvivesWhenDaemonIsKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := stopWithUnsavedChange(t)

@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/cib/replica"
 )
 
-// joinWait limits how long this node delays its report of a configuration that was discarded when partitions merged.
-// The unit is seconds. The node delays the report until it has joined a DC, because only the DC sends alerts. An
-// earlier report would appear in crm_mon, but would trigger no alert.
+// joinWait is the maximum time, in seconds, for which this node waits before it reports a discarded configuration. (A
+// configuration can be discarded when partitions merge.) The node waits until it has joined a DC, because only the DC
+// sends alerts. An earlier report would appear in crm_mon, but would trigger no alert.
 const joinWait = 10
 
 // reportStorage keeps this node's attributes cib.AttrStorage and cib.AttrDiscarded up to date.

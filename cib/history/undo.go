@@ -168,8 +168,8 @@ func (u *undoer) revertRemoval(now, here *etree.Element, was childList, i int) {
 		}
 		return
 	}
-	// Inserting the element at any index from first to last preserves its original order among the siblings with the
-	// same tag.
+	// The element can be inserted at any index between the variables "first" and "last". Each of these indexes
+	// preserves the element's original order among the siblings with the same tag.
 	at, first, last := 0, 0, len(now.Child)
 	present := indexChildren(now)
 	for j, k := range was.keys {

@@ -55,9 +55,9 @@ func TestRenameCannotBeUndoneAfterTheObjectIsDeleted(t *testing.T) {
 	}
 }
 
-// This test checks that undoing the rename of a remote node's connection resource fails if the
-// resource has since been deleted. The nodes section still has an entry with the same ID as
-// the resource. Undo must not mistake that entry for the resource.
+// This test renames a remote node's connection resource and then deletes the resource. An attempt to undo the rename
+// must fail. The nodes section still has an entry with the same ID as the resource. Undo must not mistake that entry
+// for the resource.
 func TestUndoDistinguishesNodeEntriesFromResources(t *testing.T) {
 	const remote = `<resources><primitive id="%s" class="ocf" provider="pacemaker" type="remote"/></resources>`
 	for name, nodes := range map[string]string{"control": `<nodes/>`, "entry": `<nodes><node id="b" uname="b" type="remote"/></nodes>`} {

@@ -12,10 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Configurations are merged in a flat form, in which all resources are siblings below one
-// "pool" element. A "member" element marks the original location of each resource, and
-// comments are turned into elements. This lets one algorithm merge content, group
-// membership and order.
+// Configurations are merged in a flat form, in which all resources are siblings below one "pool" element. A "member"
+// element marks the original location of each resource, and comments are turned into elements. In this form, a single
+// algorithm can merge content, group membership and order.
 const (
 	tagPool    = "merge-pool"
 	tagMember  = "merge-member"

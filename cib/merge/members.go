@@ -63,7 +63,7 @@ func (m *merger) mergeReplacements(now *etree.Element, was, is, here siblings) m
 		m.recordConflict(now, "", false)
 	}
 	if slices.Equal(old, present) {
-		return nil // Only the change has modified the list, so the change decides the order.
+		return nil // The list is unmodified in the target document, so use the order from the change.
 	}
 	if !slices.Equal(was.commonKeys(here, here), here.commonKeys(was, was)) {
 		// The target document has reordered the members, so a position no longer shows which member replaces which.

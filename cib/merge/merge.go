@@ -19,7 +19,8 @@ import (
 // element. For an unchanged element, it holds only a stub that identifies the element.
 type Change struct{ before, after *etree.Element }
 
-// A Conflict identifies something that the change and the target document modified in different ways.
+// A Conflict identifies an object or setting that both sides of a merge have modified, in different ways. The two sides
+// are the change and the document to which the change is applied.
 type Conflict struct {
 	Object string // the ID of a resource, constraint, node or set, or the name of a section
 	Name   string // the parameter or attribute, or "" for the object as a whole
@@ -148,7 +149,7 @@ func (m *merger) mergeElement(now, before, after *etree.Element) {
 			m.mergeElement(here.at[k], was.at[k], is.at[k])
 		}
 	}
-	at := 0 // insertion index: after the preceding sibling in the change
+	at := 0 // the index at which to insert the next new child
 	for _, k := range is.keys {
 		e := cmp.Or(here.at[k], theirs[k])
 		if was.at[k] == nil {

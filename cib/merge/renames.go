@@ -20,10 +20,10 @@ func (c Change) RenamedTwice(root *etree.Element) []string {
 	return ids
 }
 
-// lostRenames finds the primitives that the change has renamed and that are missing from the target configuration under
-// both the old and the new ID. The argument is the target configuration in flat form (see [flatten]). The first result
-// lists all such primitives. The second result lists those that the target configuration has renamed too, and omits
-// those that it has deleted.
+// lostRenames examines the primitives that the change has renamed. It finds those for which the target configuration
+// has neither the old nor the new ID. The argument is the target configuration in flat form (see [flatten]). The first
+// result lists all such primitives. The second result lists only those that were renamed, rather than deleted, in the
+// target configuration.
 //
 // A change does not record renames. A primitive therefore counts as renamed if it was removed
 // and a new primitive with the same agent was added.

@@ -310,8 +310,8 @@ func checkNoForbiddenChange(t *rapid.T, before, after *etree.Element, req cib.Re
 	}
 }
 
-// This test checks that a patchset has the effect that its author expects, even if ACLs hide parts of the CIB from that
-// user. The user reorders the children of one element, and adds a new child.
+// This test checks that a user's patchset has the intended effect, even if ACLs hide parts of the CIB from the user.
+// The user reorders the children of one element, and adds a new child.
 func TestPositionsInPatchsetIgnoreHiddenElements(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		root := anyDocument(t)

@@ -16,7 +16,7 @@ const maxLinearSearch = 4
 // the same results as the find function.
 type childIndex struct {
 	byID  map[[2]string]*etree.Element    // maps each indexed tag and id to the first matching child
-	byTag map[string]*etree.Element       // for each tag to look up without an id, the first matching child
+	byTag map[string]*etree.Element       // the first child with each tag, for lookups without an id
 	byRef map[referenceKey]*etree.Element // the first reference with each key; nil if there are none
 }
 

@@ -74,7 +74,8 @@ func add(parent, item *etree.Element) {
 	document.Append(parent, c)
 }
 
-// find returns the child of parent that has the same tag as item, and the same id if item has one.
+// The find function searches the children of parent for an element with the same tag as item. If item has an id, the id
+// must match too. The function returns the first match, or nil.
 func find(parent, item *etree.Element) *etree.Element {
 	id, has := document.Lookup(item, "id")
 	if !has {
@@ -100,9 +101,9 @@ func (w *writer) modify() error {
 	return nil
 }
 
-// The search method finds the element that a request refers to, and returns the trail to that element. The match
-// is the first element that satisfies the predicate and has the same tag as the request's data. If the schema
-// guarantees that the id is unique, the method saves time by looking among the section's direct children first.
+// The search method finds the element that a request refers to, and returns the trail to that element. An element
+// matches if it satisfies the predicate and has the same tag as the request's data. The first match is used. If the
+// schema guarantees that the id is unique, the method saves time by looking among the section's direct children first.
 func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
 	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.validator.Unique(in) {
 		if e := w.series.find(from.End(), in); e != nil && fits(e, in) {

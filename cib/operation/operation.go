@@ -28,11 +28,11 @@ type Meta struct {
 	// File is set if the document is a standalone file instead of the live CIB. The attributes that record
 	// the last writer are then left unchanged.
 	File bool
-	// Decided means that the sending node has already checked the ACLs, so the replicas apply the write without
-	// checking them. Older releases never check ACLs at that stage, so Decided is set while any node runs such a
-	// release.
+	// The flag Decided means that the sending node has already checked the ACLs, so the replicas apply the write
+	// without checking them. Older releases never check ACLs when they apply a write, so the flag is set while any node
+	// runs such a release.
 	Decided bool
-	// OlderRelease is set while any replica runs a Quorate release that is too old to have patch.CheckEpochs. The
+	// OlderRelease is set while any replica runs a Quorate release from before patch.CheckEpochs was introduced. The
 	// newer replicas then imitate that release when they apply a patchset or look up an element by its id-ref
 	// attribute. As a result, all replicas compute the same document.
 	OlderRelease bool `codec:"-"`
@@ -60,7 +60,7 @@ type writer struct {
 	draft *document.Draft
 	root  *etree.Element
 	data  *etree.Element // the operand, or nil
-	// versioned is set if the operation has set the version numbers itself.
+	// The versioned flag is set if the operation has set the version numbers itself.
 	versioned bool
 	// guard enforces the user's ACLs. It is nil if none apply.
 	guard *acl.Guard

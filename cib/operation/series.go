@@ -80,7 +80,8 @@ func (w *writer) checkReadable() error {
 	return nil
 }
 
-// find returns the child of the section that has the same tag and id as the argument item. The id must be unique.
+// The find method searches the children of a section for an element with the same tag and id as the argument item. The
+// id must be unique.
 func (s *Series) find(section, item *etree.Element) *etree.Element {
 	id := document.ID(item)
 	if at, seen := s.positions[id]; seen && at < len(section.Child) {

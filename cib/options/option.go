@@ -76,9 +76,9 @@ type Option struct {
 
 	Advanced  bool   // intended for advanced users only
 	Generated bool   // set by the cluster itself
-	Documents Daemon // the daemons whose metadata list it
+	Documents Daemon // the daemons that list this option in their metadata
 
-	allSpellings []string          // the cached result of spellings
+	allSpellings []string          // the cached result of the spellings method
 	keywords     []string          // keywords that are accepted in addition to numbers or Values
 	aliases      map[string]string // maps aliases to their canonical values
 	fallback     string            // the value used in place of an invalid one; "" means Default

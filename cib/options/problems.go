@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// A Problem describes a setting that does not have the effect that its author probably expects.
+// A Problem describes a setting that probably does not do what the administrator intended.
 type Problem struct {
 	Place string // the resource, operation or section of the setting; "" for a cluster option
 	Name  string // the option name as written in the CIB

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// newerNames returns the other names of a cluster option that take precedence over the given name.
+// newerNames looks up a cluster option by one of its names. It returns those of the option's other names that take
+// precedence over the given name.
 func newerNames(name string) []string {
 	o, known := Lookup(OfCluster, name)
 	if !known {
@@ -22,9 +23,9 @@ func newerNames(name string) []string {
 	return o.allSpellings[:max(slices.Index(o.allSpellings, name), 0)]
 }
 
-// Overriding searches a cluster_property_set for an nvpair that overrides the named option by setting the same
-// option under a newer name. It returns nil if there is no such nvpair. Unlike [Synonym], it ignores the option's
-// older names.
+// The Overriding function searches a cluster_property_set for an nvpair that sets the named option under a newer name.
+// Such an nvpair overrides a setting that uses the given name. It returns nil if there is no such nvpair. Unlike
+// [Synonym], it ignores the option's older names.
 func Overriding(set *etree.Element, name string) *etree.Element {
 	if pair := Synonym(set, name); slices.Contains(newerNames(name), document.Get(pair, "name")) {
 		return pair

@@ -14,7 +14,7 @@ type optionIndex struct {
 	byName map[string]*Option
 }
 
-// indexes are built lazily, because most tool invocations need at most one of them.
+// The indexes are built lazily, because a command-line tool usually needs at most one of them.
 var indexes = [...]func() optionIndex{
 	OfCluster:    lazyIndex(OfCluster, 0, func() []Option { return clusterOptions }),
 	OfPrimitive:  lazyIndex(OfPrimitive, 0, func() []Option { return metaAttributes }),

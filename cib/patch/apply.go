@@ -104,7 +104,7 @@ func checkVersion(root, diff *etree.Element) error {
 	return nil
 }
 
-// CheckEpochs checks that a patchset was made for the configuration that the document currently has. It compares the
+// CheckEpochs checks that the document's configuration has not changed since the patchset was made. It compares the
 // document's admin_epoch and epoch with the values that [IgnoreStatusVersion] stored in the patchset, and returns
 // [ErrOld] if they differ. It returns nil if the patchset has no stored epochs.
 func CheckEpochs(root, diff *etree.Element) error {

@@ -14,12 +14,12 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Make returns the patchset that turns a into b, including both versions, or nil if the documents are
-// equal. It modifies neither document. Subtrees that the documents share (see [document.Draft]) are
-// skipped.
+// Make returns the patchset that turns document a into document b. The patchset includes the version numbers of both
+// documents. Make returns nil if the documents are equal. It modifies neither document. Subtrees that the documents
+// share (see [document.Draft]) are skipped.
 func Make(a, b *etree.Element) *etree.Element { return new(Series).Make(a, b) }
 
-// Make is like the function [Make], but uses the series' cache.
+// The Make method is like the function [Make], but uses the information that the Series has cached.
 func (s *Series) Make(a, b *etree.Element) *etree.Element { return s.makeFrom(nil, a, b) }
 
 func (s *Series) makeFrom(from *pool, a, b *etree.Element) *etree.Element {
@@ -282,9 +282,9 @@ func childrenAlign(was, is []etree.Token) bool {
 	return true
 }
 
-// matchChildren returns, for each child of the new element, the matching child of the old element, or nil if there is
-// none. It records a deletion for each old child that has no match. The common prefix and suffix of the two lists are
-// skipped.
+// matchChildren pairs each child of the new element with a child of the old element. The result has one entry per new
+// child: the matching old child, or nil if there is none. The method records a deletion for each old child that has no
+// match. The common prefix and suffix of the two lists are skipped.
 func (m *diffBuilder) matchChildren(now *[]etree.Token, first, tail int, wanted []etree.Token) []etree.Token {
 	free := map[childKey][]etree.Token{}
 	there := slices.Clone((*now)[first : len(*now)-tail])
@@ -335,8 +335,8 @@ func hasText(e *etree.Element) bool {
 	return false
 }
 
-// longestOrderedSubsequence selects the matched children that need not move: a longest
-// subsequence that is already in the right order.
+// longestOrderedSubsequence selects the children that do not have to be moved. It considers the children that exist in
+// both versions, and picks a longest subsequence of them that is already in the right order.
 func longestOrderedSubsequence(now, partner []etree.Token) []bool {
 	at := make(map[etree.Token]int, len(now))
 	for i, t := range now {

@@ -22,7 +22,7 @@ const (
 // normally requires a scan of all siblings. A Series avoids the scan by remembering which
 // long lists of children have unique ids. The zero value is ready to use.
 type Series struct {
-	lists map[string][2]*etree.Element // the latest two versions of each list, by path
+	lists map[string][2]*etree.Element // the latest two versions of each cached list of children, keyed by path
 	pool  pool
 	stack [usualDepth]place // reused as the stack of each diffBuilder
 }

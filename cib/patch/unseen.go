@@ -29,10 +29,10 @@ func indexOf(parent *etree.Element, position int, unseen map[etree.Token]bool) i
 	return position
 }
 
-// checkNeighbors returns an error if e would be inserted into a group or resource set next to
-// a member that the patchset's author could not see. The start order would be ambiguous,
-// because the patchset cannot say whether e belongs before or after the hidden member. The
-// argument at is the result of [indexOf].
+// checkNeighbors checks the insertion of e into a group or resource set. It returns an error if e would be next to a
+// hidden member, that is, a member that the patchset's author could not see. The start order would be ambiguous,
+// because the patchset cannot say whether e belongs before or after the hidden member. The argument at is the result of
+// [indexOf].
 func checkNeighbors(parent *etree.Element, at int, e *etree.Element, unseen map[etree.Token]bool) error {
 	if len(unseen) == 0 || !document.IsMember(parent, e) {
 		return nil

@@ -36,15 +36,14 @@ const (
 	restartSyncAfter = 8
 	maxSyncBackoff   = 3 // maximum number of times that restartSyncAfter is doubled
 	// ticketWaitTicks limits how long a restarted replica waits for the other members of its former group, in ticks. It
-	// applies only if the replica's snapshot contains a granted ticket. The limit must expire before the controller
-	// gives up waiting for the CIB.
+	// applies only if the replica's snapshot contains a granted ticket. The limit must be shorter than the time for
+	// which the controller waits for the CIB.
 	ticketWaitTicks = 20
-	// compareAfter is the number of ticks without a configuration write after which the
-	// members compare the digests of their documents.
+	// compareAfter is a delay in ticks. If no configuration write arrives for that long, the members compare the
+	// digests of their documents.
 	compareAfter = 2
-	// diskTimeoutTicks is the number of ticks after which an unresponsive disk counts as failed.
-	// This time is shorter than the default timeout of a write, and longer than the pause
-	// between attempts to write to a failing disk.
+	// diskTimeoutTicks is how many ticks a disk may be unresponsive before it counts as failed. This time is shorter
+	// than the default timeout of a write, and longer than the pause between attempts to write to a failing disk.
 	diskTimeoutTicks = 40
 )
 
@@ -146,9 +145,8 @@ type Persist struct {
 	Replaced bool
 }
 
-// A Discard action asks the caller to save a document whose changes were lost in a merge.
-// That document must reach the disk before the document of any later [Persist] action
-// does.
+// A Discard action asks the caller to save a document whose changes were lost in a merge. The caller must write that
+// document to disk before it completes any later [Persist] action.
 type Discard struct{ Root *etree.Element }
 
 // A Checkpoint action asks the caller to save a snapshot. The snapshot must survive a

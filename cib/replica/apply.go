@@ -17,12 +17,12 @@ func (c *Core) deliver(ev *Deliver) {
 	from, body := ev.From, ev.Body
 	if ev.Transitional {
 		c.leaveTerm()
-		// Record the names of this node's attributes, because any members that are leaving the group keep a copy of
-		// those attributes.
+		// The group is about to change, so record the names of this node's attributes. Any members that leave the group
+		// take a copy of those attributes with them.
 		c.noteAttrNames(c.had.separations + 1)
 	}
 	if c.mode == ModeAlone || c.mode == ModeRefused || slices.Contains(c.negotiated.refused, from) {
-		return // ignore messages while outside a group or excluded, and messages from excluded members
+		return // ignore the message if this replica is in no group, or if this replica or the sender is excluded
 	}
 	m, err := decodeMessage(body)
 	if err != nil {

@@ -29,7 +29,7 @@ func TestTransientAttributeSurvivesAnyTwoFaults(t *testing.T) {
 			}
 			for _, order := range []string{"aUAbB", "aUbAB", "aUbBA", "abUAB", "abUBA", "abAUB", "abBUA"} {
 				if a == (fault{"isolate", 1}) && b == (fault{"restart", 1}) && order == "aUbAB" {
-					continue // a known limit: the node returns to the majority while its replica is down
+					continue // skip a known limitation: the node rejoins the majority while its replica is down
 				}
 				for _, value := range []string{"new", ""} {
 					w := newRunningCluster(t, 3, nil)

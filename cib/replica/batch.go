@@ -128,8 +128,8 @@ func (c *Core) sendBatch() {
 			size += len(c.queuedUpdates[n].up.Name) + len(c.queuedUpdates[n].up.Value)
 			n++
 			if c.queuedUpdates[n-1].up.Everywhere {
-				// This update has to wait for all nodes. End the batch here, so that the later updates do not share
-				// that wait.
+				// This update must be acknowledged by all nodes. End the batch here, so that the later updates need not
+				// wait for all nodes too.
 				break
 			}
 		}
@@ -210,7 +210,7 @@ func (c *Core) applyToTable(from messaging.MemberID, up attrs.Update) error {
 	if up.IfDC != "" && c.hasTerms() && document.Get(c.root, "dc-uuid") != up.IfDC {
 		return &cib.Error{Code: cib.CodeOld, Op: cib.OpModify, Msg: "The update comes from a node that is not the DC"}
 	}
-	names, _ := c.table.Names(c.root, up) // Take reports the same error below.
+	names, _ := c.table.Names(c.root, up) // Ignore the error, because the call to Take below reports it.
 	timers, err := c.table.Take(c.root, up)
 	if err == nil {
 		for _, up.Name = range names {

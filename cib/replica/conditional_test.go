@@ -78,9 +78,9 @@ func TestConditionalWriteNeedsUnchangedConfiguration(t *testing.T) {
 	}
 }
 
-// This test checks that a conditional write is refused while the group has no established
-// [term]. Without a term, an absent replica might have a newer configuration. The version in
-// the request could then match this replica's version and still be outdated.
+// This test checks that a conditional write is refused while the group has no established [term]. Without a term, an
+// absent replica might have a newer configuration. The version in the request could then be outdated although it
+// matches this replica's version.
 func TestConditionalWriteFailsIfCIBMightBeOutdated(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster){
 		"no quorum": func(w *simCluster) { w.isolate(w.nodes[0]) },

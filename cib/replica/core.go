@@ -51,7 +51,7 @@ type Core struct {
 	queuedUpdates []*pendingUpdate         // attribute updates that have not been sent yet
 	batchInFlight uint64                   // sequence number of the batch in flight, or 0
 	seq           uint64
-	stale         uint64 // sequence number of the oldest waiting write at the latest tick
+	stale         uint64 // sequence number of the oldest waiting write, as of the latest tick
 
 	sync syncState
 	out  []Action
@@ -69,14 +69,14 @@ type membership struct {
 	// replica was last in [ModeReady].
 	continuing []messaging.MemberID
 	syncedSize int         // number of members at the latest synchronization
-	splitAt    cib.Version // version at the latest synchronization, or when members last left
+	splitAt    cib.Version // the CIB version when the group last synchronized or lost members
 	had        attrHistory
 	revisions  revisions
 	// The minority flag is set if the group split and this replica is in the smaller part. The next
 	// synchronization clears the flag.
 	minority bool
-	// presentVoters lists the nodes in the group that are voters. A voter is a node that has stored the document
-	// during a major [term], which is a term that a majority of the replicas established. See record.Voter.
+	// presentVoters lists the nodes in the group that are voters. A node becomes a voter by storing the document during
+	// a major [term]. A term is major if a majority of the replicas established it. See record.Voter.
 	presentVoters []messaging.NodeID
 	auth          quorumState
 	reports       map[messaging.MemberID]*ringReport // each member's latest report in this group
@@ -115,13 +115,13 @@ type position struct {
 // storage holds what a replica knows about its disk and its snapshot.
 type storage struct {
 	persisted  uint64 // index of the latest Persist
-	mark       Mark   // mark of the latest Persist
+	mark       Mark   // replication metadata of the latest Persist action
 	stored     uint64 // index of the latest Persist that succeeded
 	unstored   []pendingPersist
-	diskFailed bool   // the latest Stored reported an error
-	diskTicks  int    // ticks spent waiting for the disk since the latest Stored
+	diskFailed bool   // the latest Stored event reported an error
+	diskTicks  int    // ticks spent waiting for the disk since the latest Stored event
 	overdue    uint64 // index of the latest Persist that timed out
-	promiseAt  uint64 // index of the Persist that stores the proposed term; 0 once success is reported
+	promiseAt  uint64 // index of the Persist action for the proposed term; 0 once success is reported
 
 	resume *savedStatus // snapshot of the previous process; nil after the first synchronization
 	// savedSection is the status section from the snapshot. It is kept even if the replica cannot resume from the
@@ -147,8 +147,8 @@ type pendingWrite struct {
 	persist uint64           // index of the Persist that must succeed before the reply
 	enough  bool             // enough members have confirmed the write
 	effect  effect
-	// The unconfirmed flag is set if the write was applied before the current [term] began. The write cannot be
-	// acknowledged until it has been given a write number ([stamp]) in the current term and stored again.
+	// The unconfirmed flag is set if the write was applied before the current [term] began. Before such a write can be
+	// acknowledged, the group must give it a write number ([stamp]) in the current term and store it again.
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
 	result      cib.Result
@@ -420,7 +420,7 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 	})
 	if len(c.continuing) < len(together) {
 		c.noteSeparation(together)
-		c.leaveTerm() // the members that left may have continued without this one
+		c.leaveTerm() // the departed members might have continued to write without this replica
 		c.dropInherited()
 	}
 	c.noteNodesDown(ch.Left)

@@ -116,8 +116,8 @@ func (as *resultCache) part() *resultCacheWire {
 	return p
 }
 
-// dropConfigWrites forgets the results of successful configuration writes, so that a retry executes
-// such a write again. It is called when a merge adopts a configuration that may lack those writes.
+// dropConfigWrites forgets the results of successful configuration writes, so that a retry executes such a write again.
+// It is called when a merge replaces the configuration with one that might lack those writes.
 func (p *resultCacheWire) dropConfigWrites() {
 	if p != nil {
 		p.List = slices.DeleteFunc(p.List, func(a cachedResult) bool { return a.Err == nil && !a.Light })

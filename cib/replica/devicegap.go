@@ -17,8 +17,8 @@ import (
 // vote first for partition A, and later for a partition B that has no node in common with A. Partition B then has
 // quorum but cannot know which tickets A has revoked, so B must drop all of its own grants.
 
-// A continuity records whether this replica's status section may have missed a ticket revocation because a quorum
-// device voted for another partition.
+// A continuity records whether this replica's status section might have missed a ticket revocation. A revocation can
+// be missed while a quorum device is voting for another partition.
 type continuity uint8
 
 const (
@@ -55,9 +55,9 @@ func needsDevice(view messaging.QuorumView) bool {
 // It ignores the votes of nodes that are in the ring but run no replica. The result can therefore be true even if the
 // ring has quorum without the device.
 //
-// Those votes are ignored because of the device's lms (last man standing) algorithm. That algorithm lets a single node
-// have quorum and revoke a ticket. If the node then rejoins the ring without its replica, the node adds a vote, but the
-// other replicas do not learn of the revocation.
+// The votes of nodes without a replica are ignored because of the device's lms (last man standing) algorithm. That
+// algorithm lets a single node have quorum and revoke a ticket. If the node then rejoins the ring without its replica,
+// the node adds a vote, but the other replicas do not learn of the revocation.
 func (c *Core) replicasNeedDevice() bool {
 	view, present := c.ring.view, nodesOf(c.members)
 	view.Nodes = slices.DeleteFunc(slices.Clone(view.Nodes), func(n messaging.Node) bool { return !slices.Contains(present, n.ID) })
@@ -102,9 +102,9 @@ func (c *Core) dropInherited() {
 // have missed a ticket revocation, and updates c.continuity accordingly. The argument source
 // is the member that supplies the section.
 //
-// No revocation was missed if at least one member that was using this section has kept quorum. Older releases do not
-// report whether they have kept quorum. If the group includes such a release, the method assumes that no revocation was
-// missed.
+// No revocation was missed if this section was in use on at least one member that has kept quorum. Older releases do
+// not report whether they have kept quorum. If the group includes such a release, the method assumes that no revocation
+// was missed.
 func (c *Core) adoptContinuity(source messaging.MemberID) {
 	states := c.sync.states
 	hadSection := func(m messaging.MemberID) bool {
@@ -124,9 +124,9 @@ func (c *Core) adoptContinuity(source messaging.MemberID) {
 // revoked the tickets. Every member drops the grants when the report is delivered. This happens before any member tells
 // its controller that the CIB is up to date.
 //
-// No grants are dropped if the replicas have quorum even without the quorum device's vote. Every earlier partition that
-// had quorum then has at least one node in the group. Those nodes passed on their ticket revocations when the members
-// synchronized.
+// No grants are dropped if the replicas have quorum even without the quorum device's vote. In that case, the group
+// includes at least one node from every earlier partition that had quorum. Those nodes passed on their ticket
+// revocations when the members synchronized.
 func (c *Core) checkContinuity(report *ringReport) {
 	switch own := c.ring; {
 	case report.Interrupted && report.NeedsDevice:

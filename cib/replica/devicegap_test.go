@@ -102,8 +102,8 @@ func TestTicketIsDroppedWhenQuorumDeviceRestoresQuorum(t *testing.T) {
 	}
 }
 
-// This test checks that a ticket stays granted through changes of quorum during which the quorum device cannot
-// have voted for another partition.
+// This test checks that a ticket stays granted while quorum changes, as long as the quorum device cannot have voted for
+// another partition.
 func TestTicketSurvivesHarmlessQuorumChanges(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, survivor *node){
 		"the other nodes fail": func(*simCluster, *node) {},
@@ -142,10 +142,10 @@ func TestTicketSurvivesHarmlessQuorumChanges(t *testing.T) {
 	}
 }
 
-// This test checks when a joining node keeps a granted ticket. Node 1 has quorum and holds the ticket. Node 2
-// boots and receives the ticket from node 1, but has no quorum until it connects to the quorum device. Node 2 must
-// keep the ticket if node 1 stays quorate until then. It must drop the ticket if node 1 fails or loses quorum
-// first.
+// This test checks the conditions under which a joining node keeps a granted ticket. Node 1 has quorum and holds the
+// ticket. Node 2 boots and receives the ticket from node 1, but has no quorum until it connects to the quorum device.
+// Node 2 must keep the ticket if node 1 stays quorate until then. It must drop the ticket if node 1 fails or loses
+// quorum first.
 func TestNewMemberKeepsTicketFromQuoratePeer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fault   func(w *simCluster, first *node)

@@ -31,7 +31,7 @@ func (c *Core) losesChanges(chosen statement, root *etree.Element) bool {
 	case strings.HasPrefix(own.ID, createdPrefix) && chosen.Record.ID != "":
 		return true
 	case own.Term != (term{}) && chosen.Record.Term == (term{}) && chosen.Version.AdminEpoch > version.AdminEpoch:
-		return true // The chosen document has never had quorum. It wins only because of its higher admin_epoch.
+		return true // The chosen document was never used with quorum. It wins only by its higher admin_epoch.
 	case own.Last.Count > 0:
 		return true // the chosen document might lack this document's latest changes
 	}
@@ -74,7 +74,7 @@ func (c *Core) reportReplacement(root *etree.Element, ch choice, lost bool) {
 	c.notice(level, name, fields...)
 }
 
-// describeChanges summarizes for the log the changes that turn one configuration into another.
+// describeChanges returns a summary of the differences between two configurations, for use in a log message.
 func describeChanges(from, to *etree.Element) string {
 	diff := patch.Make(from, to)
 	if diff == nil {

@@ -24,7 +24,7 @@ type echo struct {
 // echoState tracks the acknowledgements (echoes) that this member sends.
 type echoState struct {
 	sent     echo
-	wanted   echo // the write positions that other members want acknowledged
+	wanted   echo // the positions up to which other members are waiting for an acknowledgement
 	inFlight bool
 }
 
@@ -125,8 +125,8 @@ func (c *Core) wantEcho(durable bool) {
 	c.sendEcho()
 }
 
-// sendEcho sends an echo (an acknowledgement of writes) if this member has made progress
-// that another member is waiting for. At most one echo is in flight at a time.
+// sendEcho sends an echo (an acknowledgement of writes) if this member has applied or stored writes that another member
+// is waiting for. At most one echo is in flight at a time.
 func (c *Core) sendEcho() {
 	if c.own.inFlight || c.mode != ModeReady {
 		return
@@ -267,9 +267,9 @@ func (c *Core) requireNewStamps() {
 }
 
 // requestConfirmation asks the group to confirm this replica's unconfirmed writes, so that the writes can be
-// acknowledged. To confirm a write, the members give it a write number ([stamp]) and store it. A write is
-// unconfirmed if, for example, the group applied it while the quorum state was unknown, or had quorum but no
-// established [term] at the time.
+// acknowledged. To confirm a write, the members give it a write number ([stamp]) and store it. A write is unconfirmed
+// if, for example, the group applied it while the quorum state was unknown. The same is true if the group had quorum
+// but had not established a [term] yet.
 func (c *Core) requestConfirmation() {
 	if c.confirming || len(c.waits) == 0 || !c.mayAcknowledge() {
 		return
@@ -296,7 +296,7 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	}
 	s := c.standingOf(from)
 	if !c.isDecided(s) || s == standingWeak && !m.UpToDate {
-		c.requestConfirmation() // too early to confirm; if this member is the sender, it tries again
+		c.requestConfirmation() // no write can be confirmed yet; the member that asked must ask again
 		return
 	}
 	c.applied++

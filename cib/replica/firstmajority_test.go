@@ -31,13 +31,14 @@ func (w *simCluster) commitWithMajority(n *node) {
 	}
 }
 
-// This test checks that a node that has had only minor terms cannot outrank an acknowledged write by forming a major
-// term with empty disks. Every write is made with quorum by a group that has all earlier writes, and only one of five
-// disks is lost.
+// This test checks that an outdated node cannot win a merge by forming a majority with nodes whose disks are empty. The
+// outdated node has seen only minor terms, in which a group has quorum without a majority. All writes in the test are
+// made with quorum, on an up-to-date document. Only one of five disks is lost.
 //
-// Nodes 1 and 2 are set up first, and get quorum from a quorum device. Node 2 is then switched off, and nodes 1, 3
-// and 4 acknowledge a write. After a power failure, node 4 returns with an emptied disk, together with nodes 2 and 5.
-// Nobody writes to these three nodes. In the control case, node 2 stays up until it has seen a major term.
+// Nodes 1 and 2 are set up first, and get quorum from a quorum device. Node 2 is then switched off, and nodes 1, 3 and
+// 4 acknowledge a write. After a power failure, node 4 returns with an emptied disk, together with nodes 2 and 5. No
+// client writes to these three nodes. The acknowledged write must survive when all nodes merge. In the control case,
+// node 2 stays up until it has seen a major term.
 func TestOutdatedNodeCannotWinAMergeByJoiningWipedNodes(t *testing.T) {
 	withControl(t, "node 2 misses the first major term", func(t *testing.T, misses bool) {
 		w := newEmptyDeviceCluster(t, 5)
@@ -64,9 +65,11 @@ func TestOutdatedNodeCannotWinAMergeByJoiningWipedNodes(t *testing.T) {
 	})
 }
 
-// This test checks the same with three nodes. Node 1 is set up alone, and gets quorum from a quorum device. Its disk
-// then hangs while the other nodes join, so it stores no major term. Nodes 2 and 3 acknowledge a write. After a power
-// failure, node 3 returns with an emptied disk, together with node 1, and is rebooted a few times.
+// This test checks that an outdated node cannot win a merge by forming a majority with a node whose disk is empty. The
+// cluster has three nodes. Node 1 is set up alone, and gets quorum from a quorum device. Its disk hangs while the other
+// nodes join, so node 1 never stores a major term. Nodes 2 and 3 acknowledge a write. After a power failure, nodes 1
+// and 3 return, but node 3's disk is empty. Node 3 is then rebooted twice. The acknowledged write must survive when
+// node 2 returns.
 func TestNodeWhoseDiskHungCannotWinAMergeByJoiningAWipedNode(t *testing.T) {
 	withControl(t, "the disk of node 1 hangs", func(t *testing.T, hangs bool) {
 		w := newEmptyDeviceCluster(t, 3)
@@ -96,13 +99,14 @@ func TestNodeWhoseDiskHungCannotWinAMergeByJoiningAWipedNode(t *testing.T) {
 	})
 }
 
-// This test checks the same without a quorum device, and without any write before the first major term. Two of five
-// disks are lost.
+// This test checks that a node with an empty CIB cannot win a merge by forming a majority with nodes whose disks are
+// empty. There is no quorum device, and no client writes before the first major term. Two of five disks are lost.
 //
-// Node 2 meets node 1 while the new cluster has no quorum, and so shares the identity of its empty document. It is
-// then switched off. Nodes 1, 3, 4 and 5 acknowledge a write, and nodes 1, 3 and 4 acknowledge another. After a power
+// Nodes 1 and 2 synchronize before the new cluster has quorum, so their empty documents have the same identity. Node 2
+// is then switched off. Nodes 1, 3, 4 and 5 acknowledge write A. Nodes 1, 3 and 4 acknowledge write B. After a power
 // failure, nodes 3 and 4 return with emptied disks, together with node 2. Node 5 joins them, and node 1 returns last.
-// Nobody writes after the power failure. In the control case, node 2 stays up until it has seen a major term.
+// No client writes after the power failure. Writes A and B must both survive. In the control case, node 2 stays up
+// until it has seen a major term.
 func TestNodeWithAnEmptyCIBCannotWinAMergeByJoiningWipedNodes(t *testing.T) {
 	withControl(t, "node 2 misses the first major term", func(t *testing.T, misses bool) {
 		w := newSimCluster(t, 1, 5)

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// This test checks that an acknowledged write is not lost in a merge with a replica that never received it. Nodes
-// 1 and 2 acknowledge a write. Node 3 misses that write, but applies two later writes from its own clients. Nodes
-// 1 and 2 then lose power and return. The merge must prefer the acknowledged write to the two writes of node 3.
+// This test checks that an acknowledged write is not lost in a merge with a replica that never received it. Nodes 1 and
+// 2 acknowledge write A. Node 3 misses write A, but then applies writes B and C from its own clients. Nodes 1 and 2
+// lose power and return. The merge must keep write A rather than writes B and C.
 func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 	for _, allLosePower := range []bool{false, true} {
 		t.Run(fmt.Sprint("all lose power: ", allLosePower), func(t *testing.T) {
@@ -51,11 +51,11 @@ func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 	}
 }
 
-// This test checks that a write is not acknowledged while it is on only two of five disks, because the other three
-// nodes could form a majority without the write. Only nodes 1 to 3 are running, and node 1 sends the write. Node 3
-// fails before it has stored the write, and its last message is lost. Node 2 has stored the write and confirms it
-// to node 1. Because that confirmation follows a lost message, the messaging layer delivers it as part of the
-// membership change (in the transitional configuration).
+// This test checks that a write is not acknowledged while it is on only two of five disks. The other three nodes could
+// form a majority that lacks the write. Only nodes 1 to 3 are running, and node 1 sends the write. Node 3 fails before
+// it has stored the write, and its last message is lost. Node 2 has stored the write and confirms it to node 1. Because
+// that confirmation follows a lost message, the messaging layer delivers it as part of the membership change (in the
+// transitional configuration).
 func TestWriteOnTooFewDisksIsNotAcknowledged(t *testing.T) {
 	withControl(t, "echo follows a gap", func(t *testing.T, gap bool) {
 		w := newRunningCluster(t, 5, nil)

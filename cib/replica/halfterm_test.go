@@ -32,10 +32,10 @@ func rejoinPair(w *simCluster, lost bool) {
 	w.run(first, -1)
 }
 
-// This test checks that a running node's status section wins a merge against a paused node's status section, even
-// if the paused node has the later major term. Node 2 of a two_node cluster rejoins, and both nodes propose a
-// major term. Only node 2 establishes that term, and node 2 is then paused. Node 1 continues alone and is granted
-// a ticket. Node 1 must still hold the ticket after node 2 has resumed.
+// This test checks which status section wins a merge between a running node and a node that was paused. The running
+// node's section must win, even if the paused node has the later major term. Node 2 of a two_node cluster rejoins, and
+// both nodes propose a major term. Only node 2 establishes that term, and node 2 is then paused. Node 1 continues alone
+// and is granted a ticket. Node 1 must still hold the ticket after node 2 has resumed.
 func TestMergeWithPausedPeerKeepsTicket(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
 		w := newRunningCluster(t, 2, nil)

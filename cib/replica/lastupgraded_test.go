@@ -32,7 +32,7 @@ func TestReinstalledNodeLosesMerge(t *testing.T) {
 				w.crash(last)
 				w.drain()
 				if size == 2 {
-					w.commit(w.nodes[0], 1) // A lone replica begins no term, even for a write.
+					w.commit(w.nodes[0], 1) // A replica that is alone does not start a term, even for a write.
 				}
 				last.disk, last.mark, w.part[last.id] = nil, Mark{}, 1
 				w.start(last)

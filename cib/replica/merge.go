@@ -124,17 +124,16 @@ func (c *Core) adoptRecord(ch choice) {
 	source := c.sync.states[ch.status]
 	c.record, c.section, c.sectionHadTerm = merged, source.Section, source.SectionHadTerm
 	if source.Record.ID == merged.ID && source.Record.Term.compare(merged.Term) < 0 {
-		// The chosen status section is outdated: it comes from an earlier term, and other
-		// replicas have since established a later term with a different status section. The
-		// two sections might share an ID, so give the chosen section a new one (see
-		// [branchOf]).
+		// The chosen status section is outdated: it comes from an earlier term, and other replicas have since
+		// established a later term with a different status section. The two status sections might have the same ID, so
+		// give the chosen section a new one (see [branchOf]).
 		c.section, c.sectionHadTerm = branchOf(c.section, c.tag), false
 	}
 }
 
-// reconcileStatus updates the status section that the synchronization chose. It adds the ticket revocations and
-// node attributes that the other members know of, and removes outdated node_state entries. It reports whether the
-// merged document differs from the document of the member that sent the configuration.
+// reconcileStatus updates the status section that the synchronization chose. It adds the ticket revocations and node
+// attributes that the other members know of, and removes outdated node_state entries. One member has supplied the
+// configuration for the merge. The method reports whether the merged document differs from that member's document.
 func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	if !c.hasTerms() {
 		return ch.merged

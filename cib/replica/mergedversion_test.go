@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// This test checks that a merged configuration gets a higher epoch than the configuration that the merge
-// discarded. Each side of a split makes one change, so both sides reach the same epoch. The merge must raise the
-// epoch, because clients compare versions to detect a concurrent change.
+// This test checks that the configuration that wins a merge gets a higher epoch than the discarded configuration. Each
+// side of a split makes one change, so both sides reach the same epoch. The merge must raise the epoch, because clients
+// compare versions to detect a concurrent change.
 func TestMergeRaisesEpochAboveDiscardedConfiguration(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
@@ -31,10 +31,10 @@ func TestMergeRaisesEpochAboveDiscardedConfiguration(t *testing.T) {
 	}
 }
 
-// This test checks that a ticket grant is not applied after its client has timed out and the ticket has been
-// revoked. Node 3's replica joins and hangs, which stalls the synchronization. A request on node 2 to grant the
-// ticket is queued, and its client gives up. A client on node 1 then revokes the ticket. When the synchronization
-// restarts, node 2 must not send the abandoned request again.
+// This test checks that an abandoned request to grant a ticket cannot undo a later revocation of the ticket. Node 3's
+// replica joins and hangs, which stalls the synchronization. A request on node 2 to grant the ticket is queued, and the
+// request times out. A client on node 1 then revokes the ticket. When the synchronization restarts, node 2 must not
+// send the abandoned request again.
 func TestTimedOutRequestDoesNotGrantRevokedTicket(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -52,7 +52,7 @@ type message struct {
 	Name  string          `codec:"n,omitempty"` // kindFlush: the attribute name
 	Tag   string          `codec:"t,omitempty"` // the group in which the message is valid
 	Pos   uint64          `codec:"o,omitempty"` // kindAck: position of the last applied write
-	Chk   string          `codec:"c,omitempty"` // kindAck: the digest at position ChkN
+	Chk   string          `codec:"c,omitempty"` // kindAck: the digest after the write at position ChkN
 	ChkN  uint64          `codec:"cn,omitempty"`
 	St    *statement      `codec:"st,omitempty"`
 	Part  *part           `codec:"pt,omitempty"`
@@ -117,8 +117,8 @@ type statement struct {
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor is set if the member's group is in a minor [term] and made its latest write in that term. (In a minor
-	// term, a group has quorum without a majority of the replicas.)
+	// The Survivor flag is set if the member's group is still in the minor [term] in which it made its latest write.
+	// (In a minor term, a group has quorum without a majority of the replicas.)
 	//
 	// The flag breaks a tie after a two-node cluster has split. Both nodes might have written
 	// under the same term number before one node fenced the other. Only the surviving node is
@@ -140,8 +140,8 @@ type statement struct {
 	// Section is the unique ID of the member's status section. A section gets its ID when cibd creates it, and
 	// members that adopt the section adopt the ID too.
 	Section string `codec:"sc,omitempty"`
-	// SectionHadTerm is set if a group has established a [term] while using the member's status section. A merge
-	// clears the flag if another member has established a later term with a different status section.
+	// SectionHadTerm is set if the member's status section was in use when a group established a [term]. A merge clears
+	// the flag if another member has established a later term with a different status section.
 	SectionHadTerm bool `codec:"st,omitempty"`
 }
 

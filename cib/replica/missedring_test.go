@@ -111,12 +111,11 @@ func TestPausedReplicaDoesNotClaimToBeUpToDate(t *testing.T) {
 	}
 }
 
-// This test checks that a gap in the ring sequence numbers makes a replica distrust its
-// document only until the next ring forms. When node 2 boots, the sequence number increases by
-// more than the normal step. To node 1, this gap suggests that the other nodes formed a ring
-// without it, in which they might have accepted writes. Node 3 then fails, and another ring
-// forms, this time without a gap. In this last ring, node 1 must treat its document as up to
-// date.
+// After a gap in the ring sequence numbers, a replica treats its document as possibly outdated. This test checks that
+// it does so only until the next ring forms. When node 2 boots, the sequence number increases by more than the normal
+// step. To node 1, this gap suggests that the other nodes formed a ring without it, in which they might have accepted
+// writes. Node 3 then fails, and another ring forms, this time without a gap. In this last ring, node 1 must treat its
+// document as up to date.
 func TestReplicaTrustsItsCIBAgainOnceRingNumbersAreConsecutive(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

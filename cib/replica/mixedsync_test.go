@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// upgrade reboots a node. The node then runs the current release, unless w.releases selects another one.
+// upgrade reboots a node. After the reboot, the node runs the current release, unless w.releases specifies a different
+// release.
 func (w *simCluster) upgrade(n *node) {
 	w.crash(n)
 	w.drain()

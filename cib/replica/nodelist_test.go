@@ -26,10 +26,10 @@ func (w *simCluster) coldStart(list []int, up ...int) {
 	w.drain()
 }
 
-// This test checks that nodes that were removed from the node list cannot roll back the configuration when they
-// return. Nodes 2 and 3 fail. Node 1 is given a node list that contains only itself, and accepts writes. Nodes 2
-// and 3 are repaired and boot once or twice with the old node list, but receive no writes. When all three nodes
-// start together, node 1's configuration must win.
+// This test removes two nodes from the node list, and checks that they cannot roll back the configuration when they
+// return. Nodes 2 and 3 fail. Node 1 is given a node list that contains only itself, and accepts writes. Nodes 2 and 3
+// are repaired and boot once or twice with the old node list, but receive no writes. When all three nodes start
+// together, node 1's configuration must win.
 func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 	for _, boots := range []int{1, 2} {
 		t.Run(fmt.Sprint("boots ", boots), func(t *testing.T) {
@@ -66,14 +66,13 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// This test checks that an outdated node cannot win a merge by being started with a node list
-// that contains only itself. The node must not count as a majority, even if its document
-// contains an old write that was made without a majority.
+// This test checks that an outdated node cannot win a merge by being started with a node list that contains only
+// itself. The node must not count as a majority. This holds even if its document contains an old write (write A) that
+// was made without a majority.
 //
-// First, node 1 makes such a write alone, with the vote of a quorum device. Nodes 2 and 3
-// return and receive the write. Node 3 then misses further writes, and is started with a node
-// list that contains only node 3. When all three nodes merge, the writes that node 3 missed
-// must survive.
+// First, node 1 makes write A alone, with the vote of a quorum device. Nodes 2 and 3 return and receive write A. Node 3
+// then misses further writes, and is started with a node list that contains only node 3. When all three nodes merge,
+// the writes that node 3 missed must survive.
 func TestOutdatedNodeCannotWinAMergeByShrinkingItsNodeList(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }

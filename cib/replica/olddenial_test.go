@@ -5,10 +5,10 @@ package replica
 
 import "testing"
 
-// This test checks that an old ticket revocation does not end a grant that a majority made later. After a cold
-// start, a ticket manager revokes a ticket that is not granted, to record that this site does not hold the ticket.
-// Only node 1 stores that revocation before all nodes lose power. Nodes 2 and 3 start and are granted the ticket.
-// They must keep the ticket when node 1 returns.
+// This test checks that an old ticket revocation does not cancel a newer grant of the same ticket in the majority
+// partition. After a cold start, a ticket manager revokes a ticket that is not granted, to record that this site does
+// not hold the ticket. Only node 1 stores that revocation before all nodes lose power. Nodes 2 and 3 start and are
+// granted the ticket. They must keep the ticket when node 1 returns.
 func TestOldRevocationDoesNotCancelANewerTicketGrant(t *testing.T) {
 	for name, revoke := range map[string]func(w *simCluster, n *node){
 		"control": func(*simCluster, *node) {},
@@ -49,11 +49,10 @@ func TestOldRevocationDoesNotCancelANewerTicketGrant(t *testing.T) {
 	}
 }
 
-// This test checks that an acknowledged ticket revocation takes effect even if it was made on
-// a node that does not know of the grant. Node 1 is down while the majority is granted the
-// ticket. Node 1 then starts in a separate partition, and a client revokes the ticket there.
-// The revocation might be acknowledged before or after the partitions merge. In either case,
-// the ticket must not be granted in the merged document.
+// This test revokes a ticket on a node that does not know that the ticket is granted. Once acknowledged, the revocation
+// must still take effect. Node 1 is down while the majority is granted the ticket. Node 1 then starts in a separate
+// partition, and a client revokes the ticket there. The revocation might be acknowledged before or after the partitions
+// merge. In either case, the ticket must not be granted in the merged document.
 func TestOutdatedNodeCanRevokeTicket(t *testing.T) {
 	withControl(t, "minor term", func(t *testing.T, minor bool) {
 		w := newRunningCluster(t, 3, nil)

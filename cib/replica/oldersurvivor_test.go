@@ -52,9 +52,10 @@ func TestWriteMadeWithQuorumSurvivesMixedVersionMerge(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// This test checks that quorum alone does not let an outdated document win a merge against an older release. Node
-// 1 is down while node 2, which runs an older release, acknowledges writes. Node 2 then fails. Node 1 is upgraded
-// and gains quorum, but receives no configuration changes. Node 2's writes must survive when node 2 returns.
+// This test merges an upgraded node with a node that runs an older release. The upgraded node's document is outdated,
+// and must not win merely because that node has had quorum. Node 1 is down while node 2, which runs an older release,
+// acknowledges writes. Node 2 then fails. Node 1 is upgraded and gains quorum, but receives no configuration changes.
+// Node 2's writes must survive when node 2 returns.
 func TestOutdatedNodeLosesMixedVersionMerge(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.crash(outdated)
@@ -90,10 +91,10 @@ func TestWriteSurvivesUpgradeOfIsolatedNode(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// This test checks that a write survives if its node was temporarily downgraded when it acknowledged the write.
-// While node 1 is off, node 2 is downgraded, acknowledges the write with the quorum device's vote, and crashes.
-// Node 1, which is now outdated, starts and gets the device's vote, but receives no configuration changes. Node 2
-// is then upgraded again and rejoins.
+// This test checks that a write survives if it was acknowledged by a node that was temporarily running an older
+// release. While node 1 is off, node 2 is downgraded, acknowledges the write with the quorum device's vote, and
+// crashes. Node 1, which is now outdated, starts and gets the device's vote, but receives no configuration changes.
+// Node 2 is then upgraded again and rejoins.
 func TestWriteDuringDowngradeIsNotLost(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.upgrade(outdated)

@@ -17,8 +17,8 @@ import (
 // might be lost.
 const outdatedTicks = 20
 
-// ringStep is the minimum increase in the sequence number from one ring to the next. If this node sees
-// a larger increase, the other nodes may have formed a ring without it in between.
+// ringStep is the minimum increase in the sequence number from one ring to the next. If this node sees a larger
+// increase, the other nodes might have formed a ring without this node in the meantime.
 const ringStep = 4
 
 // freshness tracks whether a replica is known to have all acknowledged writes.
@@ -34,21 +34,21 @@ type freshness struct {
 	// The first condition alone would not be enough. A replica that reads its quorum views
 	// slowly may skip the view that reports the loss of quorum.
 	upToDate bool
-	// If hadAllWrites is set, the replica tells its controller that the CIB is up to date. The
-	// controller cannot begin to recover resources before that. To keep recovery fast, the
-	// flag has weaker conditions than upToDate, and setting it needs no disk write.
+	// If hadAllWrites is set, the replica tells its controller that the CIB is up to date. The controller cannot begin
+	// to recover resources until it has been told so. To keep recovery fast, the flag has weaker conditions than
+	// upToDate, and setting it needs no disk write.
 	//
 	// The flag is set when [Core.speaksForCluster] returns true, or when another member
 	// reports that its own flag is set. It is cleared when the replica loses quorum or drops
 	// out of the group. [Core.checkCompanions] can clear it too. The flag normally stays set
 	// when another member leaves.
 	hadAllWrites bool
-	// The companions field lists the nodes that are believed to have stayed in the same ring as this node since
-	// [Core.checkCompanions] last ran.
+	// The companions field lists the nodes that have stayed in this node's ring, as far as this replica knows. The list
+	// covers the time since the latest call to [Core.checkCompanions].
 	companions []messaging.NodeID
 	checkedIn  uint64 // sequence number of the ring in which [Core.checkCompanions] last ran
-	// afterGap is set if the ring sequence numbers had a gap just before the ring checkedIn. This node might then have
-	// missed a ring.
+	// afterGap is set if this node might have missed a ring. That is the case if the ring sequence numbers skipped
+	// ahead just before the ring that is recorded in the field checkedIn.
 	afterGap bool
 	waited   int // ticks for which a write has waited for the other replicas
 }
@@ -75,7 +75,7 @@ func (c *Core) enterRing(id messaging.RingID) {
 // that it has lost quorum.
 func (c *Core) checkCompanions() {
 	if c.ring == nil || c.ring.Seq < c.ringID.Seq {
-		return // the quorum view of the group's ring has yet to arrive
+		return // the quorum view for the group's current ring has not arrived yet
 	}
 	if c.ring.Seq != c.fresh.checkedIn {
 		c.fresh.checkedIn, c.fresh.afterGap = c.ring.Seq, c.ring.Seq > c.fresh.checkedIn+ringStep

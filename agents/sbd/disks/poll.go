@@ -162,9 +162,9 @@ func Vacate(ctx context.Context, c clock.Clock, devices []string, node string) e
 }
 
 // Allocate assigns a slot on a disk to a node, unless the node already has a slot there. Allocate returns an error if
-// the node has previously freed its slot on that disk, because the node might be running without watching the disk. If
-// such a node got a new slot, a sender could write a poison pill to the slot and declare the node fenced, although the
-// node never reads the pill.
+// the node has previously freed its slot on that disk. A node that has freed its slot might be running without watching
+// the disk. If such a node got a new slot, a sender could write a poison pill to the slot and declare the node fenced,
+// although the node never reads the pill.
 func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 	if err := sbd.CheckName(node); err != nil {
 		return err

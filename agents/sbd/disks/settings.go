@@ -44,7 +44,7 @@ func Configured(node paths.Tree, devices []string) (sbd.Settings, error) {
 	if err = errors.Join(err, hostErr); err != nil {
 		return sbd.Settings{}, fmt.Errorf("read the SBD settings: %w", err)
 	}
-	s, _ := v.Settings(host) // an invalid setting that only the watcher uses must not prevent fencing
+	s, _ := v.Settings(host) // Ignore errors, so that an invalid watcher setting cannot prevent fencing.
 	if len(devices) > 0 {
 		s.Devices = devices
 	}
