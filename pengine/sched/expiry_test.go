@@ -45,3 +45,14 @@ func TestFailureTimeoutBeginsWhenOperationEnds(t *testing.T) {
 	scheduleOnTwoNodes(t, "", config+" exec-time=90000").checkAbsent(t, "p_st")
 	scheduleOnTwoNodes(t, "", config+" exec-time=30000").checkOrder(t, "p_stop_0@n1", "p_start_0@n2")
 }
+
+// If the first run of a monitor fails, the monitor's own entry stays pending. That entry is not a later operation, so
+// the failure must not expire while the recovery waits, for example for the slow stop of a dependent.
+func TestFailureOfFirstMonitorDoesNotExpireBeforeRecovery(t *testing.T) {
+	const key = " transition-key=5:3:0:686c0aba-0000-4000-8000-000000000013 " +
+		"transition-magic=0:1;5:3:0:686c0aba-0000-4000-8000-000000000013"
+	history := "ran n1 p start\nran n1 p monitor interval=10s call-id=-1 op-status=-1 rc-code=193" + key + "\n" +
+		failedAt("monitor", 100) + " interval=10s" + key
+	config := "primitive p meta.failure-timeout=60s op.monitor=10s\nlocation l p n1 100\nran n2 p monitor rc=7\n"
+	scheduleOnTwoNodes(t, "", config+history).checkOrder(t, "p_stop_0@n1", "p_start_0@n1")
+}

@@ -141,6 +141,9 @@ func (h *entry) isStillFailing() bool {
 		return false
 	}
 	latest := document.ChildWith(op.Parent(), "lrm_rsc_op", "id", failure.key)
+	if isPendingEntry(latest) && document.Get(latest, "transition-key") == document.Get(op, "transition-key") {
+		latest = nil // The operation failed on its first run, so no result has replaced its pending entry.
+	}
 	return (latest == nil || NewerOp(latest, op) <= 0) && h.r.Operation(failure.task, failure.intervalMS, false) != nil
 }
 
