@@ -313,12 +313,14 @@ func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 	s := &l.selfStop
 	if op.Action == "stop" && m == l.machine {
 		s.tried[op.Resource] = true
-		if r := l.history.Resource(op.Resource); r != nil && r.Agent.IsConnection() && r.Container() == "" {
+		r := l.history.Resource(op.Resource) // nil if the resource is unprobed
+		isGuest := op.Params["CRM_meta_container"] != "" || r != nil && r.Container() != ""
+		if op.Agent.IsConnection() && !isGuest {
 			// The remote node's resources keep running, and another node will take over the connection.
 			op.Params["CRM_meta_reconnects"] = "true"
 		}
 		l.releaseRemote(op.Resource, "this node is stopping its resources")
-		if r := l.history.Resource(op.Resource); r != nil && l.primitive(r.ID) == nil {
+		if r != nil && l.primitive(r.ID) == nil {
 			// The resource is no longer configured.
 			op = lrmd.Instance{Agent: op.Agent, Params: history.InstanceParams(r.Given)}.Apply(op)
 		}
