@@ -53,7 +53,7 @@ func run(ctx context.Context, o Options, io *cli.IO, args []string) int {
 	}
 	fs := cmd.Flags()
 	fs.BoolVarP(&c.noCIB, "no-cib", "C", false, "Do not read or write the CIB")
-	fs.StringVarP(&c.shell.Command, "rsh", "e", remote.Default, "The remote shell `command` used to reach the other nodes")
+	fs.StringVarP(&c.shell.Command, "rsh", "e", remote.Default, "The remote shell `command` for reaching the other nodes")
 	fs.BoolVar(&c.receive, "receive", false, "")
 	_ = fs.MarkHidden("receive") // fails only for an unknown flag
 	return cli.Execute(ctx, io, cmd, args)

@@ -76,7 +76,7 @@ func (c *call) flags(cmd *cobra.Command) {
 	fs.StringArrayVarP(&c.patterns, "pattern", "L", nil,
 		"In the analysis, also list log lines that match this regular `expression`; may be repeated")
 	fs.StringVarP(&c.user, "user", "u", "root", "The user to log in as on the other nodes")
-	fs.StringVarP(&c.rsh, "rsh", "e", remote.Default, "The remote shell `command` used to reach the other nodes")
+	fs.StringVarP(&c.rsh, "rsh", "e", remote.Default, "The remote shell `command` for reaching the other nodes")
 	fs.BoolVarP(&c.asIs, "as-directory", "d", false, "Write the report as a directory instead of an archive")
 	fs.StringVar(&c.dest, "dest", "", "The `name` of the archive (without its extension) or directory to create")
 	fs.BoolVar(&c.single, "sos-mode", false, "Collect from this node only (used by sosreport)")
