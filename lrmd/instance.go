@@ -87,10 +87,10 @@ func (i Instance) Known() bool { return i.Agent != Agent{} }
 // OtherParams returns nil.
 //
 // The candidates are the Reloaded field and the Probed field. For a stop that a controller has requested, the Params
-// field is a third candidate. A controller normally sends the values of Params itself, but a controller from an older
-// release forgets them when the resource is refreshed. Clients other than controllers do not set CRM_meta_on_node, and
-// may choose their parameters freely. An operation is repeated only once, so OtherParams returns the first candidate
-// that differs from the parameters of op.
+// field is a third candidate, unless the instance has failed or is disowned. A controller normally sends the values of
+// Params itself, but a controller from an older release forgets them when the resource is refreshed. Clients other than
+// controllers do not set CRM_meta_on_node, and may choose their parameters freely. An operation is repeated only once,
+// so OtherParams returns the first candidate that differs from the parameters of op.
 func (i Instance) OtherParams(op Op) map[string]string {
 	candidates := []map[string]string{i.Reloaded, i.Probed}
 	if op.Action == "stop" && op.Params["CRM_meta_on_node"] != "" && !i.Disowned && !i.Failed {
