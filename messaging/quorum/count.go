@@ -45,6 +45,28 @@ func (c *Core) orderedTotal() uint32 {
 	return votes
 }
 
+// registeredVotes returns the votes that the members know to exist: their own, and those of the quorum device if it is
+// registered on any member. Such a device counts even while it is not voting, and even on a member that has
+// unregistered it, because it can give its votes to the other side of a split.
+func (c *Core) registeredVotes() uint32 {
+	votes, _ := c.nodeVotes()
+	for id, n := range c.nodes {
+		if n.member && c.deviceFlags(id)&FlagDeviceRegistered != 0 {
+			return votes + c.cfg.Device.Votes
+		}
+	}
+	return votes
+}
+
+// deviceFlags returns the flags that describe the quorum device on a known node. Those of the local node may not have
+// been announced yet.
+func (c *Core) deviceFlags(id messaging.NodeID) Flags {
+	if id == c.cfg.Self {
+		return c.device
+	}
+	return c.nodes[id].info.Flags
+}
+
 func (c *Core) highestExpected() (high uint32) {
 	for _, n := range c.nodes {
 		if n.member {
@@ -75,12 +97,8 @@ func (c *Core) recalculate(out []Action) []Action {
 		c.quorate = true
 		return out
 	}
-	votes, _ := c.nodeVotes()
-	if c.device&FlagDeviceRegistered != 0 {
-		votes += c.cfg.Device.Votes // a registered device adds to the expected votes even while it is not voting
-	}
 	self := c.nodes[c.cfg.Self]
-	high := max(self.info.Expected, votes)
+	high := max(self.info.Expected, c.registeredVotes())
 	c.setAllExpected(high)
 	self.info.Expected = high // update this node too, even if it is leaving
 	if c.cfg.Tracking && high > c.tracked {
@@ -130,11 +148,7 @@ func (c *Core) hasMasterVote() bool {
 		return false
 	}
 	for id, n := range c.nodes {
-		flags := n.info.Flags
-		if id == c.cfg.Self {
-			flags = c.device
-		}
-		if n.member && flags&both == both {
+		if n.member && c.deviceFlags(id)&both == both {
 			return true
 		}
 	}

@@ -231,11 +231,7 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 // expected votes can exceed the configured value if an administrator has given a node extra votes at run time. The
 // reload removes those extra votes, so the expected votes can return to the configured value.
 func (c *Core) shouldRestoreExpected() bool {
-	votes, _ := c.nodeVotes()
-	if c.device&FlagDeviceRegistered != 0 {
-		votes += c.cfg.Device.Votes
-	}
-	return votes <= c.cfg.ExpectedVotes && c.nodes[c.cfg.Self].info.Expected > c.cfg.ExpectedVotes
+	return c.registeredVotes() <= c.cfg.ExpectedVotes && c.nodes[c.cfg.Self].info.Expected > c.atLeastTracked(c.cfg.ExpectedVotes)
 }
 
 // CancelWaitForAll stops wait_for_all from withholding quorum. If the quorum device was changed, this node also

@@ -56,9 +56,7 @@ func (c *Core) SetExpected(v uint32) []Action {
 func (c *Core) setExpected(out []Action, v uint32, by origin) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected
 	c.cfg.ExpectedVotes, c.barrier, c.target = v, v, 0
-	if c.cfg.Tracking {
-		v = max(v, c.tracked)
-	}
+	v = c.atLeastTracked(v)
 	c.setAllExpected(v)
 	present, _ := c.nodeVotes()
 	c.accepted = c.accepted || v < before && by == byAdministrator || v <= present
@@ -69,6 +67,14 @@ func (c *Core) setExpected(out []Action, v uint32, by origin) []Action {
 		c.rule = Rule{Expected: before}
 	}
 	return c.proposeIfNeeded(out)
+}
+
+// atLeastTracked raises v to the highest expected votes ever seen, if expected_votes_tracking is enabled.
+func (c *Core) atLeastTracked(v uint32) uint32 {
+	if c.cfg.Tracking {
+		return max(v, c.tracked)
+	}
+	return v
 }
 
 // CheckVotes returns an error if a node cannot be given the requested number of votes.
@@ -115,7 +121,8 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 //
 // Reconfigure also resets each node's votes to the configured value, which undoes any [Core.SetVotes] call. If a
 // SetVotes call raised the expected votes, they return to the configured value too, but only after the members
-// have announced their new votes.
+// have announced their new votes. A minority keeps its expected votes unless the configured value has changed, because
+// the other nodes may have quorum.
 func (c *Core) Reconfigure(cfg Config) []Action { return c.reconfigure(cfg, byAdministrator) }
 
 func (c *Core) reconfigure(cfg Config, by origin) []Action {
@@ -123,6 +130,7 @@ func (c *Core) reconfigure(cfg Config, by origin) []Action {
 	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {
 		return nil
 	}
+	isMajority := c.orderedTotal() >= c.quorum
 	if c.cfg.TwoNode != cfg.TwoNode {
 		if c.cfg.WaitForAll != cfg.WaitForAll {
 			c.cfg.WaitForAll = cfg.WaitForAll
@@ -147,7 +155,7 @@ func (c *Core) reconfigure(cfg Config, by origin) []Action {
 	// read the new value at startup, but then adopted the old value from the other members.
 	changed := c.cfg.ExpectedVotes != cfg.ExpectedVotes || self.info.Expected < cfg.ExpectedVotes && !c.canShrink()
 	c.cfg.Votes, self.info.Votes = cfg.Votes, cfg.Votes
-	c.settling, c.reloadedBy = true, by
+	c.settling, c.reloadedBy = changed || isMajority, by
 	out := []Action{&Tell{}}
 	if changed {
 		return c.setExpected(out, cfg.ExpectedVotes, by)
