@@ -20,7 +20,22 @@ func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
 		return 0
 	}
 	everywhere := then.removesRole()
-	return first.rsc.requireDemotions(then, func(instance *rsc) bool { return everywhere || then.restartsBelow(instance) })
+	isLocal := canInterleave(first, then)
+	return first.rsc.requireDemotions(then, func(instance *rsc) bool {
+		return everywhere || then.restartsBelow(instance) || isLocal && then.endsRoleBelow(instance)
+	})
+}
+
+// endsRoleBelow reports whether the action stops or demotes the last instance of a prerequisite on the host of a
+// dependent.
+func (a *action) endsRoleBelow(dependent *rsc) bool {
+	if a.task != taskStop && a.task != taskDemote || !a.is(runnable) || a.rsc.keepsRoleBeside(a.task, dependent) {
+		return false
+	}
+	return slices.ContainsFunc(a.rsc.roleHolders(), func(instance *rsc) bool {
+		_, ends := instance.roleChange(a.task)
+		return ends && instance.sharesHostWith(dependent)
+	})
 }
 
 // requireDemotions demotes the affected promoted instances of a clone or bundle, and promotes them again if that is

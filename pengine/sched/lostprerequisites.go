@@ -112,6 +112,33 @@ func (r *rsc) regainsLostRole(task string) bool {
 	return r.lacksRole(task) && len(r.gainsOfRole(task)) > 0
 }
 
+// regainsPrerequisiteOn reports whether a resource that is moving to node n has a mandatory prerequisite that comes back
+// after a complete outage. The resource then has to restart. A live migration would hide that, because the lost
+// prerequisite has no stop that could cancel the migration.
+//
+// Connections are exempt, because migrating a connection opens a new one. The container of n is no prerequisite of the
+// running resource, although it has to start first.
+func (r *rsc) regainsPrerequisiteOn(n *node) bool {
+	if r.Is(status.IsConnection) {
+		return false
+	}
+	regains := func(in *orderingEdge) bool {
+		first := in.action.rsc
+		if !in.rel.is(relFirstImpliesThen) || first == nil || n.IsGuest() && n.Connection.Launcher == first.Resource {
+			return false
+		}
+		isEarlierMember := first != r && first.parent == r.parent && r.parent.isVariant(status.Group)
+		task := endingTask(inverse[instanceTask(in.action)])
+		return task != "" && (isEarlierMember || first.Top(true) != r.Top(true)) && first.regainsLostRole(task)
+	}
+	for _, start := range r.findTask(taskStart, nil, false) {
+		if slices.ContainsFunc(start.before, regains) {
+			return true
+		}
+	}
+	return r.parent != nil && r.parent.regainsPrerequisiteOn(n)
+}
+
 // regainsRoleBelow reports whether a promoted dependent has to be promoted again because its prerequisite r comes
 // back. Two conditions must hold. First, the transition starts or promotes r on the dependent's host. Second, the
 // promotion of the dependent is marked as required.
@@ -142,8 +169,10 @@ func (a *action) demoteAfterLossOfPrerequisite() {
 		}
 		if task := endingTask(inverse[instanceTask(in.action)]); task != "" {
 			everywhere, isLocal := first.lacksRole(task), a.needsLocalInstanceOf(in.action)
+			isInterleaved := canInterleave(in.action, a)
 			a.rsc.requireDemotions(in.action, func(instance *rsc) bool {
-				return everywhere || isLocal && first.regainsRoleBelow(task, instance)
+				return everywhere || isLocal && first.regainsRoleBelow(task, instance) ||
+					isInterleaved && !first.keepsRoleBeside(task, instance)
 			})
 		}
 	}

@@ -105,7 +105,8 @@ func (r *rsc) needsRestartOn(n *node) bool {
 
 // impossibleMigrations returns the IDs of the resources whose live migration is stuck in the finished
 // graph: the graph neither completes the migration nor replaces it with a stop and a start. There are
-// three cases:
+// four cases:
+//   - A prerequisite has been lost and starts again, which requires a restart of the resource.
 //   - A prerequisite restarts while the migration is half finished.
 //   - The orderings have canceled a half-finished migration. The graph then lacks the stop on the
 //     target.
@@ -121,7 +122,8 @@ func (s *scheduler) impossibleMigrations() []string {
 			continue
 		}
 		s.walk++
-		if a.rsc.MigrationTarget != nil && (!a.is(inGraph) || a.rsc.losesPrerequisiteOn(a.node)) || s.hasGraphInput(a, a) {
+		isInterrupted := a.rsc.MigrationTarget != nil && (!a.is(inGraph) || a.rsc.losesPrerequisiteOn(a.node))
+		if isInterrupted || a.is(inGraph) && a.rsc.regainsPrerequisiteOn(a.node) || s.hasGraphInput(a, a) {
 			ids = append(ids, a.rsc.ID)
 		}
 	}

@@ -9,25 +9,35 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles failed resources that the transition does not restart. For compatibility, none of this
+// This file handles failed and half-migrated resources that the transition does not recover. For compatibility, none of this
 // handling applies to a CIB that comes from Pacemaker.
 
 // withholdDependentsOfUnrecovered blocks the starts and promotions that depend on a failed, unmanaged resource. It
 // reports whether it has blocked any new action, in which case the scheduler must run another round.
 //
-// The function handles two kinds of failure. One is a failed start, probe, promotion or demotion. The other is a
-// monitor that has unexpectedly found the resource unpromoted. After such a failure, the scheduler assumes that the
-// resource is started or promoted, in order to prevent a second copy. The resource might not really have that role, so
-// its dependents must not rely on it.
+// The function handles a failed start, probe, promotion, demotion or migration, and a monitor that has unexpectedly
+// found the resource unpromoted. It also handles a migration that was left unfinished. In all these cases, the
+// scheduler assumes that the resource is started or promoted, in order to prevent a second copy. The resource might not
+// really have that role, so its dependents must not rely on it.
 func (s *scheduler) withholdDependentsOfUnrecovered() bool {
+	if !s.c.IsRunByQuorate() {
+		return false
+	}
 	before := len(s.withheld)
 	for _, failure := range s.c.Failed {
 		r := s.of[failure.Rsc]
-		if r == nil || !r.isUnrecovered() || r.Is(status.Blocked) || !s.c.IsRunByQuorate() {
+		if r == nil || !r.isUnrecovered() || r.Is(status.Blocked) {
 			continue
 		}
 		if role, ok := r.roleInDoubt(failure); ok {
-			s.withholdDependentsOf(r, failure, r.hasStandIns(role))
+			s.withholdDependentsOf(r, role, failure.Task+" has failed; repair and clean up the resource, or", failure.Node)
+		}
+	}
+	for _, top := range s.rscs {
+		for _, r := range top.primitives() {
+			if r.HandedTo != nil && !r.Any(status.Managed|status.IsConnection) {
+				s.withholdDependentsOf(r, status.RoleStarted, "live migration is unfinished;", r.HandedFrom, r.HandedTo)
+			}
 		}
 	}
 	return len(s.withheld) > before
@@ -45,7 +55,8 @@ func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
 	if (changesRole || (isProbe || wasFoundDemoted) && r.Role == status.RolePromoted) && r.isNeededPromoted() {
 		return status.RolePromoted, true
 	}
-	return status.RoleStarted, failure.Task == taskStart || isProbe
+	isMigration := (failure.Task == taskMigrateTo || failure.Task == taskMigrateFrom) && !r.Is(status.IsConnection)
+	return status.RoleStarted, failure.Task == taskStart || isProbe || isMigration
 }
 
 // hasStandIns reports whether enough other instances of the clone will have the given role. If so, an order constraint
@@ -53,26 +64,26 @@ func (r *rsc) roleInDoubt(failure *status.FailedOp) (status.Role, bool) {
 func (r *rsc) hasStandIns(role status.Role) bool {
 	standIns := 0
 	for _, k := range r.top().primitives() {
-		if k.XMLID() == r.XMLID() && !k.isUnrecovered() && k.NextRole >= role && k.canStart() {
+		if k != r && k.XMLID() == r.XMLID() && !k.isUnrecovered() && k.NextRole >= role && k.canStart() {
 			standIns++
 		}
 	}
 	return standIns >= max(1, r.top().cloneMin())
 }
 
-// withholdDependentsOf blocks the starts and promotions that are ordered after the failed resource r. The argument
-// hasStandIns is true if other instances of the same clone can satisfy the orderings. In that case, the function
-// blocks only the actions on the node where r failed.
-func (s *scheduler) withholdDependentsOf(r *rsc, failure *status.FailedOp, hasStandIns bool) {
+// withholdDependentsOf blocks the starts and promotions that are ordered after the unmanaged resource r, which may not
+// have the given role on the given nodes. If other instances of the same clone can satisfy the orderings, the function
+// blocks only the actions on those nodes. The argument "problem" becomes part of the warning.
+func (s *scheduler) withholdDependentsOf(r *rsc, role status.Role, problem string, nodes ...*node) {
 	warning := "resources that depend on " + r.PrintableID() + " are not started or promoted, " +
-		"because that resource is unmanaged and its " + failure.Task + " has failed; repair and clean up the resource, " +
-		"or let the cluster manage it again"
+		"because that resource is unmanaged and its " + problem + " let the cluster manage it again"
+	hasStandIns := r.hasStandIns(role)
 	needs := s.startRequirements()
 	for _, a := range s.actions {
 		if a.task != taskStart && a.task != taskPromote || !a.is(inGraph) || !a.rsc.isVariant(status.Primitive) {
 			continue
 		}
-		if (!hasStandIns || a.node == failure.Node) && slices.Contains(needs.of(a.rsc), r) {
+		if (!hasStandIns || slices.Contains(nodes, a.node)) && slices.Contains(needs.of(a.rsc), r) {
 			s.withhold([]*action{a}, warning)
 		}
 	}

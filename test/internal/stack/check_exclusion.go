@@ -14,6 +14,7 @@ func (w *world) checkStart(m *machine, r *resource, instance string) {
 	w.checkRestart(m, r, instance)
 	w.noteTakeover(m, instance, false)
 	w.checkInstanceLimit(m, instance, r.maxInstances(), "started", func(*service) bool { return true })
+	w.checkStartUnder(m, r, instance)
 	if r.first == nil || r.first.endedWithoutStop || slices.ContainsFunc(w.machines, w.isAssumedStopped) {
 		return
 	}
@@ -27,6 +28,23 @@ func (w *world) checkStart(m *machine, r *resource, instance string) {
 	}
 	if w.allMembersWorking() {
 		w.fail("G1", "a resource started before what it depends on", "%s on %s, without %s", instance, m.name, r.first.name)
+	}
+}
+
+// checkStartUnder checks that a resource does not come back under a dependent that has run on through its outage. The
+// order requires a restart of that dependent.
+func (w *world) checkStartUnder(m *machine, r *resource, instance string) {
+	isActive := func(o *machine) bool { return o.services[instance].active() }
+	if r.cloned() || slices.ContainsFunc(w.machines, isActive) || !w.allMembersWorking() {
+		return
+	}
+	for _, o := range w.machines {
+		for _, then := range o.sortedServices() {
+			if then.spec.first == r && then.healthy() && !then.waived && !then.leaked && o.hasDisks() && inSameGroup(m, o) {
+				w.failWithin(w.limitOfStopUnder(then, o), "G1", "a resource was started under one that depends on it",
+					"%s on %s, under %s on %s", instance, m.name, then.name, o.name)
+			}
+		}
 	}
 }
 
