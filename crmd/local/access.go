@@ -26,7 +26,7 @@ import (
 const (
 	timerAccess    = "access check"
 	timerLateAgent = "late fence agent"
-	// maxJoinWait is how long a controller delays its first join while the fence devices check this node's disk
+	// maxJoinWait is how long a controller delays a join while the fence devices check this node's disk
 	// access. A later answer is still used.
 	maxJoinWait = 10 * time.Second
 	// accessPause is the minimum time between two checks of this node's disk access.
@@ -50,7 +50,7 @@ type accessCheck struct {
 	round       step.Token
 	awaited     int // the number of answers and CIB writes that have not arrived
 	holdsStarts bool
-	joinAt      time.Duration // the deadline after which the first join proceeds without the check's result
+	joinAt      time.Duration // the deadline after which a join proceeds without the check's result
 }
 
 // DoubtAccess makes this node ask the fence devices that provide unfencing whether the node still has access to
@@ -195,12 +195,17 @@ func (l *Node) isShownUnfenced() bool {
 	return !slices.Contains([]string{"", "0"}, l.Seen.Attr(l.uuid, nodes.UnfencedAttr))
 }
 
-// joinAwaitsAccess reports whether this controller must delay its first join until the disk access check has finished.
-// An earlier controller might have left resources running on this node. Without the delay, the DC could unfence the
-// node while those resources are still running.
+// joinAwaitsAccess reports whether this controller must delay its join until the disk access check has finished.
+// Without the delay, a DC that does not know of a fencing could unfence the node while resources from before that
+// fencing are still running. Before the first join, these may be resources that an earlier controller has left behind.
 func (l *Node) joinAwaitsAccess() bool {
-	a := &l.access
-	return !a.hasJoined && a.awaited > 0 && l.Now.Mono < a.joinAt && (l.hasStrays() || !l.isShownUnfenced())
+	switch a := &l.access; {
+	case a.awaited == 0 || l.Now.Mono >= a.joinAt:
+		return false
+	case a.hasJoined:
+		return l.anyActive() && !l.isShownUnfenced()
+	}
+	return l.hasStrays() || !l.isShownUnfenced()
 }
 
 // whyNoAccess checks whether a resource needs disks to which this node might have lost access. If so, it returns
