@@ -53,6 +53,9 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 		report := c.newFencingReport(e)
 		report.ProvesIdle = v.IsWatchdog(e.Device) && !r.JoinedAfter(ordered.At)
 		report.CoversReturn = v.SendsPills(e.Device) && ordered.Set && r.OnlyReenteredAfter(ordered.At)
+		if c.isDatedByOrder(n, e) {
+			report.Ordered = ordered
+		}
 		r.Fence(report, v.Now.Mono)
 		c.reviewReports()
 	}
@@ -69,10 +72,12 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 // If this controller did not see the command to run the fence device, the time of that command is unknown. The method
 // then returns true. That is the safe answer, because the target is then not considered down.
 func (c *Core) hasBootedSinceOrder(n *peer.Node, e fencing.Event, ordered nodes.Mark) bool {
-	if e.BootID != "" || !n.Online() || e.Manual() || e.IsClientPowerOff() || c.view.HasCutOff(e) {
-		return false
-	}
-	return !ordered.Set || c.view.Record(n).BootedAt() > ordered.At
+	return c.isDatedByOrder(n, e) && (!ordered.Set || c.view.Record(n).BootedAt() > ordered.At)
+}
+
+// isDatedByOrder reports whether only the time of its order shows which boot of an online node a fencing result is about.
+func (c *Core) isDatedByOrder(n *peer.Node, e fencing.Event) bool {
+	return e.BootID == "" && n.Online() && !e.Manual() && !e.IsClientPowerOff() && !c.view.HasCutOff(e)
 }
 
 // newFencingReport combines a successful fencing result with the deadlines by which the target

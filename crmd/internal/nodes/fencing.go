@@ -38,6 +38,9 @@ type Report struct {
 	// start its controller until the fence agent has finished. The node therefore cannot have started resources. The
 	// fencing stays valid only as long as the node has no controller.
 	CoversReturn bool
+	// Ordered is the time at which the fencing was ordered. It is set only if the result names no boot and does not
+	// cover a boot that began after that time.
+	Ordered Mark
 	// LeaveBy is the deadline for the node to leave the ring. A machine that was really
 	// switched off leaves before this time. A node that leaves later has survived the fencing,
 	// and might still be running.

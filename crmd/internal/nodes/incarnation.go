@@ -66,6 +66,9 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	case id.isAway && (in.Run == "" || in.Run != id.previousRun):
 		id.bootedAt = max(id.enteredAt, id.bootedAt)
 	}
+	// A fencing result can arrive between a new controller and its vote. Only the vote shows that the result is about an
+	// earlier boot.
+	rebooted = rebooted || r.Is(Unconfirmed) && !id.voted && r.report.Ordered.Set && id.bootedAt > r.report.Ordered.At
 	id.boot, id.bootIDStale, id.voted = in.Boot, false, true
 	if age := max(in.Uptime, in.BootAge); age > 0 {
 		id.upSince = MarkAt(now - age)
