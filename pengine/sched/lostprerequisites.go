@@ -4,6 +4,7 @@
 package sched
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/quorate/quorate/pengine/status"
@@ -112,31 +113,47 @@ func (r *rsc) regainsLostRole(task string) bool {
 	return r.lacksRole(task) && len(r.gainsOfRole(task)) > 0
 }
 
-// regainsPrerequisiteOn reports whether a resource that is moving to node n has a mandatory prerequisite that comes back
-// after a complete outage. The resource then has to restart. A live migration would hide that, because the lost
-// prerequisite has no stop that could cancel the migration.
-//
-// Connections are exempt, because migrating a connection opens a new one. The container of n is no prerequisite of the
-// running resource, although it has to start first.
-func (r *rsc) regainsPrerequisiteOn(n *node) bool {
-	if r.Is(status.IsConnection) {
+// hidesRestart reports whether a migrate_from would replace a restart that a mandatory order requires. That is the case
+// if a prerequisite has been lost and comes back. Such a prerequisite has no stop that could cancel the migration.
+// Connections are exempt, because migrating a connection opens a new one.
+func (a *action) hidesRestart() bool {
+	for r := a.rsc; r != nil && !a.rsc.Is(status.IsConnection); r = r.parent {
+		for _, start := range r.findTask(taskStart, nil, false) {
+			if slices.ContainsFunc(start.before, func(in *orderingEdge) bool {
+				return in.rel.is(relFirstImpliesThen) && in.action.endsOutageBelow(start, a)
+			}) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// endsOutageBelow reports whether the action restores a prerequisite that a migrating resource has been running without.
+// The argument "start" is the ordered start of that resource or of its parent, and "from" is the migrate_from.
+func (a *action) endsOutageBelow(start, from *action) bool {
+	if a.minRunnable > 0 {
+		return a.fallsBelowMinimum()
+	}
+	first, r := a.rsc, start.rsc
+	if first == nil || from.node.IsGuest() && from.node.Connection.Launcher == first.Resource {
+		return false // The container of the target has to start first, but the running resource has not needed it.
+	}
+	isEarlierMember := first != r && first.parent == r.parent && r.parent.isVariant(status.Group)
+	task := endingTask(inverse[instanceTask(a)])
+	if task == "" || !isEarlierMember && first.Top(true) == r.Top(true) {
 		return false
 	}
-	regains := func(in *orderingEdge) bool {
-		first := in.action.rsc
-		if !in.rel.is(relFirstImpliesThen) || first == nil || n.IsGuest() && n.Connection.Launcher == first.Resource {
-			return false
-		}
-		isEarlierMember := first != r && first.parent == r.parent && r.parent.isVariant(status.Group)
-		task := endingTask(inverse[instanceTask(in.action)])
-		return task != "" && (isEarlierMember || first.Top(true) != r.Top(true)) && first.regainsLostRole(task)
-	}
-	for _, start := range r.findTask(taskStart, nil, false) {
-		if slices.ContainsFunc(start.before, regains) {
-			return true
-		}
-	}
-	return r.parent != nil && r.parent.regainsPrerequisiteOn(n)
+	source := cmp.Or(from.rsc.MigrationSource, from.rsc.CurrentNode())
+	return first.regainsLostRole(task) || start.needsLocalInstanceOf(a) && first.gainsRoleOn(task, source)
+}
+
+// gainsRoleOn reports whether the transition newly starts or promotes the resource on the host of a node. The argument
+// "task" is as for [rsc.gainsOfRole].
+func (r *rsc) gainsRoleOn(task string, n *node) bool {
+	return slices.ContainsFunc(r.gainsOfRole(task), func(gain *action) bool {
+		return gain.node != nil && r.s.plannedBundleHost(gain.node) == bundleHost(n)
+	})
 }
 
 // regainsRoleBelow reports whether a promoted dependent has to be promoted again because its prerequisite r comes
@@ -144,12 +161,7 @@ func (r *rsc) regainsPrerequisiteOn(n *node) bool {
 // promotion of the dependent is marked as required.
 func (r *rsc) regainsRoleBelow(task string, dependent *rsc) bool {
 	n := dependent.soleActiveNode()
-	if n == nil || !slices.ContainsFunc(dependent.findTask(taskPromote, n, true), (*action).isRequired) {
-		return false
-	}
-	return slices.ContainsFunc(r.gainsOfRole(task), func(gain *action) bool {
-		return gain.node != nil && r.s.plannedBundleHost(gain.node) == bundleHost(n)
-	})
+	return n != nil && slices.ContainsFunc(dependent.findTask(taskPromote, n, true), (*action).isRequired) && r.gainsRoleOn(task, n)
 }
 
 // demoteAfterLossOfPrerequisite enforces a mandatory order such as "start A, then promote B" by demoting resource B if

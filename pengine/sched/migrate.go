@@ -123,7 +123,7 @@ func (s *scheduler) impossibleMigrations() []string {
 		}
 		s.walk++
 		isInterrupted := a.rsc.MigrationTarget != nil && (!a.is(inGraph) || a.rsc.losesPrerequisiteOn(a.node))
-		if isInterrupted || a.is(inGraph) && a.rsc.regainsPrerequisiteOn(a.node) || s.hasGraphInput(a, a) {
+		if isInterrupted || a.is(inGraph) && a.hidesRestart() || s.hasGraphInput(a, a) {
 			ids = append(ids, a.rsc.ID)
 		}
 	}

@@ -35,8 +35,8 @@ func (s *scheduler) withholdDependentsOfUnrecovered() bool {
 	}
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
-			if r.HandedTo != nil && !r.Any(status.Managed|status.IsConnection) {
-				s.withholdDependentsOf(r, status.RoleStarted, "live migration is unfinished;", r.HandedFrom, r.HandedTo)
+			if len(r.UnfinishedOn) > 0 && !r.Any(status.Managed|status.IsConnection) {
+				s.withholdDependentsOf(r, status.RoleStarted, "live migration is unfinished;", r.UnfinishedOn...)
 			}
 		}
 	}

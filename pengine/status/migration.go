@@ -84,6 +84,9 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 	r.Role = RoleStarted
 	t := c.FindNode(target)
+	if !sourceNewer {
+		r.UnfinishedOn = append(r.UnfinishedOn, h.n)
+	}
 	// The migration is over if the source node has run a newer operation on the resource. If, in addition, the
 	// target node has no history for the resource, no special handling is needed, because the target will be
 	// probed.
@@ -121,7 +124,7 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 	if activeOnTarget {
 		c.addRunning(r, t, false)
-		r.HandedFrom, r.HandedTo = h.n, t
+		r.HandedFrom, r.HandedTo, r.UnfinishedOn = h.n, t, append(r.UnfinishedOn, t)
 		if h.n.Online {
 			r.MigrationTarget, r.MigrationSource = t, h.n
 		}

@@ -106,6 +106,10 @@ type Resource struct {
 	// migrate_to has succeeded, but migrate_from has not. Unlike MigrationSource,
 	// HandedFrom may be an offline node.
 	HandedFrom, HandedTo *Node
+	// UnfinishedOn holds the nodes of a migration whose migrate_to has succeeded, but which has been neither completed
+	// nor recovered. The resource may count as active there without running. Unlike HandedTo, the field is also set if
+	// the target is offline or has lost its history.
+	UnfinishedOn []*Node
 	// FailedSource and FailedTarget are the source and target nodes of a migration that has failed but might still
 	// move the resource to the target.
 	FailedSource, FailedTarget *Node

@@ -81,7 +81,10 @@ func readConfig(s Scenario) *config {
 func (c *config) addResource(l Line, name string) {
 	r := &resource{line: l, name: name, kind: l.text("kind", "primitive")}
 	if r.kind == "primitive" {
-		r.group, r.guest = l.text("group", ""), l.text("guest", "")
+		r.group = l.text("group", "")
+	}
+	if !r.cloned() {
+		r.guest = l.text("guest", "")
 	}
 	for _, o := range c.resources {
 		if r.group != "" && o.group == r.group {
