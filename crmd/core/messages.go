@@ -81,8 +81,10 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 			c.messageToDC(from, n, m)
 		}
 		if m.JoinConfirm != nil {
-			c.view.Record(n).Joined(c.view.Now.Mono)
-			c.view.Record(n).Apply(nodes.JoinConfirmed, c.view.Now.Mono)
+			r := c.view.Record(n)
+			r.Joined(c.view.Now.Mono)
+			r.Apply(nodes.JoinConfirmed, c.view.Now.Mono)
+			r.AwaitsUnfencing = r.AwaitsUnfencing || m.JoinConfirm.CutOff
 			c.noteEvacuationProgress(n, m.JoinConfirm)
 		}
 	}

@@ -125,7 +125,7 @@ func (l *Node) dropOutdatedBootID() {
 func (l *Node) sendConfirm(id int, written bool, v cib.Version) {
 	l.Send(&wire.Message{JoinConfirm: &wire.JoinConfirm{
 		JoinID: id, LRM: document.Compact(l.history.LRM()), Shutdown: l.isShuttingDown(), Written: written, Version: v.String(),
-		Unfenced: l.verifiableUnfencing(),
+		Unfenced: l.verifiableUnfencing(), CutOff: l.access.isLost,
 	}})
 }
 

@@ -24,6 +24,9 @@ type JoinConfirm struct {
 	// to restore these attributes if the CIB has lost them. The member sets the field only if it can verify its own
 	// disk access by querying each of its unfencing devices.
 	Unfenced *Unfencing `codec:",omitempty"`
+	// CutOff is set if a fence device has told the member that it is cut off. The member also records that in the CIB,
+	// but a merge can discard the record.
+	CutOff bool `codec:",omitempty"`
 }
 
 // An Unfencing holds the values of the transient attributes that record the unfencing of a node.
