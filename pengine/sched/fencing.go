@@ -390,13 +390,16 @@ func (r *rsc) knownOn(n *node) bool {
 }
 
 func (r *rsc) startsVsFencing(f *action) {
+	if r.isUnrelatedToGuest(f.node) {
+		// A needless wait could form a cycle, because the guest's container may have to wait for a stop that needs r.
+		return
+	}
 	for _, a := range slices.Backward(r.actions) {
 		switch a.needs {
 		case status.RequiresFencing:
 			order(f, a, relOrdered)
 		case status.RequiresQuorum:
-			if a.task == taskStart && r.allowed.get(f.node) != nil && !r.knownOn(f.node) &&
-				!r.isUnrelatedToGuest(f.node) {
+			if a.task == taskStart && r.allowed.get(f.node) != nil && !r.knownOn(f.node) {
 				order(f, a, relOrdered|relUnrunnableFirstBlocks)
 			}
 		}

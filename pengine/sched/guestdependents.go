@@ -58,9 +58,9 @@ func isDisconnectedGuest(n *node) bool {
 	return conn.Is(status.StartPending) || !slices.ContainsFunc(conn.ActiveOn, isHealthy)
 }
 
-// stopsOfGuestDependents returns the planned stops and demotions of a guest node's dependents.
-// A dependent is a resource that runs outside the guest and depends on a resource that might
-// be running inside.
+// stopsOfGuestDependents returns the planned stops and demotions of a guest node's dependents. It also returns their
+// probes, which may show that a stop is needed. A dependent is a resource that runs outside the guest and depends on a
+// resource that might be running inside.
 //
 // A dependent is omitted if it is itself needed by an unprobed resource that might be running in the guest. Such a
 // dependent has to keep running until the guest's container has stopped; see [scheduler.awaitHiddenDependents].
@@ -75,7 +75,7 @@ func (s *scheduler) stopsOfGuestDependents(guest *node, needs requirements) (end
 		}
 	}
 	for _, a := range s.actions {
-		if a.task != taskStop && a.task != taskDemote || a.node == nil || a.node == guest || !a.belongsInGraph() {
+		if a.task != taskStop && a.task != taskDemote && !a.isProbe() || a.node == nil || a.node == guest || !a.belongsInGraph() {
 			continue
 		}
 		if a.rsc.isVariant(status.Primitive) && slices.ContainsFunc(needs.of(a.rsc), isInGuest) && !slices.Contains(outlasting, a.rsc) {
