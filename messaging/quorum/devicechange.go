@@ -81,7 +81,8 @@ func (c *Core) reloadDevice(cfg Config, by origin) {
 	if len(cfg.NodeVotes) > 0 {
 		d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(id messaging.NodeID) bool { _, listed := cfg.NodeVotes[id]; return !listed })
 	}
-	if c.cfg.DeviceID != cfg.DeviceID {
+	isReplaced := c.cfg.DeviceID != cfg.DeviceID
+	if isReplaced {
 		former := DeviceTerms{Votes: max(d.formerVotes, c.cfg.deviceTerms().Votes)}
 		c.cfg.DeviceID, d.unconfirmed, d.formerVotes = cfg.DeviceID, nil, 0
 		if by == byCatchingUp && !slices.ContainsFunc(c.members, c.announcesAgreement) {
@@ -97,7 +98,7 @@ func (c *Core) reloadDevice(cfg Config, by origin) {
 			}
 		}
 	}
-	if c.cfg.Device != cfg.Device {
+	if c.cfg.Device != cfg.Device || isReplaced && c.device&FlagDeviceRegistered == 0 {
 		c.cfg.Device = cfg.Device
 		c.device = initialDeviceFlags(cfg.Device)
 	}
@@ -168,11 +169,21 @@ func (c *Core) saveAgreedDevice(out []Action) []Action {
 		// shrinkingpeers.go). Save MaxVotes, so that the safeguards stay on after a restart.
 		terms.Votes = MaxVotes
 	}
+	if terms.ID != 0 && c.leavesOutDevice() {
+		// A restart registers the device again, while the other nodes go on without it. Save another ID, so that the
+		// restarted node treats that as a change of the device.
+		terms = DeviceTerms{ID: ^terms.ID}
+	}
 	if terms.ID == 0 || d.agreed == terms || len(d.unconfirmed) > 0 || d.agreed.ID == 0 && len(c.members) == 1 && !c.quorate {
 		return out
 	}
 	d.agreed = terms
 	return append(out, &Agreed{terms}, &Tell{})
+}
+
+// leavesOutDevice reports whether an administrator has unregistered the quorum device and lowered the expected votes.
+func (c *Core) leavesOutDevice() bool {
+	return c.cfg.Device.Name != "" && c.device&FlagDeviceRegistered == 0 && c.nodes[c.cfg.Self].info.Expected < c.full
 }
 
 // IsDeviceUnconfirmed reports whether some other node might still use a quorum device that differs from this
