@@ -25,6 +25,13 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 	}
 }
 
+// MayBePromoted reports whether the resource may be promoted. Unlike the function [MayBePromoted], it also considers a
+// promotion that only a recurring monitor has seen.
+func (r *Resource) MayBePromoted() bool {
+	last := r.Last()
+	return MayBePromoted(last) || status.WasSeenPromotedAfter(last, maps.Values(r.Records))
+}
+
 // annotate completes the new records of the result res. It adds information that the scheduler needs, such as the
 // sequence number. Call it before the new records replace the old ones.
 //

@@ -129,7 +129,7 @@ func (l *Node) duties() []duty {
 	}
 	for _, r := range l.possiblyActive() {
 		list = append(list, duty{"stop", r.ID})
-		if history.MayBePromoted(r.Last()) {
+		if r.MayBePromoted() {
 			list = append(list, duty{"demote", r.ID})
 		}
 	}
@@ -299,7 +299,7 @@ func (l *Node) stopRemaining() (failed bool) {
 	op := lrmd.Op{Resource: last.ID, Agent: last.Agent, Timeout: l.stopTimeout(last.ID), Params: history.InstanceParams(last.Given)}
 	op.Params["CRM_meta_timeout"] = strconv.FormatInt(op.Timeout.Milliseconds(), 10)
 	op.Params["crm_feature_set"] = history.FeatureSet
-	if history.MayBePromoted(last.Last()) {
+	if last.MayBePromoted() {
 		op.Action = "demote"
 		l.runUnordered(l.machine, 0, op)
 	}

@@ -22,7 +22,7 @@ func (l *Node) planStops() {
 	s.waiting, s.open, s.outdated = nil, map[int]bool{}, false
 	host := l.describeForStop(l.machine)
 	host.Active = append(host.Active, l.describeUnprobed()...)
-	host.Managed = l.reportedManagement()
+	host.Managed, host.StopsFrozen = l.reportedManagement(), l.isRecoveredWithoutFencing()
 	if s.ignoresUnmanaged {
 		host.Active = slices.DeleteFunc(host.Active, func(r selfstop.Resource) bool { return l.exemptions[r.ID] == exemptUnmanaged })
 	}
@@ -97,7 +97,7 @@ func (l *Node) describeForStop(m *machine) selfstop.Node {
 		n.Active = append(n.Active, selfstop.Resource{
 			ID:           r.ID,
 			Agent:        r.Agent,
-			Promoted:     history.MayBePromoted(r.Last()),
+			Promoted:     r.MayBePromoted(),
 			SkipDemotion: l.selfStop.notDemoted[placedResource{m.name, r.ID}] || document.Get(r.Last(), "operation") == "stop",
 			StopFailed:   m == l.machine && l.isStopBlocked(r),
 		})

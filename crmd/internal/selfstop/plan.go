@@ -40,6 +40,8 @@ type Node struct {
 	// Managed says which resources are managed, and overrides the settings in the CIB. Set it if the CIB might be
 	// outdated. It may be nil.
 	Managed map[string]bool
+	// StopsFrozen is set if the resources have to stop even if the loss of a ticket has frozen them.
+	StopsFrozen bool
 }
 
 // The optionOverrides variable lists the cluster options that make the scheduler stop everything
@@ -93,10 +95,17 @@ func schedule(input *etree.Element, host Node, now time.Time) (g *graph.Graph, e
 	return res.Graph, nil
 }
 
-// buildStopInput is like [buildInput], but turns off probes, because stops must not wait for them.
+// buildStopInput is like [buildInput], but turns off probes, because stops must not wait for them. It also applies
+// [Node.StopsFrozen].
 func buildStopInput(cib *etree.Element, host Node, guests []Node) *etree.Element {
 	root := buildInput(cib, host, guests)
 	overrideOption(document.Section(root, "crm_config"), "cluster_property_set", "enable-startup-probes", "false")
+	constraints := document.Section(root, "constraints")
+	for _, c := range slices.Collect(document.Children(constraints, "rsc_ticket")) {
+		if host.StopsFrozen && strings.EqualFold(document.Get(c, "loss-policy"), "freeze") {
+			constraints.RemoveChild(c)
+		}
+	}
 	return root
 }
 
