@@ -131,8 +131,8 @@ func (c *Core) announcesAgreement(id messaging.NodeID) bool {
 // device than the local node. It is called after the given members have announced their
 // devices.
 //
-// A member with the same device is removed from the list. If that member also reports that the
-// whole cluster has adopted the device, the entire list is cleared.
+// A member with the same device is removed from the list, unless it leaves that device out. If a member with the same
+// device reports that the whole cluster has adopted the device, the entire list is cleared.
 //
 // A member with a different device is added to the list in two cases. In the first case, the cluster has not adopted
 // the local node's device yet. In the second, the member claims that the cluster has adopted the member's device. In
@@ -144,6 +144,8 @@ func (c *Core) compareDevices(announcers []messaging.NodeID) {
 	}
 	for _, id := range announcers {
 		switch in := c.nodes[id].info; {
+		case !c.usesOtherDevice(id) && c.leavesOutDevice(id):
+			// The member stays unconfirmed until it expects the device's votes again.
 		case !c.usesOtherDevice(id):
 			d.unconfirmed = slices.DeleteFunc(d.unconfirmed, func(other messaging.NodeID) bool { return other == id })
 		case !isAgreed || in.IsDeviceAgreed:
@@ -169,7 +171,7 @@ func (c *Core) saveAgreedDevice(out []Action) []Action {
 		// shrinkingpeers.go). Save MaxVotes, so that the safeguards stay on after a restart.
 		terms.Votes = MaxVotes
 	}
-	if terms.ID != 0 && c.leavesOutDevice() {
+	if terms.ID != 0 && c.mayPeersLeaveOutDevice() {
 		// A restart registers the device again, while the other nodes go on without it. Save another ID, so that the
 		// restarted node treats that as a change of the device.
 		terms = DeviceTerms{ID: ^terms.ID}
@@ -181,9 +183,17 @@ func (c *Core) saveAgreedDevice(out []Action) []Action {
 	return append(out, &Agreed{terms}, &Tell{})
 }
 
-// leavesOutDevice reports whether an administrator has unregistered the quorum device and lowered the expected votes.
-func (c *Core) leavesOutDevice() bool {
-	return c.cfg.Device.Name != "" && c.device&FlagDeviceRegistered == 0 && c.nodes[c.cfg.Self].info.Expected < c.full
+// leavesOutDevice reports whether a member counts votes without the configured quorum device, because an administrator
+// has unregistered the device and lowered the expected votes.
+func (c *Core) leavesOutDevice(id messaging.NodeID) bool {
+	return c.cfg.Device.Name != "" && c.deviceFlags(id)&FlagDeviceRegistered == 0 && c.nodes[id].info.Expected < c.full
+}
+
+// mayPeersLeaveOutDevice reports whether other nodes may count votes without the quorum device. Once this node has done
+// so, that is possible until all nodes are members and expect the full votes.
+func (c *Core) mayPeersLeaveOutDevice() bool {
+	wasLeftOut := c.deviceChange.agreed.ID == ^c.cfg.DeviceID && c.device&FlagDeviceRegistered == 0
+	return c.leavesOutDevice(c.cfg.Self) || wasLeftOut && len(c.members) < len(c.cfg.NodeVotes)
 }
 
 // IsDeviceUnconfirmed reports whether some other node might still use a quorum device that differs from this
