@@ -145,9 +145,10 @@ func (s *scheduler) awaitUnknownGuests() {
 		}
 		// An administrator might have started the container by hand on a host where the container has not been probed.
 		// In that case, the guest's history and the record of its fencing are out of date. The DC deletes the history
-		// and the fencing record if a probe finds the container running.
+		// and the fencing record if a probe finds the container running. They are also out of date if the
+		// container runs twice, as it does after a fence device has falsely reported success.
 		probes, _ := s.of[n.Connection.Launcher].actionsProvingStopped()
-		mayBeOutdated := slices.ContainsFunc(probes, (*action).isProbe)
+		mayBeOutdated := slices.ContainsFunc(probes, (*action).isProbe) || len(n.Connection.Launcher.ActiveOn) > 1 && n.RemoteFenced
 		if n.RemoteFenced && !mayBeOutdated {
 			continue
 		}
