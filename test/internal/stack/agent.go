@@ -317,6 +317,7 @@ func (r *agentRun) stop(s *service) {
 		r.w.checkLeak(r.m, s)
 		return
 	}
+	r.w.checkContainerStop(r.m, s)
 	delete(r.m.services, s.name)
 	r.w.haltGuest(r.m, r.spec)
 }

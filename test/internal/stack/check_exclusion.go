@@ -181,3 +181,26 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 		}
 	}
 }
+
+// checkContainerStop checks the orders of the services that end with a healthy guest's container, and therefore get no
+// stop action of their own. Their dependents outside the guest must have stopped. The check applies only until the
+// first fault, because the cluster fences a failed guest without waiting for any dependent.
+func (w *world) checkContainerStop(host *machine, container *service) {
+	guest := w.machine(container.spec.guest)
+	if guest == nil || !guest.on || guest.remote.host != host || w.recovery.isDisturbed || w.recovery.anyFault {
+		return
+	}
+	for _, s := range guest.sortedServices() {
+		if !s.healthy() || s.spec.cloned() {
+			continue
+		}
+		for _, o := range w.machines {
+			for _, then := range o.sortedServices() {
+				if o != guest && then.spec.first == s.spec && then.healthy() {
+					w.failWithin(w.limitOfStopUnder(then, o), "G1", "a container was stopped under a dependent of its guest",
+						"%s on %s, under %s on %s", container.name, host.name, then.name, o.name)
+				}
+			}
+		}
+	}
+}

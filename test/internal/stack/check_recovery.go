@@ -32,8 +32,10 @@ type recovery struct {
 	waited   time.Duration // the waiting time that counts toward recoveryTime
 	settled  bool          // at the last tick, everything ran as configured
 	failures map[placement]int
-	anyFault bool          // some operation has failed
-	causeAt  time.Duration // the time of the latest scenario step that might be a reason to stop a service
+	anyFault bool // some operation has failed
+	// isDisturbed is set by the first scenario step that is neither harmless nor a change of the configuration.
+	isDisturbed bool
+	causeAt     time.Duration // the time of the latest scenario step that might be a reason to stop a service
 	// changedUntil is the time of the latest change to a resource or a placement rule. For a temporary change, it is
 	// the time at which the change will be undone.
 	changedUntil time.Duration
@@ -92,6 +94,7 @@ func (w *world) noteNewWork() {
 // cluster must not stop any of them.
 func (w *world) beforeStep(l Line) {
 	harmless := slices.Contains([]string{"write", "refresh", "cleanup", "clear-history", "step-clock"}, l.Verb)
+	w.recovery.isDisturbed = w.recovery.isDisturbed || !harmless && !slices.Contains(changes, l.Verb)
 	if l.Verb == "kill" && !l.has("for") {
 		m, d := w.pickDaemon(l)
 		harmless = d != messagingDaemon && m.remote == nil && w.isQuietFor(restTime)

@@ -9,7 +9,7 @@ import (
 )
 
 // checkAppStopsBeforeGuest checks that app is stopped before the guest node "inner" goes down. The guest runs a
-// prerequisite of app. The checkers miss this order, because the guest's resources end without a stop action.
+// prerequisite of app. The checkers cover this order only in scenarios without faults.
 func checkAppStopsBeforeGuest(trace string) string {
 	before, _, found := strings.Cut(trace, "inner goes down: its container was stopped")
 	switch {
