@@ -19,14 +19,14 @@ import (
 
 // Levels returns the devices to try for a target, level by level. If fencing-topology has no levels for the
 // target, each device that might be able to fence the target forms its own level. In that case, a device comes
-// first if its parameters explicitly list the target.
+// first if its parameters explicitly list the target. The watchdog always comes last.
 func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	if levels, found := topologyLevels(root, devices, target); found {
 		return levels
 	}
 	// If the target-pattern of a level is invalid, the administrator might have intended the level to apply to
 	// this target. Keep the devices of that level together, instead of making each device a level of its own.
-	var sure, maybe [][]Device
+	var sure, maybe, last [][]Device
 	grouped := map[string]bool{}
 	for _, ids := range levelsWithInvalidPatterns(root) {
 		if level, complete := findDevices(devices, ids); complete && canFence(level) {
@@ -39,13 +39,15 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	for _, d := range devices {
 		switch can, known := d.Targets(target); {
 		case grouped[d.ID] || d.IsHeuristic():
+		case can && d.Agent == WatchdogAgent:
+			last = append(last, []Device{d})
 		case can && known:
 			sure = append(sure, []Device{d})
 		case can:
 			maybe = append(maybe, []Device{d})
 		}
 	}
-	return append(sure, maybe...)
+	return slices.Concat(sure, maybe, last)
 }
 
 // LevelsTo is like [Levels] for a given action. For "on", it adds the unfencing devices that are not part of any
