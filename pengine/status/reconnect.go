@@ -69,7 +69,20 @@ func (c *Cluster) runsAfterCleanDisconnect(n *Node) bool {
 		return false
 	}
 	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
-	return value.True(document.Get(document.Child(state, "lrm"), CleanDisconnectAttr))
+	if clean, isRecorded := document.Lookup(document.Child(state, "lrm"), CleanDisconnectAttr); isRecorded {
+		return value.True(clean)
+	}
+	return c.wasStoppedByOlderRelease(n.Connection)
+}
+
+// wasStoppedByOlderRelease reports whether a node with an older release has stopped a connection that has not failed.
+// Such a node does not write [CleanDisconnectAttr]. A wrong guess only delays the fencing of the guest until an attempt
+// to connect has failed.
+func (c *Cluster) wasStoppedByOlderRelease(conn *Resource) bool {
+	return c.IsRunByQuorate() && !c.hasFailed(conn) && slices.ContainsFunc(c.Nodes, func(holder *Node) bool {
+		last := LastOp(c.History(holder.Name, conn.ID))
+		return document.Get(last, "operation") == "stop" && document.Get(last, "rc-code") == "0" && document.Get(last, SequenceAttr) == ""
+	})
 }
 
 // runsOnHealthyHost reports whether the history shows that a guest's container and resources are running, and neither

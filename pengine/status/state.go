@@ -35,7 +35,7 @@ func (c *Cluster) unpackStatus() {
 	// Unpack the remaining histories. The history of a disconnected remote node is needed to decide
 	// whether to fence the node, and to find its shutdown locks.
 	c.unpackHistories(func(n *Node) bool {
-		return c.Options.FencingEnabled || c.historyReady(n) || c.keepsResourcesUnconnected(n) ||
+		return c.Options.FencingEnabled || c.historyReady(n) || c.keepsResourcesUnconnected(n) || n.IsGuest() && c.canReconnect(n) ||
 			c.Options.ShutdownLock && n.IsRemote() && n.Connection != nil
 	})
 	for _, r := range c.stopNeeded {

@@ -57,3 +57,20 @@ disable resource=box after=500ms`}
 	control := variant{text: strings.Replace(v.text, refresh, "\nwrite after=6s", 1)}
 	keepsGuarantees(t, control, v, checkAppStopsBeforeGuest)
 }
+
+// This test moves a resource out of a guest while that guest is migrating, and is therefore disconnected. Fencing is
+// disabled, so the checkers would accept a second copy. The resource must still stop before it starts elsewhere.
+func TestResourceOfMigratingGuestRunsOnceWithoutFencing(t *testing.T) {
+	v := variant{text: `cluster fencing=none
+resource name=box kind=vm guest=inner prefer=node1 migrate_to=8s
+resource name=web prefer=inner
+move resource=box to=node2
+move resource=web to=node3 on=migrate_to after=1s`}
+	keepsGuarantees(t, v.without(" fencing=none"), v, func(trace string) string {
+		before, _, hasMoved := strings.Cut(trace, "node3 agent: start of web begins")
+		if !hasMoved || !strings.Contains(before, "inner agent: stop of web begins") {
+			return "web did not stop in the guest and then start on node3:\n" + stepsAndActions(trace)
+		}
+		return ""
+	})
+}
