@@ -41,10 +41,10 @@ func (l *machine) underRunningName(a *graph.Action) *graph.Action {
 // other operations are returned unchanged.
 func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	i, known := l.history.Instance(op.Resource)
-	if arrival, ok := l.history.Arrival(op.Resource); ok && !known && arrival.Agent != op.Agent {
-		// The configured agent has changed during a migration to this node, so use the agent of the migration. If only
-		// the parameters differ, ignore the migration's parameters. They are those of the source node, and a rule can
-		// give this node different values.
+	if arrival, ok := l.history.Arrival(op.Resource); ok && !known && (arrival.Agent != op.Agent || l.primitive(op.Resource) == nil) {
+		// The resource was deleted or given another agent during a migration to this node, so use the definition from
+		// the migration. If only the parameters differ, ignore the migration's parameters. They are those of the source
+		// node, and a rule can give this node different values.
 		i, known = arrival, true
 	}
 	switch {

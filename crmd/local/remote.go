@@ -405,6 +405,7 @@ func (l *Node) onConnectionLost(r *remote, why string, taken bool) {
 		l.failConnection(r.name, why)
 		l.detach(r, why)
 	}
+	l.failStepsOn(r.machine)
 }
 
 func (l *Node) failConnection(name, why string) {

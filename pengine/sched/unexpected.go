@@ -23,6 +23,11 @@ func (r *rsc) mayKeepExpectedCopy() bool {
 		// to wait until the resource has stopped there.
 		return false
 	}
+	if conn := r.guestConnection(); conn != nil {
+		if guest := r.s.findNode(conn.ID); guest != nil && guest.RemoteFenced {
+			return false // The guest counts as fenced, but the remaining copy may still run its resources.
+		}
+	}
 	mustStop := slices.ContainsFunc(r.findTask(taskStop, r.node(), true), func(a *action) bool { return !a.is(optional) })
 	return r.activeOn(r.node()) && !mustStop && r.guestToReset() == nil && !slices.Contains(r.s.noMigration, r.ID)
 }
