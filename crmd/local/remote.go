@@ -405,7 +405,13 @@ func (l *Node) onConnectionLost(r *remote, why string, taken bool) {
 		l.failConnection(r.name, why)
 		l.detach(r, why)
 	}
-	l.failStepsOn(r.machine)
+	// If this node is stopping its resources without a DC, it must not wait for results that can no longer arrive.
+	running := l.selfStop.running
+	for _, key := range slices.Sorted(maps.Keys(running)) {
+		if running[key].machine == r.machine {
+			r.afterRecord(lrmd.Result{Op: lrmd.Op{UserData: key}, ExitCode: outcome.GenericError})
+		}
+	}
 }
 
 func (l *Node) failConnection(name, why string) {

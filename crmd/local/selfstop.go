@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
-	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/transition/graph"
@@ -99,17 +98,6 @@ func (l *Node) failOverdueSteps() {
 		if r := running[key]; l.Now.Mono >= r.dueBy() {
 			l.Log(step.Error, "timed out waiting for the result of an action", "resource", r.resource, "key", key)
 			l.endStep(key, false)
-		}
-	}
-}
-
-// failStepsOn marks the running operations in a guest as failed, and goes on with the remaining stops. Call it when the
-// connection to the guest is lost, because their results can then no longer arrive.
-func (l *Node) failStepsOn(guest *machine) {
-	running := l.selfStop.running
-	for _, key := range slices.Sorted(maps.Keys(running)) {
-		if running[key].machine == guest {
-			l.continueSelfStop(lrmd.Result{Op: lrmd.Op{UserData: key}, ExitCode: outcome.GenericError})
 		}
 	}
 }
