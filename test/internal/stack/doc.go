@@ -121,7 +121,7 @@
 //
 //   - G1: when an agent begins an action, the resource is not active or promoted on too many
 //     machines, and no mandatory ordering constraint is violated. A stop with the wrong parameters
-//     leaves the service running.
+//     leaves the service running. A lost prerequisite does not start under a running dependent.
 //   - G2: a resource does not start until any lost machine that ran it has been fenced. No
 //     fencing succeeds unless something reset the machine, and a client is not told of
 //     success while the target is still in its ring.
