@@ -20,31 +20,12 @@ import (
 // again. After node 3 has rejoined, the network splits. In the control case, the expected votes are not lowered.
 func TestNoSplitBrainAfterOneNodeRegistersQuorumDeviceAgain(t *testing.T) {
 	withControl(t, func(t *testing.T, lowered bool) {
-		const host = "203.0.113.1"
-		l := newDeviceLab(t, 3, serverSection(host))
-		server := l.servers[host]
-		server.cut(1, 2, 3)
-		time.Sleep(15 * time.Second)
-		for _, id := range (side{1, 2, 3}) {
-			if err := l.Nodes[id].Bus.UnregisterDevice(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-		}
-		time.Sleep(time.Second)
-		if lowered {
-			if err := l.Nodes[1].Bus.SetExpectedVotes(t.Context(), 3); err != nil {
-				t.Fatal(err)
-			}
-		}
-		server.reconnectAll()
+		l := newLabAfterServerOutage(t, side{1, 2, 3}, lowered)
 		l.Stop(3)
 		time.Sleep(5 * time.Second)
 		l.Start(3)
 		l.AwaitWhole()
 		time.Sleep(30 * time.Second)
-		for _, id := range (side{1, 2, 3}) {
-			t.Logf("before the split, node %d expects %d votes", id, currentQuorum(t, l.Nodes[id].Bus).ExpectedVotes)
-		}
 		splitInto(l.Lab, side{1, 2}, side{3})
 		requireOneQuorateSide(t, l.Lab, side{1, 2}, side{3})
 	})
@@ -56,19 +37,13 @@ func TestNoSplitBrainAfterOneNodeRegistersQuorumDeviceAgain(t *testing.T) {
 // the control case, the administrator does nothing.
 func TestNoSplitBrainAfterSiteWithQuorumDeviceReturns(t *testing.T) {
 	withControl(t, func(t *testing.T, lowered bool) {
-		const host = "203.0.113.1"
-		l := newDeviceLab(t, 3, serverSection(host))
-		server := l.servers[host]
+		l := newDeviceLab(t, 3, serverSection(arbiterHost))
+		server := l.servers[arbiterHost]
 		server.cut(1, 2, 3)
 		l.Kill(3)
 		l.Await(1, false, 1, 2)
 		if lowered {
-			for _, id := range (side{1, 2}) {
-				if err := l.Nodes[id].Bus.UnregisterDevice(t.Context()); err != nil {
-					t.Fatal(err)
-				}
-			}
-			time.Sleep(time.Second)
+			l.unregisterDevice(side{1, 2})
 			if err := l.Nodes[1].Bus.SetExpectedVotes(t.Context(), 2); err != nil {
 				t.Fatal(err)
 			}
@@ -107,7 +82,7 @@ func TestUnchangedReloadKeepsQuorumAfterDownscale(t *testing.T) {
 		l.Await(1, true, 1, 2, 3)
 		if reloaded {
 			if _, err := l.Nodes[1].Bus.Reload(t.Context()); err != nil {
-				t.Logf("the reload was refused: %v", err)
+				t.Fatal(err)
 			}
 		}
 		time.Sleep(30 * time.Second)
@@ -131,7 +106,7 @@ func TestUnchangedReloadDoesNotMakeMinorityQuorate(t *testing.T) {
 		l.Await(1, false, 1, 2)
 		if reloaded {
 			if _, err := l.Nodes[1].Bus.Reload(t.Context()); err != nil {
-				t.Logf("the reload was refused: %v", err)
+				t.Fatal(err)
 			}
 		}
 		requireOneQuorateSide(t, l, side{1, 2}, side{3, 4, 5})

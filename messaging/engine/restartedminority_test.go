@@ -14,21 +14,12 @@ import (
 // administrator reloads on that node, and then restarts it. In the control case, there is no reload.
 func TestNoSplitBrainAfterIsolatedNodeReloadsAndRegistersQuorumDevice(t *testing.T) {
 	withControl(t, func(t *testing.T, reloaded bool) {
-		l := newDeviceLab(t, 3, serverSection(arbiterHost))
-		server := l.servers[arbiterHost]
-		server.cut(1, 2, 3)
-		time.Sleep(15 * time.Second)
-		l.unregisterDevice(side{1, 2, 3})
-		if err := l.Nodes[1].Bus.SetExpectedVotes(t.Context(), 3); err != nil {
-			t.Fatal(err)
-		}
-		server.reconnectAll()
-		time.Sleep(time.Minute)
+		l := newLabAfterServerOutage(t, side{1, 2, 3}, true)
 		splitInto(l.Lab, side{1, 2}, side{3})
 		time.Sleep(15 * time.Second)
 		if reloaded {
 			if _, err := l.Nodes[3].Bus.Reload(t.Context()); err != nil {
-				t.Logf("the reload was refused: %v", err)
+				t.Fatal(err)
 			}
 		}
 		time.Sleep(15 * time.Second)
@@ -45,17 +36,7 @@ func TestNoSplitBrainAfterIsolatedNodeReloadsAndRegistersQuorumDevice(t *testing
 // 5. In the control case, node 5 does not restart.
 func TestNoSplitBrainAfterNodeWithQuorumDeviceMeetsPeersSeparately(t *testing.T) {
 	withControl(t, func(t *testing.T, restarted bool) {
-		all := side{1, 2, 3, 4, 5}
-		l := newDeviceLab(t, len(all), serverSection(arbiterHost))
-		server := l.servers[arbiterHost]
-		server.cut(all...)
-		time.Sleep(15 * time.Second)
-		l.unregisterDevice(all)
-		if err := l.Nodes[1].Bus.SetExpectedVotes(t.Context(), 5); err != nil {
-			t.Fatal(err)
-		}
-		server.reconnectAll()
-		time.Sleep(time.Minute)
+		l := newLabAfterServerOutage(t, side{1, 2, 3, 4, 5}, true)
 		splitInto(l.Lab, side{1, 2, 5}, side{3, 4})
 		time.Sleep(30 * time.Second)
 		if restarted {

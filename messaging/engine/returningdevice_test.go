@@ -18,24 +18,33 @@ func (l *deviceLab) unregisterDevice(nodes side) {
 	time.Sleep(time.Second)
 }
 
+// newLabAfterServerOutage starts a cluster whose arbitration server fails for a while. During the outage, the
+// administrator unregisters the device on every node. If lowered is true, the administrator also sets the expected
+// votes to the number of nodes. Call it in a synctest bubble, where the sleeps only advance the fake clock.
+func newLabAfterServerOutage(t *testing.T, all side, lowered bool) *deviceLab {
+	t.Helper()
+	l := newDeviceLab(t, len(all), serverSection(arbiterHost))
+	server := l.servers[arbiterHost]
+	server.cut(all...)
+	time.Sleep(15 * time.Second)
+	l.unregisterDevice(all)
+	if lowered {
+		if err := l.Nodes[1].Bus.SetExpectedVotes(t.Context(), uint32(len(all))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	server.reconnectAll()
+	time.Sleep(time.Minute)
+	return l
+}
+
 // This test checks that a node does not get a second quorum by restarting during a split. The arbitration server of
 // three nodes fails. With all nodes present, the administrator unregisters the device on each node and sets the
 // expected votes to 3. The server is then repaired. Later, node 3 is cut off from its peers and reboots, as it would
 // after a fencing. In the control case, the expected votes are not lowered.
 func TestNoSplitBrainAfterIsolatedNodeRegistersQuorumDeviceAgain(t *testing.T) {
 	withControl(t, func(t *testing.T, lowered bool) {
-		l := newDeviceLab(t, 3, serverSection(arbiterHost))
-		server := l.servers[arbiterHost]
-		server.cut(1, 2, 3)
-		time.Sleep(15 * time.Second)
-		l.unregisterDevice(side{1, 2, 3})
-		if lowered {
-			if err := l.Nodes[1].Bus.SetExpectedVotes(t.Context(), 3); err != nil {
-				t.Fatal(err)
-			}
-		}
-		server.reconnectAll()
-		time.Sleep(time.Minute)
+		l := newLabAfterServerOutage(t, side{1, 2, 3}, lowered)
 		splitInto(l.Lab, side{1, 2}, side{3})
 		time.Sleep(15 * time.Second)
 		l.Stop(3)
