@@ -144,8 +144,9 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 		case *quorum.Agreed:
 			e.saveAgreedDevice(a.Terms)
 		case *quorum.Unconfirmed:
-			e.cfg.Log.Warn("the quorum device or the cluster name has changed, and some nodes may still use the "+
-				"old setting. This partition might have no quorum until those nodes join. "+
+			e.cfg.Log.Warn("the quorum device or the cluster name has changed, or the device was unregistered before this "+
+				"node restarted. Some nodes may still use the old setting. "+
+				"This partition might have no quorum until those nodes join. "+
 				"Start them with the same corosync.conf, or reload the configuration while they are members. If they are down, "+
 				"run 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1'", "nodes", plainIDs(a.Nodes))
 		case *quorum.Waiting:
