@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/lrmd"
 )
 
 // This test checks that an edit takes effect even if the edit only reverts another client's change. In a typical
@@ -23,6 +25,8 @@ func TestEditCanRevertChangeByAnotherClient(t *testing.T) {
 		{"rsc_defaults priority=1", "rsc_defaults resource-stickiness=2", "priority=1 resource-stickiness=2"},
 	} {
 		sh, out, _ := newTestShell(t)
+		// Supply the agent's metadata, because the machine that runs the test might not have the agent.
+		sh.cachedAgents().known = map[lrmd.Agent]*metadata.Agent{{Class: "ocf", Provider: "heartbeat", Type: "Dummy"}: {}}
 		sh.runLine(t.Context(), "configure")
 		theirs := &shell{io: sh.io, find: sh.find, levels: []*level{topLevel()}}
 		theirs.runLine(t.Context(), "configure "+c.theirs)
