@@ -32,6 +32,10 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 		return nil, fmt.Errorf("%w: %s was renamed or replaced again, so after the undo the resource could run twice",
 			ErrConflict, ids[0])
 	}
+	if ids := reverse.UnintendedClones(now); len(ids) > 0 {
+		return nil, fmt.Errorf("%w: the group of %s was changed or cloned later, so after the undo the resource would run on several nodes",
+			ErrConflict, ids[0])
+	}
 	u.revertElement(conf(next), conf(before), conf(after))
 	if u.err != nil {
 		return nil, u.err

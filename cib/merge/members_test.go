@@ -74,3 +74,38 @@ func TestMergeKeepsMemberOrderOrReportsConflict(t *testing.T) {
 		}
 	}
 }
+
+func TestMergeReportsPrimitiveThatNeitherSideHasCloned(t *testing.T) {
+	const (
+		web     = `<primitive id="web"/>`
+		ip      = `<primitive id="ip"/>`
+		apart   = `<group id="g">` + web + `</group>` + ip
+		grouped = `<group id="g">` + web + ip + `</group>`
+		cloned  = `<clone id="c"><group id="g">` + web + `</group></clone>` + ip
+		both    = `<clone id="c">` + grouped + `</clone>`
+	)
+	parse := func(resources string) *etree.Element {
+		root, err := document.Parse([]byte(`<cib><configuration><resources>` + resources + `</resources></configuration></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return root
+	}
+	for name, c := range map[string]struct{ base, ours, theirs, want string }{
+		"we clone and they add":    {apart, cloned, grouped, "ip"},
+		"we add and they clone":    {apart, grouped, cloned, "ip"},
+		"we clone":                 {grouped, both, grouped, ""},
+		"we add to a cloned group": {cloned, both, cloned, ""},
+	} {
+		stored, err := Parse(Diff(parse(c.base), parse(c.ours)).Bytes())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(stored.UnintendedClones(parse(c.theirs)), " "); got != c.want {
+			t.Errorf("%s: UnintendedClones returned %q, want %q", name, got, c.want)
+		}
+		if _, conflicts := stored.Apply(parse(c.theirs)); slices.Contains(conflicts, Conflict{Object: "ip"}) != (c.want != "") {
+			t.Errorf("%s: the conflicts are %v", name, conflicts)
+		}
+	}
+}

@@ -16,7 +16,8 @@ import (
 )
 
 // A Change is the difference between two configurations. It holds an old and a new version of each modified
-// element. For an unchanged element, it holds only a stub that identifies the element.
+// element. For an unchanged element, it holds only a stub that identifies the element. The stub of a group or clone
+// also lists the members.
 type Change struct{ before, after *etree.Element }
 
 // A Conflict identifies an object or setting that both sides of a merge have modified, in different ways. The two sides
@@ -76,12 +77,14 @@ func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 			next.AddChild(document.CloneToken(token, document.Clone))
 		}
 	}
+	for _, id := range c.unintendedClones(root, next) {
+		m.conflicts = append(m.conflicts, Conflict{Object: id})
+	}
 	slices.SortStableFunc(m.conflicts, func(a, b Conflict) int { return cmp.Compare(a.String(), b.String()) })
 	return next, slices.CompactFunc(m.conflicts, func(a, b Conflict) bool { return a.String() == b.String() })
 }
 
-// prune shrinks a change by replacing each unchanged descendant with a stub that has only a name. It
-// modifies both arguments.
+// prune shrinks a change by replacing each unchanged descendant with a stub. It modifies both arguments.
 func prune(before, after *etree.Element) {
 	if before.Tag == "fencing-topology" {
 		return // [keyLevelsByName] needs the unchanged levels too.
@@ -98,11 +101,22 @@ func prune(before, after *etree.Element) {
 		case !document.Equal(a, b):
 			prune(a, b)
 		default:
-			for _, e := range []*etree.Element{a, b} {
-				e.Attr, e.Child = nil, nil
-				document.Set(e, "id", k.name)
-			}
+			reduceToStub(a, k.name)
+			reduceToStub(b, k.name)
 		}
+	}
+}
+
+// reduceToStub removes everything from an element except its name and, if it is a resource, the list of its members.
+func reduceToStub(e *etree.Element, name string) {
+	var members []*etree.Element
+	if isResource(e) {
+		members = slices.Collect(document.Children(e, tagMember))
+	}
+	e.Attr, e.Child = nil, nil
+	document.Set(e, "id", name)
+	for _, member := range members {
+		document.Add(e, tagMember, "id", document.ID(member))
 	}
 }
 

@@ -172,6 +172,10 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 		return nil, nil, fmt.Errorf("trial: %s was renamed or replaced again, so after a rollback of the commit "+
 			"the resource could run twice", ids[0])
 	}
+	if ids := undo.UnintendedClones(root); len(ids) > 0 {
+		return nil, nil, fmt.Errorf("trial: the group of %s was changed or cloned later, so after a rollback of the commit "+
+			"the resource would run on several nodes", ids[0])
+	}
 	next, conflicts := undo.Apply(Without(root))
 	for _, c := range conflicts {
 		lost = append(lost, c.String())

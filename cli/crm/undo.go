@@ -62,8 +62,11 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 // checkRollbackReach returns an error if a new commit would interfere with the rollback of an unconfirmed "commit
 // --confirm". If the new commit is forced, checkRollbackReach prints a warning instead.
 //
-// A new commit interferes if it copies or renames a constraint that the rollback would restore. The rollback restores
-// only the original constraint, so the copy would keep the unconfirmed change.
+// A new commit interferes in two cases:
+//
+//   - It copies or renames a constraint that the rollback would restore. The rollback restores only the original
+//     constraint, so the copy would keep the unconfirmed change.
+//   - It changes the layout of a group or clone whose layout the rollback changes too.
 func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, mode commitMode) error {
 	diff, _, err := trial.TakeBack(now)
 	if err != nil { // No commit is waiting for confirmation, or its rollback is already impossible.
@@ -73,19 +76,29 @@ func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, m
 	if err != nil {
 		return fmt.Errorf("cannot preview the rollback of the unconfirmed commit: %w", err)
 	}
-	changed := config.Between(now, restored).ChangedIDs()
-	for _, id := range merged.SupersededConstraints() {
-		if !slices.Contains(changed, id) {
-			continue
-		}
-		problem := "an earlier commit that changes the constraint " + id + " is waiting for confirmation; " +
-			"if it is rolled back, the new constraints that you are adding will stay as they are"
+	for _, problem := range rollbackProblems(config.Between(now, restored), merged) {
 		if !mode.force && !sh.force {
 			return errors.New(problem + "; nothing was committed: first run 'configure confirm' or 'configure undo'")
 		}
 		sh.warn("%s", problem)
 	}
 	return nil
+}
+
+// rollbackProblems describes the ways in which a new commit would interfere with a pending rollback.
+func rollbackProblems(rollback, commit *config.Config) (problems []string) {
+	changed := rollback.ChangedIDs()
+	for _, id := range commit.SupersededConstraints() {
+		if slices.Contains(changed, id) {
+			problems = append(problems, "an earlier commit that changes the constraint "+id+" is waiting for confirmation; "+
+				"if it is rolled back, the new constraints that you are adding will stay as they are")
+		}
+	}
+	if ids := commit.RegroupedByBoth(rollback); len(ids) > 0 {
+		problems = append(problems, "an earlier commit that affects the grouping or cloning of "+strings.Join(ids, ", ")+
+			" is waiting for confirmation; after your change, its rollback could fail or lose a constraint")
+	}
+	return problems
 }
 
 // warnUnconfirmed prints a reminder if a commit is waiting for confirmation.

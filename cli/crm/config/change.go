@@ -70,10 +70,23 @@ func (c *Config) leaveGroup(g grammar.Object, rsc string) error {
 		return fmt.Errorf("%s is the last member of group %s; delete the group instead", rsc, g.ID)
 	}
 	c.section("resources", true).AddChild(e)
-	for parent := g.Element; grammar.IsResource(parent); parent = parent.Parent() {
-		c.noteLostRestrictions(parent, []string{rsc})
-	}
+	c.noteDeparture(g.Element, rsc)
 	return nil
+}
+
+// noteDeparture tells the user which settings and constraints no longer apply to a resource that has left a group or
+// clone. The constraints might have been the resource's own, because a new group takes over those of its members.
+func (c *Config) noteDeparture(from *etree.Element, rsc string) {
+	for parent := from; grammar.IsResource(parent); parent = parent.Parent() {
+		c.noteLostRestrictions(parent, []string{rsc})
+		for _, con := range c.section("constraints", false).ChildElements() {
+			named := grammar.Mentions(grammar.ObjectOf(con, ""))
+			if slices.Contains(named, document.ID(parent)) && !slices.Contains(named, rsc) {
+				c.note("the constraint %s of %s no longer applies to %s; if you still need it, add one for %s",
+					document.ID(con), document.ID(parent), rsc, rsc)
+			}
+		}
+	}
 }
 
 // Set changes an existing value, identified by ID.NAME, ID.OPERATION.ATTRIBUTE or

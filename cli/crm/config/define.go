@@ -151,6 +151,7 @@ func (c *Config) replace(old, e *etree.Element) {
 	for _, child := range old.ChildElements() {
 		if grammar.IsResource(child) && document.ChildWith(e, grammar.Member, "id", document.ID(child)) == nil {
 			resources.AddChild(child)
+			c.noteDeparture(e, document.ID(child))
 		}
 	}
 }

@@ -4,6 +4,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -55,13 +56,16 @@ func (c *Config) transferConstraints(from []string, to *etree.Element) {
 
 // groupReplaces reports whether a group makes a constraint between its members redundant. An ordering constraint
 // is redundant unless the group has ordered=false. A colocation constraint is redundant unless the group has
-// collocated=false.
+// collocated=false. The group can inherit either setting from rsc_defaults.
 func (c *Config) groupReplaces(group, con *etree.Element) bool {
 	option, ok := map[string]string{"rsc_order": "ordered", "rsc_colocation": "collocated"}[con.Tag]
 	if !ok {
 		return false
 	}
 	_, pair := rule.PrecedenceOf(c.root, group, "meta_attributes").Source(option)
+	if pair == nil {
+		_, pair = rule.PrecedenceOf(c.root, document.Section(c.root, "rsc_defaults"), "meta_attributes").Source(option)
+	}
 	return pair == nil || value.True(document.Get(pair, "value"))
 }
 
@@ -98,8 +102,9 @@ func contradictsGroup(con, group *etree.Element) bool {
 }
 
 // mergeMembersInSets rewrites the resource sets of constraints, replacing the members of a group with the group
-// itself. It rewrites a constraint only if the members are adjacent in a single resource set. It must be called
-// when a group is cloned, because a constraint cannot refer to the members of a cloned group.
+// itself. It rewrites a constraint only if the members are adjacent in a single resource set, and if the group
+// keeps the relation that the set requires among them. It must be called when a group is cloned, because a constraint
+// cannot refer to the members of a cloned group.
 func (c *Config) mergeMembersInSets(group *etree.Element) {
 	isOutside := func(ref *etree.Element) bool {
 		return document.ChildWith(group, "primitive", "id", document.ID(ref)) == nil
@@ -111,7 +116,7 @@ func (c *Config) mergeMembersInSets(group *etree.Element) {
 		}
 		set := refs[0].Parent()
 		rest := set.ChildElements()[slices.Index(set.ChildElements(), refs[0]):]
-		if len(rest) < len(refs) || !slices.Equal(rest[:len(refs)], refs) {
+		if len(rest) < len(refs) || !slices.Equal(rest[:len(refs)], refs) || !c.groupKeepsSequence(group, refs) {
 			continue
 		}
 		document.Set(refs[0], "id", document.ID(group))
@@ -120,6 +125,23 @@ func (c *Config) mergeMembersInSets(group *etree.Element) {
 		}
 		c.simplifyConstraint(con)
 	}
+}
+
+// groupKeepsSequence reports whether a group implies what a resource set requires among some of the group's members.
+// The argument refs lists those members as they appear in the set.
+func (c *Config) groupKeepsSequence(group *etree.Element, refs []*etree.Element) bool {
+	set := refs[0].Parent()
+	con := set.Parent()
+	isSequential := value.True(cmp.Or(document.Get(set, "sequential"), "true"))
+	if len(refs) == 1 || !isSequential || con.Tag != "rsc_order" && con.Tag != "rsc_colocation" {
+		return true
+	}
+	among := document.New(con.Tag, "score", document.Get(con, "score"))
+	part := document.Add(among, "resource_set", "action", document.Get(set, "action"))
+	for _, ref := range refs {
+		document.Add(part, "resource_ref", "id", document.ID(ref))
+	}
+	return c.groupReplaces(group, among) && !contradictsGroup(among, group)
 }
 
 // resourcesNeeded returns the number of resources in the simple form of a constraint, which is the form without
