@@ -34,9 +34,13 @@ func TestToolScriptsPass(t *testing.T) {
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("TZ", "UTC")
 			env.Setenv("QUORATE_ROOT", env.WorkDir)
-			completions, err := filepath.Abs("../../dist/completions")
-			env.Setenv("COMPLETIONS", completions)
-			return err
+			source, err := filepath.Abs("../..")
+			if err != nil {
+				return err
+			}
+			env.Setenv("COMPLETIONS", filepath.Join(source, "dist/completions"))
+			// Install the shipped agents, because the machine that runs the test might have no others.
+			return os.CopyFS(filepath.Join(env.WorkDir, "usr/lib/quorate/ocf"), os.DirFS(filepath.Join(source, "agents/scripts/ocf")))
 		},
 	})
 }
