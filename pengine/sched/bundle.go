@@ -58,6 +58,14 @@ func (rep *replica) hostResources() []*rsc {
 	return slices.DeleteFunc([]*rsc{rep.ip, rep.container, rep.remote}, func(r *rsc) bool { return r == nil })
 }
 
+// lacksAddress reports whether a replica's IP address has been found to have no node. The replica's container then
+// cannot run, even if it has been assigned to a node. For compatibility, the result is always false for a CIB that
+// comes from Pacemaker.
+func (rep *replica) lacksAddress() bool {
+	ip := rep.ip
+	return ip != nil && ip.Is(status.Managed) && !ip.has(unassigned) && ip.assigned == nil && ip.s.c.IsRunByQuorate()
+}
+
 // bundleOf returns the bundle that contains the resource, or nil.
 func (r *rsc) bundleOf() *bundle {
 	for r.parent != nil {
@@ -157,8 +165,8 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 	}
 	// Do not assign an instance to a replica whose guest node has failed to start and is still offline. Such an
 	// instance cannot start until the guest node is online, and the promotion of the bundle's other instances would
-	// have to wait for that start.
-	isFailing := rep.Node != nil && !rep.Node.Online && rep.Node.AwaitsConnection()
+	// have to wait for that start. The same applies to a replica without an address.
+	isFailing := rep.Node != nil && !rep.Node.Online && rep.Node.AwaitsConnection() || rep.lacksAddress()
 	for _, a := range rep.child.allowed.list() {
 		if a.node != rep.Node || isFailing {
 			a.set(-infinity, s.cause(CauseContainer, "", rep.container))
@@ -258,9 +266,9 @@ func (s *scheduler) plannedBundleHost(n *node) *node {
 func compatibleContainer(dependent, primary *rsc) *rsc {
 	host := dependent.s.plannedBundleHost
 	on := func(n *node) *rsc {
-		for _, c := range primary.bundle.containers() {
-			if n != nil && c.hasRoleOn(n, status.RoleUnknown, false, "") {
-				return c
+		for _, rep := range primary.bundle.replicas {
+			if n != nil && rep.container.hasRoleOn(n, status.RoleUnknown, false, "") && !rep.lacksAddress() {
+				return rep.container
 			}
 		}
 		return nil
@@ -304,7 +312,7 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	var hosts []*nodeScore
 	for _, rep := range primary.bundle.replicas {
 		c := rep.container
-		if c.isStranded(taskStart) {
+		if c.isStranded(taskStart) || rep.lacksAddress() {
 			continue
 		}
 		if col.score < infinity {
@@ -335,7 +343,7 @@ func (b bundleVariant) colocatePromotedRole(instance *rsc, col *colocation) scor
 	host := b.s.plannedBundleHost(instance.assignedTo().on())
 	matches := host != nil && slices.ContainsFunc(b.bundle.replicas, func(rep *replica) bool {
 		hasRole := col.primaryRole < status.RoleUnpromoted || rep.child != nil && rep.child.State(false) == col.primaryRole
-		return hasRole && rep.container.hasRoleOn(host, status.RoleUnknown, false, col.attr)
+		return hasRole && !rep.lacksAddress() && rep.container.hasRoleOn(host, status.RoleUnknown, false, col.attr)
 	})
 	return col.adjustPromotionPriority(instance, matches)
 }
