@@ -152,10 +152,11 @@ func (s *scheduler) pinWithheldResources() {
 
 // warningOfWithheldMove returns the warning that explains why an earlier scheduling round
 // blocked the resource's start on another node. It returns "" if no such start was blocked.
+// A start on a node that cannot be connected does not count, because the resource can still move to other nodes.
 func (r *rsc) warningOfWithheldMove() string {
 	start := r.key(taskStart)
 	for _, n := range r.s.nodes {
-		if warning, ok := r.s.withheld[placedKey{start, n.Name}]; ok && !r.activeOn(n) {
+		if warning, ok := r.s.withheld[placedKey{start, n.Name}]; ok && !r.activeOn(n) && warning != unconnectableWarning(n) {
 			return warning
 		}
 	}

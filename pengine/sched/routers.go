@@ -52,9 +52,57 @@ func (s *scheduler) routeActions() {
 			c.completeActions() // notifications need routers too
 		}
 	}
+	routed := slices.DeleteFunc(slices.Clone(s.actions), func(a *action) bool {
+		return handovers[a.node] == nil || !a.needsExecutor() || !a.belongsInGraph()
+	})
+	for _, a := range routed {
+		handovers[a.node].breakCycleWithRelease(a)
+	}
+	for _, a := range routed {
+		handovers[a.node].route(a)
+	}
+}
+
+// breakCycleWithRelease lets a connection that will be made again end without waiting for an action on its node, if
+// that action itself waits for the end of the connection. [handover.route] then runs the action after the reconnection.
+// Such a cycle forms if two connections restart with a common prerequisite, only one has stopped so far, and the
+// action waits for another action on the disconnected node.
+func (h *handover) breakCycleWithRelease(a *action) {
+	if h.release == nil || h.reconnect == nil || !h.release.rsc.reconnects() || !a.s.waitsFor(a, h.release, map[*action]bool{}) {
+		return
+	}
+	for _, in := range h.release.before {
+		if in.action == a {
+			in.rel = 0
+		}
+	}
+}
+
+// skipUndeliverableNotifications removes the notifications for a disconnected remote or guest node from the graph,
+// unless they can wait for the connection to start. Such a notification would be refused in every transition, and the
+// action that it announces would never run. The instance misses the notification, as it does if the notification fails.
+func (s *scheduler) skipUndeliverableNotifications() {
+	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
+		return
+	}
+	handovers := map[*node]*handover{}
+	for _, n := range s.nodes {
+		if n.Connection != nil && len(n.Running) > 0 && s.c.ConnectedNode(n.Connection) == nil {
+			h := s.of[n.Connection].plannedHandover()
+			handovers[n] = &h
+		}
+	}
+	if len(handovers) == 0 {
+		return
+	}
+	s.completeClones()
 	for _, a := range s.actions {
-		if h := handovers[a.node]; h != nil && a.needsExecutor() && a.belongsInGraph() {
-			h.route(a)
+		h := handovers[a.node]
+		if h == nil || a.task != taskNotify || !a.belongsInGraph() || a.router != nil {
+			continue
+		}
+		if h.route(a); a.router == nil {
+			a.set(optional)
 		}
 	}
 }

@@ -75,7 +75,8 @@ func Schedule(in Input) (*Result, error) {
 			noMigration = append(noMigration, impossible...)
 			continue
 		}
-		if !s.updateWithheldActions() && !s.withholdForPendingNodes() && !s.withholdDependentsOfUnrecovered() {
+		if !s.updateWithheldActions() && !s.withholdForPendingNodes() && !s.withholdDependentsOfUnrecovered() &&
+			!s.withholdStartsOnUnconnectableNodes() {
 			s.warnAboutStalledActions()
 			s.warnAboutAbandonedResources()
 			return s.result(), nil
@@ -103,6 +104,7 @@ func runStages(
 		s.freezePlacement,
 		s.pinWithheldResources,
 		s.avoidEndingGuests,
+		s.avoidUnconnectableNodes,
 		s.internalConstraints,
 		s.banFutureContainers,
 		s.checkHistory,
@@ -141,6 +143,7 @@ func runStages(
 		s.retryFailedPromotions,
 		s.replanAfterStopOfFailed,
 		s.routeActions,
+		s.skipUndeliverableNotifications,
 		s.keepFormerOrders,
 		s.skipUnreachableDependents,
 		s.makeGraph,
