@@ -51,6 +51,17 @@ func (b *bundle) containers() []*rsc {
 	return out
 }
 
+// removedContainers returns the containers of the bundle r that the cluster has to stop because their replicas have
+// been removed.
+func (r *rsc) removedContainers() (list []*rsc) {
+	for _, c := range r.Bundle.RemovedContainers {
+		if c.Is(status.Managed) && len(c.ActiveOn) > 0 {
+			list = append(list, r.s.of[c])
+		}
+	}
+	return list
+}
+
 func (b *bundle) perHost() int { return b.limit }
 
 // hostResources returns a replica's resources, except for the resource that runs inside the container.
@@ -186,7 +197,7 @@ func (b bundleVariant) createActions() {
 			k.v.createActions()
 		}
 	}
-	b.s.createInstanceActions(r, r.bundle.containers())
+	b.s.createInstanceActions(r, r.instances())
 	k := r.bundle.child
 	if k == nil {
 		return
@@ -206,6 +217,10 @@ func (b bundleVariant) internalConstraints() {
 	r := b.rsc
 	for _, rep := range r.bundle.replicas {
 		b.replicaConstraints(rep)
+	}
+	for _, c := range r.removedContainers() {
+		orderTasks(r, taskStop, c, taskStop, relThenImpliesFirstGraphed)
+		orderTasks(c, taskStop, r, taskStopped, relFirstImpliesThenGraphed)
 	}
 	k := r.bundle.child
 	if k == nil {

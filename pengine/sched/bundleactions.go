@@ -16,7 +16,7 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 			return collectiveFlags(a, k.children, n)
 		}
 	}
-	parts := b.bundle.containers()
+	parts := b.instances()
 	if k := b.bundle.child; k != nil && (a.task == taskStop || a.task == taskStopped) && b.s.c.IsRunByQuorate() {
 		// An instance of the bundle's primitive might be running outside the replicas, for example directly on a host.
 		// The bundle's stop is not complete until that instance has stopped too.

@@ -282,10 +282,11 @@ func (s *scheduler) createInstanceActions(r *rsc, list []*rsc) {
 	}
 }
 
-// instances returns the instances of a clone or the containers of a bundle.
+// instances returns the instances of a clone or the containers of a bundle. Like the surplus instances of a clone,
+// the containers of removed replicas are included, so that they obey the orderings while they stop.
 func (r *rsc) instances() []*rsc {
 	if r.bundle != nil {
-		return r.bundle.containers()
+		return append(r.bundle.containers(), r.removedContainers()...)
 	}
 	return r.children
 }

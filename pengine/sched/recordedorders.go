@@ -85,24 +85,10 @@ func (s *scheduler) findEndingOrders() endingOrders {
 		first, ok1 := endingOf(o.first, o.firstAction, o.firstKey)
 		then, ok2 := endingOf(o.then, o.thenAction, o.thenKey)
 		if ok1 && ok2 {
-			for _, e := range first.withRemovedParts() {
-				orders[e] = append(orders[e], then.withRemovedParts()...)
-			}
+			orders[first] = append(orders[first], then)
 		}
 	}
 	return orders
-}
-
-// withRemovedParts returns a list that begins with e. If e is the stop of a bundle, the list also contains the stops
-// of the resources that have been removed from that bundle, because the bundle's constraints still apply to them.
-func (e ending) withRemovedParts() []ending {
-	list := []ending{e}
-	if e.rsc.bundle != nil && e.task == taskStop {
-		for _, part := range e.rsc.Bundle.RemovedParts {
-			list = append(list, ending{e.rsc.s.of[part], taskStop})
-		}
-	}
-	return list
 }
 
 // The "after" method returns the stops and demotions of primitives that are ordered after "first", directly or
@@ -139,19 +125,6 @@ func (orders endingOrders) after(first ending) []namedTask {
 	return list
 }
 
-// configuredOrders returns the stops and demotions that the configuration orders after those of a primitive.
-func (s *scheduler) configuredOrders(r *rsc) (orders []recordedOrder) {
-	for _, task := range []string{taskStop, taskDemote} {
-		if task == taskDemote && !r.top().Is(status.Promotable) && !r.InBundle() {
-			continue
-		}
-		for _, then := range s.former.configured.after(ending{r, task}) {
-			orders = append(orders, recordedOrder{task, then})
-		}
-	}
-	return orders
-}
-
 // prerequisitesParam returns the value of [status.PrerequisitesParam] for the operations of a primitive. The value
 // lists the configured orderings. It also lists the orderings that involve removed resources. Those orderings exist
 // only in the primitive's latest history entry. A pending stop overwrites that entry, so the stop must record those
@@ -161,9 +134,14 @@ func (s *scheduler) prerequisitesParam(r *rsc) string {
 		return value
 	}
 	orders := slices.Clone(s.formerOrders(r))
-	for _, o := range s.configuredOrders(r) {
-		if !slices.Contains(orders, o) {
-			orders = append(orders, o)
+	for _, task := range []string{taskStop, taskDemote} {
+		if task == taskDemote && !r.top().Is(status.Promotable) && !r.InBundle() {
+			continue
+		}
+		for _, then := range s.former.configured.after(ending{r, task}) {
+			if o := (recordedOrder{task, then}); !slices.Contains(orders, o) {
+				orders = append(orders, o)
+			}
 		}
 	}
 	var entries []string

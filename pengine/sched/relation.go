@@ -253,6 +253,11 @@ func (a *action) flagsFor(n *node) actionFlags {
 	return g
 }
 
+// isPartOf reports whether r is a descendant of the given resource, or a container that has been removed from it.
+func (r *rsc) isPartOf(whole *rsc) bool {
+	return r.hasAncestor(whole) || whole.bundle != nil && slices.Contains(whole.Bundle.RemovedContainers, r.Resource)
+}
+
 // completionAction maps an action of a group, clone or bundle to the pseudo action
 // that marks its completion. For example, "start" maps to "running". Other actions are
 // returned unchanged.
@@ -347,7 +352,7 @@ func (s *scheduler) updateFrom(then *action, in *orderingEdge, ch *changedAction
 			first.rsc.unmark(reloading)
 		}
 	}
-	if first.rsc != nil && then.rsc != nil && first.rsc != then.rsc && !then.rsc.hasAncestor(first.rsc) {
+	if first.rsc != nil && then.rsc != nil && first.rsc != then.rsc && !then.rsc.isPartOf(first.rsc) {
 		first = first.completionAction()
 	}
 	if first == in.action {

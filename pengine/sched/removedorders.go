@@ -40,22 +40,20 @@ func (s *scheduler) activeRemovedNames() map[string]bool {
 	return names
 }
 
-// formerOrders returns those orderings of a primitive that involve a removed resource. The removed resource can be
-// the primitive itself or its prerequisite. The orderings come from the primitive's operation history, and from the
-// constraints of a bundle that has lost a replica.
+// formerOrders returns those orderings from a primitive's operation history that involve a
+// removed resource. The removed resource can be the primitive itself or its prerequisite. The
+// configuration no longer contains these orderings.
 func (s *scheduler) formerOrders(r *rsc) []recordedOrder {
 	f := &s.former
 	orders, ok := f.orders[r]
 	if ok || len(f.removed) == 0 {
 		return orders
 	}
-	var known []recordedOrder
 	for _, n := range r.ActiveOn {
-		known = append(known, r.recordedOrders(n)...)
-	}
-	for _, o := range append(known, s.configuredOrders(r)...) {
-		if (f.removed[o.then.name] || f.removed[r.plainName()]) && !slices.Contains(orders, o) {
-			orders = append(orders, o)
+		for _, o := range r.recordedOrders(n) {
+			if (f.removed[o.then.name] || f.removed[r.plainName()]) && !slices.Contains(orders, o) {
+				orders = append(orders, o)
+			}
 		}
 	}
 	f.orders[r] = orders

@@ -3,7 +3,11 @@
 
 package sched
 
-import "github.com/quorate/quorate/pengine/status"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
 
 // This file keeps further resources away from a remote node that still runs resources but cannot be connected, for
 // example because a prerequisite of its connection cannot start. Such a node counts as online, so that its resources
@@ -42,14 +46,10 @@ func (s *scheduler) isUnconnectable(n *node) bool {
 }
 
 // canAvoid reports whether a top-level resource may be banned from a disconnected node. A resource that is partly active
-// there could not move away, and the instances of a clone have their own nodes.
+// there could not move away. The parts of a bundle are placed by their own rules.
 func (r *rsc) canAvoid(n *node) bool {
-	for _, p := range r.primitives() {
-		if p.activeOn(n) || p.mayBeActiveOn(n) {
-			return false
-		}
-	}
-	return r.Variant < status.Clone
+	return r.Variant != status.BundleVariant &&
+		!slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.activeOn(n) || p.mayBeActiveOn(n) })
 }
 
 // avoidUnconnectableNodes bans the resources that [scheduler.withholdStartsOnUnconnectableNodes] has recorded in an
@@ -60,11 +60,10 @@ func (s *scheduler) avoidUnconnectableNodes() {
 			continue
 		}
 		warning := unconnectableWarning(n)
+		isWithheld := func(r *rsc) bool { return s.withheld[placedKey{r.key(taskStart), n.Name}] == warning }
 		for _, top := range s.rscs {
-			for _, r := range top.primitives() {
-				if s.withheld[placedKey{r.key(taskStart), n.Name}] == warning {
-					r.adjustScore(n, -infinity, s.cause(CauseHistory, warning, nil))
-				}
+			if slices.ContainsFunc(top.primitives(), isWithheld) {
+				top.adjustScore(n, -infinity, s.cause(CauseHistory, warning, nil))
 			}
 		}
 	}

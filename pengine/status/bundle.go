@@ -20,9 +20,9 @@ type Bundle struct {
 	Child    *Resource // the clone that runs inside the containers, or nil
 	PerHost  int
 	Replicas []*BundleReplica
-	// RemovedParts holds the containers, connections and addresses that have a history but no longer belong to a
-	// replica. They are top-level resources.
-	RemovedParts []*Resource
+	// RemovedContainers holds the containers that have a history but no longer belong to a replica. They are top-level
+	// resources.
+	RemovedContainers []*Resource
 }
 
 // A BundleReplica is one container of a bundle, together with its associated resources.

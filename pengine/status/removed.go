@@ -53,15 +53,17 @@ func (c *Cluster) createRemovedResource(e *etree.Element, n *Node) *Resource {
 }
 
 // inheritFromFormerBundle handles a resource that belonged to a removed bundle replica. The resource is the replica's
-// container, connection or IP address. It records the bundle, and marks the resource as unmanaged while the bundle is
-// unmanaged or in maintenance. Otherwise, the cluster would stop the container and so kill the unmanaged clone instance
-// inside it.
+// container, connection or IP address. It adds a container to [Bundle.RemovedContainers]. It also marks the resource as
+// unmanaged while the bundle is unmanaged or in maintenance. Otherwise, the cluster would stop the container and so
+// kill the unmanaged clone instance inside it.
 func (c *Cluster) inheritFromFormerBundle(r *Resource) {
 	for _, b := range c.Resources {
 		if b.Variant != BundleVariant || !isReplicaPart(b.ID, r.ID, document.Get(r.XML, "type")) || !c.IsRunByQuorate() {
 			continue
 		}
-		b.Bundle.RemovedParts = append(b.Bundle.RemovedParts, r)
+		if slices.Contains(containerRuntimes, document.Get(r.XML, "type")) {
+			b.Bundle.RemovedContainers = append(b.Bundle.RemovedContainers, r)
+		}
 		if b.Is(Managed) {
 			continue
 		}

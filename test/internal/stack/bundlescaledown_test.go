@@ -149,3 +149,64 @@ write
 		})
 	}
 }
+
+const (
+	slowReplicas = "resource name=box-podman-0 stop=1s\nresource name=box-podman-1 stop=10s\n"
+	oneReplica   = `<resources><bundle id="box"><podman image="i" replicas="1"/></bundle></resources>`
+)
+
+// wantBefore checks that the trace contains both events, and that they are in the given order.
+func wantBefore(t *testing.T, trace, first, then string) {
+	t.Helper()
+	if i, j := strings.Index(trace, first), strings.Index(trace, then); i < 0 || j < i {
+		t.Errorf("want %q before %q, got:\n%s", first, then, stepsAndActions(trace))
+	}
+}
+
+// withoutBeside removes the colocation that placeAppBeside has added, and keeps everything off node1.
+func withoutBeside(root *etree.Element, id string) *etree.Element {
+	constraints := document.Section(root, "constraints")
+	constraints.RemoveChild(document.ByID(root, "rsc_colocation", "beside"))
+	for _, name := range []string{id, "app"} {
+		document.Add(constraints, "rsc_location", "id", "off-"+name, "rsc", name, "node", "node1", "score", "-INFINITY")
+	}
+	return constraints
+}
+
+// The resource "app" must never run beside a replica of the bundle, and is stopped for lack of a node. The
+// administrator frees node2 by lowering the number of replicas. "app" may start there only when the container has stopped.
+func TestAntiColocatedResourceWaitsForRemovedReplica(t *testing.T) {
+	edit := func(root *etree.Element) {
+		wrapInPlainBundle(root)
+		document.Add(withoutBeside(root, "box"), "rsc_colocation", "id", "apart", "rsc", "app", "with-rsc", "box", "score", "-INFINITY")
+	}
+	for name, change := range map[string]string{
+		"control: ban the replica": `<constraints><rsc_location id="next" rsc="box" node="node2" score="-INFINITY"/></constraints>`,
+		"lower replicas":           oneReplica,
+	} {
+		t.Run(name, func(t *testing.T) {
+			later := changeConfiguration(t, "cluster nodes=3\n"+slowReplicas+"resource name=app\nwrite after=20s\n", edit, change)
+			wantBefore(t, later, "node2 result of box-podman-1 stop", "node2 agent: start of app")
+		})
+	}
+}
+
+// A mandatory order says that "app" starts only after the bundle has stopped. One change stops the bundle and starts
+// "app". If that change also lowers the number of replicas, "app" must still wait for every container.
+func TestStartAfterBundleStopWaitsForRemovedReplica(t *testing.T) {
+	const role = `<meta_attributes id="%s-meta"><nvpair id="%[1]s-role" name="target-role" value="%s"/></meta_attributes>`
+	edit := func(root *etree.Element) {
+		wrapInPlainBundle(root)
+		document.Add(withoutBeside(root, "box"), "rsc_order", "id", "order",
+			"first", "box", "first-action", "stop", "then", "app", "then-action", "start")
+		document.Add(document.ByID(root, "meta_attributes", "app-meta"), "nvpair", "id", "app-role", "name", "target-role", "value", "Stopped")
+	}
+	for name, replicas := range map[string]int{"control: keep replicas": 2, "lower replicas": 1} {
+		t.Run(name, func(t *testing.T) {
+			change := fmt.Sprintf(`<resources><bundle id="box"><podman image="i" replicas="%d"/>%s</bundle><primitive id="app">%s</primitive></resources>`,
+				replicas, fmt.Sprintf(role, "box", "Stopped"), fmt.Sprintf(role, "app", "Started"))
+			later := changeConfiguration(t, "cluster nodes=3\n"+slowReplicas+"resource name=app\nwrite after=20s\n", edit, change)
+			wantBefore(t, later, "node2 result of box-podman-1 stop", "agent: start of app")
+		})
+	}
+}

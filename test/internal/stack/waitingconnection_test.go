@@ -132,3 +132,20 @@ set resource=ip
 power-off node=node3 after=60s`, "far")
 	recoversLikeControl(t, v.without("resource name=web prefer=far\n"), v)
 }
+
+// The only instance of a clone loses its node. It must start on a free cluster node, and not wait for a remote node
+// whose connection is blocked.
+func TestCloneInstanceIsNotAssignedToRemoteNodeWithBlockedConnection(t *testing.T) {
+	v := connectedAfterAddress(`cluster nodes=3
+remote
+resource name=ip
+resource name=web prefer=far
+resource name=db kind=clone max=1
+resource name=x copies=2 prefer=node1
+resource name=y copies=2 prefer=node2
+move resource=db to=node3
+fail-action resource=ip action=start how=error times=9
+set resource=ip
+power-off node=node3 after=60s`, "far")
+	keepsGuarantees(t, v.without(" kind=clone max=1"), v, nil)
+}
