@@ -100,8 +100,9 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	onWatchdogUse(&cfg, protector.Renew)
 	cfg.Panic = func() error { return resetMachine(env.Paths.Root, devices) }
 	cfg.Remotes = remote.Host{
-		Name: cfg.Core.Name, Dialer: link.Dialer{Files: link.FilesOf(env.Paths, os.Getenv)}, Log: env.Log,
-		Store: func(user string) cib.Store { return below.store.As(user) }, Controller: lazy.As,
+		Name: cfg.Core.Name, Log: env.Log,
+		Dialer: link.Dialer{Files: link.FilesOf(env.Paths, os.Getenv), Resolver: new(link.Resolver)},
+		Store:  func(user string) cib.Store { return below.store.As(user) }, Controller: lazy.As,
 	}.Prepare
 	e := engine.New(cfg)
 	lazy.Set(e)

@@ -54,7 +54,8 @@ func New(cfg Config) *Table {
 			files: newAgentFiles(cfg.Clock, ocfDirs...), units: machine,
 			connections: remoteAgent{
 				guests: new(awaitedGuests),
-				dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv)}, dir: filepath.Join(paths.RunDir(), "lrmd", "remote"),
+				dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv), Resolver: new(link.Resolver)},
+				dir:    filepath.Join(paths.RunDir(), "lrmd", "remote"),
 			},
 		}},
 		Row{"lsb", scriptClass{scripts, initScripts, machine}},

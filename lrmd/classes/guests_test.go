@@ -30,6 +30,7 @@ func TestConnectionAttemptFailsWhenGuestStops(t *testing.T) {
 	class, key := newGuestHost(t, "vm", "exit 7")
 	program(t, key, strings.Repeat("k", 32))
 	monitors := []string{"other", "vm1"} // each connection attempt runs one of these monitors
+	class.connections.dialer.Resolver = nil
 	class.connections.dialer.Connect = func(context.Context, string) (net.Conn, error) {
 		if len(monitors) == 0 {
 			t.Fatal("unexpected connection attempt")

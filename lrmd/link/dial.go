@@ -29,6 +29,9 @@ const RestartGrace = 3 * time.Second
 
 const retryPause = 200 * time.Millisecond
 
+// minConnectTimeout is the least time that each address of a host gets to accept a connection. It allows for one lost packet.
+const minConnectTimeout = 2 * time.Second
+
 // Errors that a remote node returns when it refuses a request from a cluster node.
 var (
 	// ErrTaken means that another cluster node now controls the remote node.
@@ -68,6 +71,8 @@ type Dialer struct {
 	Files Files
 	// Connect opens a connection to an address. If it is nil, the Dialer uses TCP.
 	Connect func(ctx context.Context, address string) (net.Conn, error)
+	// Resolver translates host names to addresses. If it is nil, each connection needs a working name service.
+	Resolver *Resolver
 }
 
 // Ask sends a request to a remote node and retries until the node responds or ctx is done.
@@ -148,12 +153,12 @@ func explainNetworkError(err error) error {
 }
 
 func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, began time.Time) (*tls.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
-	defer cancel()
-	raw, err := d.connect(ctx, t.Address)
+	raw, err := d.reach(ctx, t, v)
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
 	keep := context.AfterFunc(ctx, func() { raw.Close() })
 	conn := tls.Client(raw, cfg)
 	var a answer
@@ -182,7 +187,34 @@ func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, 
 	return nil, err
 }
 
-func (d Dialer) connect(ctx context.Context, address string) (net.Conn, error) {
+// reach opens a connection to one of the target's addresses. If none answers, the error is that of the first address.
+// The name lookup has no timeout of its own, because it takes several seconds whenever a name server is down.
+func (d Dialer) reach(ctx context.Context, t Target, v Verb) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(t.Address)
+	if err != nil || d.Resolver == nil {
+		return d.connect(ctx, t.Address, handshakeTimeout)
+	}
+	// A claim waits for the name service, because the node may have a new address since it was last connected.
+	addresses, err := d.Resolver.addresses(ctx, host, v == Claim)
+	if err != nil {
+		return nil, err
+	}
+	var first error
+	for _, address := range addresses {
+		timeout := max(handshakeTimeout/time.Duration(len(addresses)), minConnectTimeout)
+		conn, err := d.connect(ctx, net.JoinHostPort(address, port), timeout)
+		if err == nil {
+			d.Resolver.remember(host, addresses, address)
+			return conn, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return nil, cmp.Or(first, errNoResponse)
+}
+
+func (d Dialer) connect(ctx context.Context, address string, timeout time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	if d.Connect != nil {
 		return d.Connect(ctx, address)
 	}

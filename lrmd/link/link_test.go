@@ -195,7 +195,7 @@ func TestRetryDurationDependsOnNetworkError(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			began := time.Now()
-			err := Dialer{files, func(context.Context, string) (net.Conn, error) { return nil, row.activity }}.Ask(ctx, Target{}, row.verb)
+			err := Dialer{Files: files, Connect: func(context.Context, string) (net.Conn, error) { return nil, row.activity }}.Ask(ctx, Target{}, row.verb)
 			if err == nil || time.Since(began) != row.waits {
 				t.Errorf("%+v: %v after %v", row, err, time.Since(began))
 			}

@@ -270,7 +270,12 @@ func (d *Door) setHoldLocked(h Hold) error {
 		return nil
 	}
 	if err := WriteHold(d.cfg.HoldFile, h); err != nil {
-		return err
+		// Refusing the claim would get this node fenced. It is enough that a restarted daemon does not find the old holder.
+		if WriteHold(d.cfg.HoldFile, Hold{}) != nil {
+			return err
+		}
+		d.cfg.Log.Warn("cannot record which cluster node controls this remote node; a restart of this daemon will look like a reboot",
+			"file", d.cfg.HoldFile, "error", err)
 	}
 	d.cfg.Log.Info("the cluster node that controls this remote node has changed",
 		"node", cmp.Or(h.Node, d.hold.Node), "from", d.hold.Host, "to", h.Host)

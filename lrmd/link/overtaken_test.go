@@ -18,7 +18,7 @@ func openEarly(t *testing.T, d Dialer, to Target) *tls.Conn {
 	if err != nil {
 		t.Fatal(err)
 	}
-	raw, err := d.connect(t.Context(), to.Address)
+	raw, err := d.connect(t.Context(), to.Address, handshakeTimeout)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func TestStaleRequestDoesNotEndNewerSession(t *testing.T) {
 
 func TestSenderRetriesRequestThatWasDroppedAsStale(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
-	early, err := d.connect(t.Context(), m.from("one").Address)
+	early, err := d.connect(t.Context(), m.from("one").Address, handshakeTimeout)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestSenderRetriesRequestThatWasDroppedAsStale(t *testing.T) {
 		if dials++; dials == 1 {
 			return early, nil
 		}
-		return d.connect(ctx, address)
+		return d.connect(ctx, address, handshakeTimeout)
 	}
 	wantAnswer(t, slow, m.from("one"), Release, nil)
 	wantAnswer(t, d, m.from("one"), Check, ErrForgotten)
