@@ -33,10 +33,14 @@ type executorConn struct {
 	// lock, the state machine could receive the reply to a request first, and then an older snapshot that does not
 	// reflect the request.
 	turn chan struct{}
+
+	mu sync.Mutex
+	// unsent holds, for each resource, the cancellations that the executor has never answered. It is guarded by mu.
+	unsent map[string][]step.CancelOp
 }
 
 func newExecutorConn(ctx context.Context, x lrmd.Executor, end context.CancelFunc) *executorConn {
-	return &executorConn{Executor: x, ctx: ctx, end: end, turn: make(chan struct{}, 1)}
+	return &executorConn{Executor: x, ctx: ctx, end: end, turn: make(chan struct{}, 1), unsent: map[string][]step.CancelOp{}}
 }
 
 // takeTurn locks m.turn, and returns the function that unlocks it.
@@ -55,6 +59,9 @@ func (e *Engine) enqueueJob(on step.Machine, resource string, job func(*executor
 func (e *Engine) execute(m *executorConn, x step.Execute) {
 	var call int
 	err := e.withRetries(m, func() (err error) {
+		if err := m.repeatCancellations(x.Op); err != nil {
+			return err
+		}
 		call, err = m.Execute(m.ctx, x.Op)
 		return err
 	})
@@ -68,8 +75,34 @@ func (e *Engine) cancelOp(m *executorConn, x step.CancelOp) {
 		known, err = m.Cancel(m.ctx, x.Resource, x.Action, x.Interval)
 		return err
 	})
+	if isTransient(err) {
+		m.mu.Lock()
+		m.unsent[x.Resource] = append(m.unsent[x.Resource], x)
+		m.mu.Unlock()
+	}
 	defer m.takeTurn()()
 	e.post(step.Cancelled{Token: x.Token, Known: known, Err: err})
+}
+
+// repeatCancellations sends the unanswered cancellations of a resource's monitors again, if op changes the state of that
+// resource. After a long outage, a stop could otherwise arrive without the cancellation that preceded it, and the monitor
+// would report the stopped resource as failed.
+func (m *executorConn) repeatCancellations(op lrmd.Op) error {
+	if op.Interval > 0 || op.Action == "monitor" || op.Action == "notify" {
+		return nil
+	}
+	m.mu.Lock()
+	unsent := m.unsent[op.Resource]
+	m.mu.Unlock()
+	for _, x := range unsent {
+		if _, err := m.Cancel(m.ctx, x.Resource, x.Action, x.Interval); isTransient(err) {
+			return err
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.unsent, op.Resource)
+	return nil
 }
 
 func (e *Engine) forget(m *executorConn, x step.ForgetRsc) {
@@ -92,11 +125,12 @@ func (e *Engine) inform(m *executorConn, subject string, send func() error) {
 	}
 }
 
-// withRetries calls f again for as long as the executor does not answer, up to execAttempts times.
+// withRetries calls f again for as long as the executor does not answer, up to execAttempts times. It does not wait
+// after the last attempt, because the state machine must learn of the error before it gets the executor's next snapshot.
 func (e *Engine) withRetries(m *executorConn, f func() error) error {
 	var err error
 	for attempt := range execAttempts {
-		if err = f(); !isTransient(err) || !e.sleepBackoff(m.ctx, attempt) {
+		if err = f(); !isTransient(err) || attempt == execAttempts-1 || !e.sleepBackoff(m.ctx, attempt) {
 			break
 		}
 	}
