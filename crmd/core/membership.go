@@ -208,6 +208,16 @@ func remainingQuorum(last []messaging.NodeID, q messaging.QuorumView) []messagin
 	return ids
 }
 
+// leftThroughFencing reports whether nodes have left the ring, and the cluster was fencing all of them. A loss of quorum
+// that the cluster has caused in this way must not trigger no-quorum-policy=fence. If a fencing takes longer than a boot,
+// each round of fencings would otherwise restore quorum briefly and then cause the next round.
+func (c *Core) leftThroughFencing(left []*peer.Node) bool {
+	v := c.view
+	return len(left) > 0 && !slices.ContainsFunc(left, func(n *peer.Node) bool {
+		return !v.Fences.TakesDown(n.Name) && !v.Record(n).Is(nodes.Unconfirmed, nodes.Fenced)
+	})
+}
+
 // onQuorum handles a new quorum view.
 func (c *Core) onQuorum(q messaging.QuorumView) {
 	v := c.view
@@ -232,6 +242,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		v.QuorumByMerge = nodes.Mark{}
 	}
 	if had && !q.Quorate {
+		v.WasQuorate = !c.leftThroughFencing(left)
 		c.node.QuorumLost()
 	}
 	if n := v.Peers.Get(v.Cfg.Self); n.Name == "" {

@@ -84,7 +84,9 @@ type Cluster struct {
 	Quorum     messaging.QuorumView
 	HaveQuorum bool
 	WatchesSBD bool // this node watches its slots on SBD disks
-	WasQuorate bool // this node has had quorum since its controller joined the group
+	// WasQuorate is set if this node has had quorum since its controller joined the group. It is cleared if quorum is lost
+	// only because the cluster has fenced other nodes.
+	WasQuorate bool
 	// LastQuorum lists the members of the most recent ring in which this node had quorum. A member is removed from
 	// the list when it leaves the ring.
 	LastQuorum []messaging.NodeID
