@@ -66,7 +66,7 @@ func (c *Core) ownVote() *wire.Vote {
 	v := c.view
 	vote := &wire.Vote{
 		Round: v.Election.Round(), Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started,
-		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID, Fencing: c.ownRuns(),
+		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID, Fencing: c.ownRuns(), OpenRuns: c.openRuns(),
 	}
 	if self := v.Peers.Find(v.Cfg.Self); self != nil && self.Name != "" {
 		vote.Name = self.Name // A reload of corosync.conf may have renamed this node.
@@ -95,6 +95,7 @@ func (c *Core) onVote(from messaging.MemberID, n *peer.Node, vote *wire.Vote) {
 		c.votedAfter = max(c.votedAfter, vote.Uptime)
 	}
 	c.recordReportedRuns(n, vote.Fencing)
+	c.learnOpenRuns(vote.OpenRuns)
 	c.view.Election.Add(from, vote.Round, election.Vote{
 		Name: vote.Name, FeatureSet: vote.FeatureSet, Uptime: vote.Uptime, DC: vote.DC,
 	})

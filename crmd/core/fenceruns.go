@@ -56,3 +56,23 @@ func (c *Core) recordReportedRuns(sender *peer.Node, list *wire.FenceRuns) {
 	}
 	v.Fences.Reported(v.Now.Mono, sender.Name, runs)
 }
+
+// openRuns lists the fence agents that may still be running on any node, for inclusion in this node's election vote. It
+// returns nil if there are none.
+func (c *Core) openRuns() *wire.FenceRuns {
+	var list wire.FenceRuns
+	for _, r := range c.view.Fences.OpenRuns(c.view.Now.Mono) {
+		list.Runs = append(list.Runs, wire.FenceRunReport(r))
+	}
+	if len(list.Runs) == 0 {
+		return nil
+	}
+	return &list
+}
+
+// learnOpenRuns records the fence agents that may still be running according to a node's election vote.
+func (c *Core) learnOpenRuns(list *wire.FenceRuns) {
+	for _, r := range cmp.Or(list, &wire.FenceRuns{}).Runs {
+		c.view.Fences.LearnOpenRun(c.view.Now.Mono, fencing.RunReport(r))
+	}
+}

@@ -137,6 +137,8 @@ type Log struct {
 	own, reported []reportedRun
 	// openRuns has an entry for each fence agent that might still be running.
 	openRuns []openRun
+	// endedRuns holds the IDs of the latest runs whose agents have ended. A vote that was sent earlier may still list them.
+	endedRuns []string
 	// The "results" slice holds the results of the latest operations. If a request is repeated, the DC answers with the
 	// stored result instead of fencing again.
 	results []Event

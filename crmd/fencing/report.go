@@ -169,6 +169,11 @@ func (c *Coordinator) Reconcile(
 ) Output {
 	var out Output
 	m := callContext{now, wall, runners, &out}
+	for _, r := range c.log.OpenRuns(now) {
+		if r.Action == "on" { // The agent may have been started in another partition.
+			c.notePowerOn(Run{Device: Device{ID: r.Device}, Target: r.Target})
+		}
+	}
 	for _, o := range c.sortedOps() {
 		if a := c.currentRun(o).answer; a != nil {
 			c.answer(m, o, *a)

@@ -36,6 +36,33 @@ func (l *Log) noteOpenRun(now time.Duration, s openRun) {
 	l.openRuns = append(l.openRuns, s)
 }
 
+// OpenRuns lists the fence agents on any node that may still be running. Each controller passes this list on in its
+// election votes, because a controller that has just started or was in another partition has not seen the orders. A
+// report's action is "on" for an agent that switches on, and "off" for any other agent.
+func (l *Log) OpenRuns(now time.Duration) (list []RunReport) {
+	for _, s := range l.openRuns {
+		r := RunReport{ID: s.id, Device: s.device, Target: s.target, Action: "off", Left: s.overdue - now}
+		if s.on {
+			r.Action = "on"
+		}
+		if r.Left > 0 {
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+// LearnOpenRun records an entry of another controller's [Log.OpenRuns], unless this log already knows of that run.
+func (l *Log) LearnOpenRun(now time.Duration, r RunReport) {
+	if slices.Contains(l.endedRuns, r.ID) || slices.ContainsFunc(l.openRuns, func(s openRun) bool { return s.id == r.ID }) {
+		return
+	}
+	l.noteOpenRun(now, openRun{r.ID, r.Device, r.Target, r.Action == "on", r.Left, now + r.Left})
+	if r.Action == "on" {
+		l.notePowerOn(Attempt{Device: r.Device, Target: r.Target})
+	}
+}
+
 // Acknowledged restarts this log's timeout for an "on" action. It is called when a controller
 // acknowledges the action.
 //
@@ -55,6 +82,7 @@ func (l *Log) Acknowledged(now time.Duration, id string) {
 // endOpenRun records that the agent of a run has ended.
 func (l *Log) endOpenRun(id string) {
 	l.openRuns = slices.DeleteFunc(l.openRuns, func(s openRun) bool { return s.id == id })
+	l.endedRuns = append(l.endedRuns[max(0, len(l.endedRuns)-maxAttempts+1):], id)
 }
 
 // mayBeUndone reports whether an agent that is still running could undo the step st. Which

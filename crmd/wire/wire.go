@@ -120,6 +120,9 @@ type Vote struct {
 	// The Fencing field lists the fence device actions that the voter is running or has just completed
 	// successfully. It is nil if there are no such actions. Earlier releases ignore the field.
 	Fencing *FenceRuns `codec:",omitempty"`
+	// The OpenRuns field lists the fence agents on any node that, as far as the voter knows, may still be running. Only
+	// ID, Device, Target, Action and Left are set in each entry. Earlier releases ignore the field.
+	OpenRuns *FenceRuns `codec:",omitempty"`
 }
 
 // FenceRuns lists the fence device actions that one node is running or has just completed successfully.
