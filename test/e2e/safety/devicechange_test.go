@@ -20,7 +20,7 @@ func TestChangingQuorumDiskDoesNotCreateSecondQuorum(t *testing.T) {
 	c.write(file, 0o644, strings.Replace(c.read(file), "/quorum-disk", "/other-disk", 1))
 	c.dropPackets(linkOfTwo)
 	c.start(1)
-	c.awaitText("node1.log", "some nodes may still use the old setting")
+	c.awaitText("node1.log", "may still use the old setting")
 	c.awaitText("node1.log", "this node became the leader of the quorum disk")
 	c.pause(3 * time.Second)
 	out, _ := c.try(1, "corosync-quorumtool -s")
