@@ -221,6 +221,9 @@ func (b bundleVariant) internalConstraints() {
 	for _, c := range r.removedContainers() {
 		orderTasks(r, taskStop, c, taskStop, relThenImpliesFirstGraphed)
 		orderTasks(c, taskStop, r, taskStopped, relFirstImpliesThenGraphed)
+		for _, kept := range r.bundle.containers() { // A removed container still counts toward replicas-per-host.
+			orderTasks(c, taskStop, kept, taskStart, relOrdered|relIfOnSameNode)
+		}
 	}
 	k := r.bundle.child
 	if k == nil {
