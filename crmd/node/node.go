@@ -101,7 +101,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	cfg.Panic = func() error { return resetMachine(env.Paths.Root, devices) }
 	cfg.Remotes = remote.Host{
 		Name: cfg.Core.Name, Log: env.Log,
-		Dialer: link.Dialer{Files: link.FilesOf(env.Paths, os.Getenv), Resolver: new(link.Resolver)},
+		Dialer: link.Dialer{Files: link.FilesOf(env.Paths, os.Getenv), Resolver: &link.Resolver{Dir: env.Paths.RemoteAddressDir()}},
 		Store:  func(user string) cib.Store { return below.store.As(user) }, Controller: lazy.As,
 	}.Prepare
 	e := engine.New(cfg)

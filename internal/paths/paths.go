@@ -59,6 +59,9 @@ func (p Tree) Socket(name string) string { return filepath.Join(p.RunDir(), name
 // node.
 func (p Tree) RemoteHold() string { return filepath.Join(p.RunDir(), "remote.hold") }
 
+// RemoteAddressDir returns the directory in which a cluster node remembers the addresses of remote nodes.
+func (p Tree) RemoteAddressDir() string { return filepath.Join(p.RunDir(), "remote-addresses") }
+
 // QnetdSocket returns the path of the arbitration server's control socket. The socket has
 // a separate directory, because the same machine may also be a node of another cluster.
 func (p Tree) QnetdSocket() string { return p.Abs("/run/quorate-qnetd/qnetd.sock") }

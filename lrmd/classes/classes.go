@@ -54,7 +54,7 @@ func New(cfg Config) *Table {
 			files: newAgentFiles(cfg.Clock, ocfDirs...), units: machine,
 			connections: remoteAgent{
 				guests: new(awaitedGuests),
-				dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv), Resolver: new(link.Resolver)},
+				dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv), Resolver: &link.Resolver{Dir: paths.RemoteAddressDir()}},
 				dir:    filepath.Join(paths.RunDir(), "lrmd", "remote"),
 			},
 		}},

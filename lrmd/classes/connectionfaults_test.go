@@ -56,7 +56,7 @@ func newNamedRemote(t *testing.T) *namedRemote {
 			return nil, ctx.Err()
 		}
 	}
-	dialer := link.Dialer{Files: files, Resolver: &link.Resolver{Lookup: lookup}}
+	dialer := link.Dialer{Files: files, Resolver: &link.Resolver{Dir: dir + "/addresses", Lookup: lookup}}
 	r.agent = remoteAgent{dialer: dialer, dir: dir + "/agent", guests: new(awaitedGuests)}
 	return r
 }
@@ -148,5 +148,25 @@ func TestConnectionMovesWhileTheRemoteNodeCannotRecordItsHolder(t *testing.T) {
 	}
 	if res := r.run(t, "node2", "migrate_from", 0, 5*time.Second); res.Exit != agents.OK {
 		t.Errorf("the connection cannot move: %s", res.Reason)
+	}
+}
+
+// The executor of the node that holds a connection restarts while the name service is down. The remote node still answers
+// on its session, so the monitor must succeed. A failed monitor would get the remote node fenced.
+func TestConnectionMonitorSurvivesExecutorRestartWithoutNameService(t *testing.T) {
+	r := newNamedRemote(t)
+	s := r.connect(t)
+	r.lookupFails.Store(true)
+	if res := r.run(t, "node1", "monitor", 30*time.Second, 3*time.Second); res.Exit != agents.OK {
+		t.Fatalf("monitor before the restart: %+v", res)
+	}
+	// A new executor has the files of the old one, but not its memory.
+	r.agent.dialer.Resolver = &link.Resolver{Dir: r.agent.dialer.Resolver.Dir, Lookup: r.agent.dialer.Resolver.Lookup}
+	res := r.run(t, "node1", "monitor", 30*time.Second, 3*time.Second)
+	if !s.Answers() {
+		t.Fatal("the session has ended")
+	}
+	if res.Exit != agents.OK {
+		t.Errorf("the remote node answers on its session, but the monitor failed: %v, %s", res.Status, res.Reason)
 	}
 }

@@ -204,7 +204,7 @@ func (d Dialer) reach(ctx context.Context, t Target, v Verb) (net.Conn, error) {
 		timeout := max(handshakeTimeout/time.Duration(len(addresses)), minConnectTimeout)
 		conn, err := d.connect(ctx, net.JoinHostPort(address, port), timeout)
 		if err == nil {
-			d.Resolver.remember(host, addresses, address)
+			d.Resolver.remember(host, address)
 			return conn, nil
 		}
 		first = cmp.Or(first, err)

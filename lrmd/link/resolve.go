@@ -6,64 +6,71 @@ package link
 import (
 	"context"
 	"net"
+	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
-	"sync"
+	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// refreshTimeout is how long a request waits for the name service if the host's addresses are already known.
+// refreshTimeout is how long a request waits for the name service if an address of the host is already known.
 const refreshTimeout = 250 * time.Millisecond
 
-// A Resolver looks up the addresses of remote nodes, and remembers them. An outage of the name service then does not
-// look like an outage of the nodes, which would get them fenced. A Resolver is safe for concurrent use.
+// A Resolver looks up the addresses of remote nodes, and remembers the one at which each node last answered. An outage
+// of the name service then does not look like an outage of the nodes, which would get them fenced.
 type Resolver struct {
+	// Dir holds one file for each host name, with the address that answered last. The executor and the controller share
+	// the directory. If Dir is empty, nothing is remembered.
+	Dir string
 	// Lookup returns the addresses of a host. If it is nil, the Resolver uses the system's name service.
 	Lookup func(ctx context.Context, host string) ([]string, error)
-
-	mu    sync.Mutex
-	known map[string][]string // the addresses of each host, beginning with the last one that answered; guarded by mu
 }
 
-// addresses returns the addresses of a host, in the order in which to try them. If the lookup fails, it returns the
-// addresses that it found earlier. Unless isPatient is set, it also does so if the lookup is slow.
-func (r *Resolver) addresses(ctx context.Context, host string, isPatient bool) ([]string, error) {
-	r.mu.Lock()
-	known := r.known[host]
-	r.mu.Unlock()
-	if len(known) > 0 && !isPatient {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, refreshTimeout)
-		defer cancel()
-	}
+// addresses returns the addresses of a host, in the order in which to try them. The address that answered last comes
+// first, unless the name service has replaced it. If isPatient is false, a slow lookup counts as failed.
+func (r Resolver) addresses(ctx context.Context, host string, isPatient bool) ([]string, error) {
 	lookup := r.Lookup
 	if lookup == nil {
 		lookup = net.DefaultResolver.LookupHost
 	}
-	found, err := lookup(ctx, host)
-	switch {
-	case len(known) == 0:
-		return found, err
-	case err != nil:
-		return known, nil
+	last := r.lastAddress(host)
+	if last == "" {
+		return lookup(ctx, host)
 	}
-	return withFirst(found, known[0]), nil
+	if !isPatient {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, refreshTimeout)
+		defer cancel()
+	}
+	// An answer without any address of the same IP version proves nothing. Each version needs its own query, and the
+	// lookup reports no error if only one of them fails.
+	found, _ := lookup(ctx, host)
+	hasSameVersion := func(a string) bool { return strings.Contains(a, ":") == strings.Contains(last, ":") }
+	if !slices.Contains(found, last) && slices.ContainsFunc(found, hasSameVersion) {
+		return found, nil
+	}
+	return append([]string{last}, slices.DeleteFunc(found, func(a string) bool { return a == last })...), nil
 }
 
-// remember stores the addresses of a host, of which one has answered.
-func (r *Resolver) remember(host string, addresses []string, answered string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.known == nil {
-		r.known = map[string][]string{}
-	}
-	r.known[host] = withFirst(addresses, answered)
+func (r Resolver) fileOf(host string) string {
+	return filepath.Join(r.Dir, url.PathEscape(host)+".address")
 }
 
-// withFirst returns a list in which the given address comes first. If the list lacks that address, it is returned as it is.
-func withFirst(list []string, first string) []string {
-	at := slices.Index(list, first)
-	if at < 0 {
-		return list
+// lastAddress returns the address at which a host answered last, or "".
+func (r Resolver) lastAddress(host string) string {
+	if r.Dir == "" {
+		return ""
 	}
-	return slices.Concat([]string{first}, list[:at], list[at+1:])
+	text, _ := os.ReadFile(r.fileOf(host))
+	return string(text)
+}
+
+// remember stores the address at which a host has answered. It ignores errors, because the connection itself works.
+func (r Resolver) remember(host, address string) {
+	if r.Dir != "" && address != host && address != r.lastAddress(host) && os.MkdirAll(r.Dir, 0o755) == nil {
+		_ = atomicfile.WriteFile(r.fileOf(host), []byte(address), 0o644)
+	}
 }
