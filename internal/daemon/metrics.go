@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/prometheus/exporter-toolkit/web"
+	"golang.org/x/net/netutil"
 )
 
 // Limits for the metrics listener, which is open to unauthenticated clients.
@@ -22,6 +23,7 @@ const (
 	metricsTimeout  = 10 * time.Second
 	metricsHeader   = 16 << 10
 	metricsInFlight = 4
+	metricsClients  = 64 // Each connection takes one of the daemon's file descriptors.
 	metricsRetry    = 5 * time.Second
 )
 
@@ -73,5 +75,5 @@ func listenAndServeMetrics(ctx context.Context, addr, config string, mux http.Ha
 	defer func() { _ = lis.Close() }()
 	log.Debug("serving metrics", "address", lis.Addr().String())
 	quiet := slog.New(slog.DiscardHandler) // otherwise the library would log a message at every start
-	return web.Serve(lis, srv, &web.FlagConfig{WebConfigFile: &config}, quiet)
+	return web.Serve(netutil.LimitListener(lis, metricsClients), srv, &web.FlagConfig{WebConfigFile: &config}, quiet)
 }
