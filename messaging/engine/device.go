@@ -115,10 +115,11 @@ type arbitration struct {
 	// The field named decisive points to the quorum device while this node needs the device's vote for quorum.
 	// Otherwise the field is nil.
 	decisive atomic.Pointer[expiringArbiter]
-	// The field named agreed holds the latest value that was passed to saveAgreedDevice. The mutex below serializes the
-	// goroutines that write this value to disk.
-	agreed atomic.Pointer[quorum.DeviceTerms]
-	saving sync.Mutex
+	// The fields agreed and tracked hold the latest values that were passed to saveAgreedDevice and saveExpectedVotes.
+	// The mutex below serializes the writes of those values to disk.
+	agreed  atomic.Pointer[quorum.DeviceTerms]
+	tracked atomic.Uint32
+	saving  sync.Mutex
 }
 
 // holdSync keeps a new ring from counting its votes until the quorum leases of all lost members have expired. If quorum
@@ -325,14 +326,21 @@ func (e *Engine) queueOperation(op operation) {
 	e.waiting = append(e.waiting, submission{body: e.groups.ServiceMessage(body)})
 }
 
-// saveExpectedVotes persists the highest expected votes.
+// saveExpectedVotes persists the highest expected votes. It writes in the background, so that a slow disk does not
+// stall the ring.
 func (e *Engine) saveExpectedVotes(votes uint32) {
-	if e.cfg.Tracker == nil {
+	a, tracker, log := &e.arbitration, e.cfg.Tracker, e.cfg.Log
+	if tracker == nil {
 		return
 	}
-	if err := e.cfg.Tracker.Save(votes); err != nil {
-		e.cfg.Log.Error("cannot save the expected votes", "error", err)
-	}
+	a.tracked.Store(votes)
+	e.wg.Go(func() {
+		a.saving.Lock()
+		defer a.saving.Unlock()
+		if err := tracker.Save(a.tracked.Load()); err != nil {
+			log.Error("cannot save the expected votes", "error", err)
+		}
+	})
 }
 
 // UnregisterDevice permanently removes the vote of this node's quorum device.

@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -34,11 +33,11 @@ type ClassicLog struct {
 	Journal bool
 
 	mu     sync.Mutex
-	file   io.WriteCloser // guarded by mu; nil for none
-	path   string         // guarded by mu; path of the log file
-	lowest int            // guarded by mu; lowest severity written to the file
-	stamp  string         // guarded by mu; timestamp layout
-	conf   conf.Logging   // guarded by mu
+	file   *logQueue    // guarded by mu; nil for none
+	path   string       // guarded by mu; path of the log file
+	lowest int          // guarded by mu; lowest severity written to the file
+	stamp  string       // guarded by mu; timestamp layout
+	conf   conf.Logging // guarded by mu
 }
 
 // timestampLayouts maps the values of logging.timestamp to time layouts.
@@ -95,16 +94,20 @@ func (c *ClassicLog) OpenFile(path string) error {
 	if err != nil {
 		return fmt.Errorf("node: cannot open the log file: %w", err)
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.file != nil {
-		_ = c.file.Close()
-	}
-	c.file, c.path = f, path
+	_ = c.replaceFile(newLogQueue(f), path) // An error concerns only the previous file.
 	return nil
 }
 
-// Write logs one message.
+// replaceFile switches to another file, which may be nil, and closes the previous one.
+func (c *ClassicLog) replaceFile(file *logQueue, path string) error {
+	c.mu.Lock()
+	previous := c.file
+	c.file, c.path = file, path
+	c.mu.Unlock()
+	return previous.close()
+}
+
+// Write logs one message. It does not wait for the log file.
 func (c *ClassicLog) Write(a engine.Announcement) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -115,7 +118,7 @@ func (c *ClassicLog) Write(a engine.Announcement) {
 	}
 	if c.file != nil && filed {
 		host, _, _ := strings.Cut(c.host, ".")
-		_, _ = fmt.Fprintf(c.file, "%s[%d] %s corosync %-7s %s\n", c.wall().Format(c.stamp), os.Getpid(), host, a.Level, text)
+		c.file.add(fmt.Sprintf("%s[%d] %s corosync %-7s %s\n", c.wall().Format(c.stamp), os.Getpid(), host, a.Level, text))
 	}
 }
 
@@ -164,14 +167,5 @@ func (c *ClassicLog) destinationsLocked(a engine.Announcement) (logged, filed bo
 	return logged, filed
 }
 
-// Close closes the file.
-func (c *ClassicLog) Close() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.file == nil {
-		return nil
-	}
-	f := c.file
-	c.file, c.path = nil, ""
-	return f.Close()
-}
+// Close writes the remaining messages and closes the file.
+func (c *ClassicLog) Close() error { return c.replaceFile(nil, "") }

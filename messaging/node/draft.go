@@ -28,15 +28,16 @@ type Reader struct {
 	cmap   *cmap.Map
 
 	mu      sync.Mutex
-	running *conf.Config  // guarded by mu
-	links   []engine.Link // guarded by mu; the links that are in use
-	key     uint64        // guarded by mu; ID of the running key
+	running *conf.Config   // guarded by mu
+	links   []engine.Link  // guarded by mu; the links that are in use
+	used    addressesInUse // guarded by mu
+	key     uint64         // guarded by mu; ID of the running key
 }
 
 // NewReader creates the Reader for a running node. It takes the node's parsed
 // corosync.conf and the engine configuration that was built from it.
 func NewReader(s Source, c *conf.Config, cfg *engine.Config) *Reader {
-	return &Reader{source: s, running: c, links: cfg.Links, cmap: cfg.Cmap, key: cfg.Key.ID()}
+	return &Reader{source: s, running: c, links: cfg.Links, used: addressesOf(c, cfg), cmap: cfg.Cmap, key: cfg.Key.ID()}
 }
 
 // Read reads the configuration files and returns the configuration that a reload would apply. Settings that cannot
@@ -51,11 +52,14 @@ func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
 		return nil, err
 	}
 	r.mu.Lock()
-	running, links, key := r.running, r.links, r.key
+	running, links, used, key := r.running, r.links, r.used, r.key
 	r.mu.Unlock()
 	merged, kept, err := running.Amend(fresh)
 	if err != nil {
 		return nil, err
+	}
+	if slices.Equal(running.Families(), merged.Families()) {
+		s.Machine = used.preferredBy(s.Machine)
 	}
 	cfg, err := Build(s, merged)
 	if err != nil {
@@ -76,7 +80,7 @@ func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
 		},
 		Publish: func() error {
 			r.mu.Lock()
-			r.running, r.links, r.key = merged, cfg.Links, cfg.Key.ID()
+			r.running, r.links, r.used, r.key = merged, cfg.Links, addressesOf(merged, &cfg), cfg.Key.ID()
 			r.mu.Unlock()
 			return Publish(merged, &cfg, r.cmap)
 		},
