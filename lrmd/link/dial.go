@@ -152,8 +152,36 @@ func explainNetworkError(err error) error {
 	return err
 }
 
+// askOnce tries each of the target's addresses until one answers. If none does, the error is that of the first address.
+// The name lookup has no timeout of its own, because it takes several seconds whenever a name server is down.
 func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, began time.Time) (*tls.Conn, error) {
-	raw, err := d.reach(ctx, t, v)
+	host, port, err := net.SplitHostPort(t.Address)
+	if err != nil || d.Resolver == nil {
+		return d.askAt(ctx, cfg, t, v, began, handshakeTimeout)
+	}
+	// A claim waits for the name service, because the node may have a new address since it was last connected.
+	addresses, err := d.Resolver.addresses(ctx, host, v == Claim)
+	if err != nil {
+		return nil, err
+	}
+	var first error
+	for _, address := range addresses {
+		t.Address = net.JoinHostPort(address, port)
+		conn, err := d.askAt(ctx, cfg, t, v, began, max(handshakeTimeout/time.Duration(len(addresses)), minConnectTimeout))
+		if err == nil {
+			d.Resolver.remember(host, address)
+		}
+		if err == nil || isAnswer(explainNetworkError(err)) {
+			return conn, err
+		}
+		first = cmp.Or(first, err)
+	}
+	return nil, cmp.Or(first, errNoResponse)
+}
+
+// askAt sends a request to the target's address. The last argument limits the time for opening the connection.
+func (d Dialer) askAt(ctx context.Context, cfg *tls.Config, t Target, v Verb, began time.Time, limit time.Duration) (*tls.Conn, error) {
+	raw, err := d.connect(ctx, t.Address, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -185,31 +213,6 @@ func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, 
 	}
 	raw.Close()
 	return nil, err
-}
-
-// reach opens a connection to one of the target's addresses. If none answers, the error is that of the first address.
-// The name lookup has no timeout of its own, because it takes several seconds whenever a name server is down.
-func (d Dialer) reach(ctx context.Context, t Target, v Verb) (net.Conn, error) {
-	host, port, err := net.SplitHostPort(t.Address)
-	if err != nil || d.Resolver == nil {
-		return d.connect(ctx, t.Address, handshakeTimeout)
-	}
-	// A claim waits for the name service, because the node may have a new address since it was last connected.
-	addresses, err := d.Resolver.addresses(ctx, host, v == Claim)
-	if err != nil {
-		return nil, err
-	}
-	var first error
-	for _, address := range addresses {
-		timeout := max(handshakeTimeout/time.Duration(len(addresses)), minConnectTimeout)
-		conn, err := d.connect(ctx, net.JoinHostPort(address, port), timeout)
-		if err == nil {
-			d.Resolver.remember(host, address)
-			return conn, nil
-		}
-		first = cmp.Or(first, err)
-	}
-	return nil, cmp.Or(first, errNoResponse)
 }
 
 func (d Dialer) connect(ctx context.Context, address string, timeout time.Duration) (net.Conn, error) {
