@@ -62,6 +62,9 @@ type Client struct {
 	changed time.Time          // guarded by mu; when status.State last changed
 	polled  time.Time          // guarded by mu
 
+	lastAddress  string // guarded by mu; the server's numeric address in the latest connection
+	lookupFailed bool   // guarded by mu; the latest attempt to connect could not resolve the server's name
+
 	// The remaining fields are owned by the goroutine that calls Run.
 	core *qdevice.Core
 	poll engine.Poll
@@ -295,12 +298,30 @@ func (c *Client) dial(ctx context.Context) {
 	c.gen++
 	gen := c.gen
 	c.wg.Go(func() {
-		d := net.Dialer{Timeout: c.cfg.Core.Connect, KeepAlive: -1}
-		conn, err := d.DialContext(ctx, c.cfg.Network, c.cfg.Addr)
+		conn, err := c.connect(ctx)
 		if !c.post(ctx, dialed{gen, conn, err}) && conn != nil {
 			_ = conn.Close()
 		}
 	})
+}
+
+// connect opens a connection to the server. If the previous attempt could not look up the server's name, it uses the
+// address of the last connection instead, so that an outage of the name service does not cost the device's vote.
+func (c *Client) connect(ctx context.Context) (net.Conn, error) {
+	address := c.cfg.Addr
+	c.mu.Lock()
+	if c.lookupFailed && c.lastAddress != "" {
+		address = c.lastAddress
+	}
+	c.mu.Unlock()
+	d := net.Dialer{Timeout: c.cfg.Core.Connect, KeepAlive: -1}
+	conn, err := d.DialContext(ctx, c.cfg.Network, address)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, c.lookupFailed = errors.AsType[*net.DNSError](err); err == nil {
+		c.lastAddress = conn.RemoteAddr().String()
+	}
+	return conn, err
 }
 
 func (c *Client) handshake(ctx context.Context) {
