@@ -152,7 +152,7 @@ func (s *scheduler) pinWithheldResources() {
 
 // warningOfWithheldMove returns the warning that explains why an earlier scheduling round
 // blocked the resource's start on another node. It returns "" if no such start was blocked.
-// A start on a node that cannot be connected does not count, because the resource can still move to other nodes.
+// A start on a node that cannot be connected is ignored, because the resource can still move to other nodes.
 func (r *rsc) warningOfWithheldMove() string {
 	start := r.key(taskStart)
 	for _, n := range r.s.nodes {

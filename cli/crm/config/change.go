@@ -74,7 +74,7 @@ func (c *Config) leaveGroup(g grammar.Object, rsc string) error {
 	return nil
 }
 
-// noteDeparture tells the user which settings and constraints no longer apply to a resource that has left a group or
+// noteDeparture adds notes about the settings and constraints that no longer apply to a resource that has left a group or
 // clone. The constraints might have been the resource's own, because a new group takes over those of its members.
 func (c *Config) noteDeparture(from *etree.Element, rsc string) {
 	for parent := from; grammar.IsResource(parent); parent = parent.Parent() {
