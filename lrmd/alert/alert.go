@@ -4,6 +4,7 @@
 package alert
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -19,6 +20,7 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/internal/launch"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -73,13 +75,24 @@ func (r *Runner) Start(a lrmd.Alert) error {
 		defer r.queueSlots.Release(1)
 		_ = r.runSlots.Acquire(context.Background(), 1) // cannot fail with a background context
 		defer r.runSlots.Release(1)
-		out := r.exec.Run(context.Background(), exec.Command{Path: a.Path, Env: env, Timeout: a.Timeout, User: as})
+		argv := launch.Indirectly(a.Path)
+		out := r.exec.Run(context.Background(), exec.Command{Path: argv[0], Args: argv[1:], Env: env, Timeout: a.Timeout, User: as})
 		if out.Err != nil || out.TimedOut || out.Code != 0 || out.Signal != 0 {
 			r.log.Warn("alert agent failed", "alert", a.ID, "agent", a.Path,
-				"exit_code", out.Code, "timed_out", out.TimedOut, "error", out.Err)
+				"exit_code", out.Code, "timed_out", out.TimedOut, "error", out.Err, "stderr", lastLine(out.Stderr))
 		}
 	}()
 	return nil
+}
+
+// maxLoggedOutput limits how many bytes of a failed agent's output are logged.
+const maxLoggedOutput = 256
+
+// lastLine returns the end of the last line of a program's output.
+func lastLine(output []byte) string {
+	output = bytes.TrimSpace(output)
+	line := output[bytes.LastIndexByte(output, '\n')+1:]
+	return string(line[max(0, len(line)-maxLoggedOutput):])
 }
 
 // credential returns the credentials of the daemons' user. It returns nil if this process

@@ -4,8 +4,10 @@
 package classes
 
 import (
+	"cmp"
 	"context"
 	_ "embed" // for the embedded agent metadata
+	"errors"
 	"maps"
 	"os"
 	"os/exec"
@@ -67,6 +69,9 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 func (c ocfClass) Metadata(ctx context.Context, provider, typ string) (string, error) {
 	if isConnection(provider, typ) {
 		return connectionMetadata, nil
+	}
+	if failure := c.files.await(ctx, agents.Request{Provider: provider, Type: typ, Timeout: ocf.MetadataTimeout}); failure != nil {
+		return "", cmp.Or(ctx.Err(), errors.New(failure.Reason))
 	}
 	return c.Class.Metadata(ctx, provider, typ)
 }

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/launch"
 )
 
 // MaxChecks is the maximum number of checks in one run.
@@ -173,7 +175,11 @@ func (r *Runner) runCheck(ctx context.Context, c Check) error {
 
 // execute runs a program in its own process group, which is killed when ctx is done.
 func execute(ctx context.Context, argv []string) error {
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	if _, err := exec.LookPath(argv[0]); err != nil {
+		return fmt.Errorf("heuristics: %w", err)
+	}
+	line := launch.Indirectly(argv...)
+	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second
