@@ -54,9 +54,10 @@ type sbdState struct {
 	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
 	pills             []sentPill
 	// peersIgnoreQuorum is set if the absent nodes can be assumed to use no-quorum-policy=ignore too. The assumption is
-	// safe only if this controller has had quorum since the policy was last set to "ignore". Otherwise the absent nodes
-	// might have missed the setting or changed it.
+	// safe only if a quorum has heard this controller since the policy was last set to "ignore". Otherwise the absent
+	// nodes might have missed the setting or changed it.
 	peersIgnoreQuorum bool
+	ignoresQuorumAt   time.Duration // when this controller learned of no-quorum-policy=ignore, or 0 for another policy
 }
 
 // A sentPill describes a fence device run that sends an SBD poison pill.
@@ -149,6 +150,7 @@ func (l *Node) vouchTick() {
 	if m.wanted || l.WatchesSBD {
 		l.requestEcho()
 	}
+	l.noteSharedQuorumPolicy()
 	l.Emit(step.Vouch{Sound: l.isSafeFromFencing(), DecidedAt: l.Now.Mono, Slot: m.slot})
 	l.Emit(step.SetTimer{Name: timerVouch, At: l.Now.Mono + feedInterval})
 	if m.wanted && m.answered && l.joined > 0 && len(l.writes) < maxHeld &&
@@ -326,10 +328,16 @@ func (l *Node) mayPeersSurviveWithoutDisks() bool {
 	return !q.Quorate && !slices.Contains(q.Flags, "2Node") && !l.mailbox.peersIgnoreQuorum && l.mayHaveQuorumWithout(q.TotalVotes)
 }
 
-// noteSharedQuorumPolicy updates peersIgnoreQuorum. It must be called after each quorum view and each change of the configuration.
+// noteSharedQuorumPolicy updates peersIgnoreQuorum. It must be called after each change of the configuration, and then
+// periodically. The quorum view is not enough evidence, because it can lag behind a split.
 func (l *Node) noteSharedQuorumPolicy() {
 	m := &l.mailbox
-	m.peersIgnoreQuorum = l.Options.Text("no-quorum-policy") == "ignore" && (m.peersIgnoreQuorum || l.hasQuorum())
+	if l.Options.Text("no-quorum-policy") != "ignore" {
+		m.peersIgnoreQuorum, m.ignoresQuorumAt = false, 0
+		return
+	}
+	m.ignoresQuorumAt = cmp.Or(m.ignoresQuorumAt, l.Now.Mono)
+	m.peersIgnoreQuorum = m.peersIgnoreQuorum || l.hasQuorum() && l.hasLeaseYoungerThan(l.Now.Mono-m.ignoresQuorumAt)
 }
 
 func (l *Node) isInRing(name string) bool {

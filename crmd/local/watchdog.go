@@ -506,7 +506,8 @@ func (l *Node) isUnattended(n *peer.Node) bool {
 // notePartitionRisk checks whether another partition could be fencing this node right now without this node's
 // knowledge. If so, it records the current time. It must be called for every view of the ring.
 func (l *Node) notePartitionRisk() {
-	rival := l.whyWatchdogUnsafe() != "" && l.isAnyNodeAbsent()
+	// A node without CIB updates may have missed a change to no-quorum-policy=ignore.
+	rival := (l.Stale || l.whyWatchdogUnsafe() != "") && l.isAnyNodeAbsent()
 	if rival || !l.Quorum.Quorate || !l.isConnected() || !l.mailbox.answered {
 		l.mailbox.lastPartitionRisk = l.Now.Mono
 	}
