@@ -159,8 +159,7 @@ func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, 
 	if err != nil || d.Resolver == nil {
 		return d.askAt(ctx, cfg, t, v, began, handshakeTimeout)
 	}
-	// A claim waits for the name service, because the node may have a new address since it was last connected.
-	addresses, err := d.Resolver.addresses(ctx, host, v == Claim)
+	addresses, err := d.Resolver.addresses(ctx, host, v)
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +168,7 @@ func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, 
 		t.Address = net.JoinHostPort(address, port)
 		conn, err := d.askAt(ctx, cfg, t, v, began, max(handshakeTimeout/time.Duration(len(addresses)), minConnectTimeout))
 		if err == nil {
-			d.Resolver.remember(host, address)
+			d.Resolver.remember(host, addresses, address)
 		}
 		if err == nil || isAnswer(explainNetworkError(err)) {
 			return conn, err

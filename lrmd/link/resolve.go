@@ -16,61 +16,72 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// refreshTimeout is how long a request waits for the name service if an address of the host is already known.
+// refreshTimeout is how long a request waits for the name service if it can use the remembered addresses instead.
 const refreshTimeout = 250 * time.Millisecond
 
-// A Resolver looks up the addresses of remote nodes, and remembers the one at which each node last answered. An outage
-// of the name service then does not look like an outage of the nodes, which would get them fenced.
+// A Resolver looks up the addresses of remote nodes, and remembers them. An outage of the name service then does not
+// look like an outage of the connected nodes, which would get them fenced.
 type Resolver struct {
-	// Dir holds one file for each host name, with the address that answered last. The executor and the controller share
-	// the directory. If Dir is empty, nothing is remembered.
+	// Dir holds one file for each host name. The file lists the host's addresses, beginning with the one that answered
+	// last. The executor and the controller share the directory. If Dir is empty, nothing is remembered.
 	Dir string
 	// Lookup returns the addresses of a host. If it is nil, the Resolver uses the system's name service.
 	Lookup func(ctx context.Context, host string) ([]string, error)
 }
 
-// addresses returns the addresses of a host, in the order in which to try them. The address that answered last comes
-// first, unless the name service has replaced it. If isPatient is false, a slow lookup counts as failed.
-func (r Resolver) addresses(ctx context.Context, host string, isPatient bool) ([]string, error) {
+// addresses returns the addresses at which to try a request, beginning with the one that answered last. A [Claim] gets
+// only current addresses, because a remembered one may belong to another machine by now. That is harmless for the other
+// requests, which only the claimed machine accepts.
+func (r Resolver) addresses(ctx context.Context, host string, v Verb) ([]string, error) {
 	lookup := r.Lookup
 	if lookup == nil {
 		lookup = net.DefaultResolver.LookupHost
 	}
-	last := r.lastAddress(host)
-	if last == "" {
+	known := r.remembered(host)
+	if len(known) == 0 {
 		return lookup(ctx, host)
 	}
-	if !isPatient {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, refreshTimeout)
-		defer cancel()
+	if v == Claim {
+		found, err := lookup(ctx, host)
+		return withFirst(found, known[0]), err
 	}
-	// An answer without any address of the same IP version proves nothing. Each version needs its own query, and the
-	// lookup reports no error if only one of them fails.
+	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
+	defer cancel()
+	// Keep the addresses of each IP version that the answer lacks. Each version needs its own query, and the lookup
+	// reports no error if only one of them fails.
 	found, _ := lookup(ctx, host)
-	hasSameVersion := func(a string) bool { return strings.Contains(a, ":") == strings.Contains(last, ":") }
-	if !slices.Contains(found, last) && slices.ContainsFunc(found, hasSameVersion) {
-		return found, nil
+	kept := slices.DeleteFunc(slices.Clone(known), func(old string) bool {
+		return slices.ContainsFunc(found, func(a string) bool { return strings.Contains(a, ":") == strings.Contains(old, ":") })
+	})
+	return withFirst(slices.Concat(found, kept), known[0]), nil
+}
+
+// withFirst moves an address to the front of a list. It returns the list unchanged if the list lacks that address.
+func withFirst(list []string, first string) []string {
+	at := slices.Index(list, first)
+	if at < 0 {
+		return list
 	}
-	return append([]string{last}, slices.DeleteFunc(found, func(a string) bool { return a == last })...), nil
+	return slices.Concat([]string{first}, list[:at], list[at+1:])
 }
 
 func (r Resolver) fileOf(host string) string {
 	return filepath.Join(r.Dir, url.PathEscape(host)+".address")
 }
 
-// lastAddress returns the address at which a host answered last, or "".
-func (r Resolver) lastAddress(host string) string {
+// remembered returns the stored addresses of a host.
+func (r Resolver) remembered(host string) []string {
 	if r.Dir == "" {
-		return ""
+		return nil
 	}
 	text, _ := os.ReadFile(r.fileOf(host))
-	return string(text)
+	return strings.Fields(string(text))
 }
 
-// remember stores the address at which a host has answered. It ignores errors, because the connection itself works.
-func (r Resolver) remember(host, address string) {
-	if r.Dir != "" && address != host && address != r.lastAddress(host) && os.MkdirAll(r.Dir, 0o755) == nil {
-		_ = atomicfile.WriteFile(r.fileOf(host), []byte(address), 0o644)
+// remember stores the addresses of a host, of which one has answered. It ignores errors, because the connection itself works.
+func (r Resolver) remember(host string, addresses []string, answered string) {
+	list := withFirst(addresses, answered)
+	if r.Dir != "" && answered != host && !slices.Equal(list, r.remembered(host)) && os.MkdirAll(r.Dir, 0o755) == nil {
+		_ = atomicfile.WriteFile(r.fileOf(host), []byte(strings.Join(list, "\n")+"\n"), 0o644)
 	}
 }
