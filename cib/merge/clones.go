@@ -20,40 +20,48 @@ func (c Change) UnintendedClones(root *etree.Element) []string {
 }
 
 // unintendedClones is like [Change.UnintendedClones], but takes the result of the merge as its second argument.
-func (c Change) unintendedClones(root, next *etree.Element) []string {
+func (c Change) unintendedClones(root, next *etree.Element) (ids []string) {
 	wasCloned := map[string]bool{}
-	for _, id := range clonedPrimitives(root) {
-		wasCloned[id] = true
+	for _, p := range clonedPrimitives(root) {
+		wasCloned[document.ID(p)] = true
 	}
-	return slices.DeleteFunc(clonedPrimitives(next), func(id string) bool { return wasCloned[id] || c.mayClone(id) })
-}
-
-func isClone(e *etree.Element) bool { return e.Tag == "clone" || e.Tag == "master" }
-
-func clonedPrimitives(root *etree.Element) (ids []string) {
-	for top := range document.Children(document.Section(root, "resources"), "") {
-		if !isClone(top) {
-			continue
-		}
-		for p := range document.All(top, "primitive") {
+	for _, p := range clonedPrimitives(next) {
+		if !wasCloned[document.ID(p)] && !c.hasSameParents(p) {
 			ids = append(ids, document.ID(p))
 		}
 	}
 	return ids
 }
 
-// mayClone reports whether a resource might be part of a clone in the configuration that the change produces. A change
-// that an older release has stored does not list the members of the groups and clones that it leaves alone. Such a
-// group or clone is assumed to contain every resource.
-func (c Change) mayClone(id string) bool {
-	pool := slices.Collect(document.Children(document.Child(c.after, tagPool), ""))
-	mayContain := func(e *etree.Element, id string) bool {
-		return document.Child(e, tagMember) == nil || document.ChildWith(e, tagMember, "id", id) != nil
+func clonedPrimitives(root *etree.Element) (list []*etree.Element) {
+	for top := range document.Children(document.Section(root, "resources"), "") {
+		if top.Tag == "clone" || top.Tag == "master" {
+			list = slices.AppendSeq(list, document.All(top, "primitive"))
+		}
 	}
-	hasClone := func(id string) bool {
-		return slices.ContainsFunc(pool, func(e *etree.Element) bool { return isClone(e) && mayContain(e, id) })
+	return list
+}
+
+// hasSameParents reports whether the configuration that the change produces has a resource in the same group and clone
+// as the resource's own document does.
+func (c Change) hasSameParents(e *etree.Element) bool {
+	for ; isResource(e.Parent()); e = e.Parent() {
+		if !c.hasMember(document.ID(e.Parent()), document.ID(e)) {
+			return false
+		}
 	}
-	return hasClone(id) || slices.ContainsFunc(pool, func(e *etree.Element) bool {
-		return e.Tag == "group" && mayContain(e, id) && hasClone(document.ID(e))
-	})
+	return true
+}
+
+// hasMember reports whether a group or clone has the given member in the configuration that the change produces. A
+// change that an older release has stored does not list the members of the groups and clones that it leaves alone. Such
+// a group or clone is assumed to contain every resource that the change knows and does not list elsewhere.
+func (c Change) hasMember(parent, member string) bool {
+	pool := childrenOf(document.Child(c.after, tagPool))
+	find := func(id string) *etree.Element { return pool.at[childKey{name: id, nth: 1}] }
+	e := find(parent)
+	if e == nil || document.Child(e, tagMember) != nil {
+		return document.ChildWith(e, tagMember, "id", member) != nil
+	}
+	return find(member) != nil && document.ByID(c.after, tagMember, member) == nil
 }
