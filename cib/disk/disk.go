@@ -104,6 +104,29 @@ func (s *Store) rememberFile() {
 
 func (s *Store) path() string { return filepath.Join(s.dir, "cib.xml") }
 
+// CheckAccess returns an error if cib.xml or a file of the change log exists but cannot be opened for a reason that says
+// nothing about its content, such as a wrong owner. Call it before [Store.Load], which would treat the file as damaged
+// and continue without the writes in it.
+func (s *Store) CheckAccess() error {
+	paths := []string{s.path()}
+	parts, _ := listParts(s.dir) // Load reports a directory that cannot be listed.
+	for _, n := range parts {
+		paths = append(paths, filepath.Join(s.dir, partName(n)))
+	}
+	for _, path := range paths {
+		f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
+		switch {
+		case err == nil:
+			_ = f.Close()
+		case errors.Is(err, fs.ErrPermission):
+			return fmt.Errorf("disk: %w; make hacluster the owner of the directory and of its files", err)
+		case errors.Is(err, unix.EMFILE), errors.Is(err, unix.ENFILE), errors.Is(err, unix.ENOMEM):
+			return fmt.Errorf("disk: %w", err)
+		}
+	}
+	return nil
+}
+
 // Load returns the newest undamaged document with the logged changes applied, or nil if there is none.
 func (s *Store) Load() (*etree.Element, []Note) {
 	var notes []Note
@@ -330,7 +353,7 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		}
 		records = s.log.appendRecord(records, base, last, logged)
 		if !isReadable(records[n:]) {
-			s.consistent = false // the record may be unreadable, so rewrite cib.xml instead of logging it
+			s.consistent = false // the record is unreadable, so rewrite cib.xml instead of logging it
 			return s.save(newest)
 		}
 		if len(records) > n {
@@ -373,6 +396,9 @@ func (s *Store) Save(root *etree.Element) error { return s.save(Marked{Root: roo
 func (s *Store) save(v Marked) error {
 	root := v.Root
 	data := encode(v)
+	if len(data) > maxFile {
+		return fmt.Errorf("disk: save CIB: the file would have %d bytes, but only %d can be read again", len(data), maxFile)
+	}
 	s.isReplayed = false
 	// Skip the backup if the configuration is unchanged and only the metadata (the [Mark]) differs. The number of
 	// backups is limited, so a redundant backup would displace the backup of an older configuration.

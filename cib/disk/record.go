@@ -117,24 +117,16 @@ func recordLimits() document.Limits {
 	return lim
 }
 
-// isReadable reports whether a log record is certain to be within the XML parser's limits. A record can exceed the
-// limits even if the old and the new document are both within them. There are three reasons. First, the record
-// needs several XML elements to describe each change. Second, the path of a changed element contains the IDs of
-// all the element's ancestors. Third, the metadata (the [Mark]) can be of any length.
+// isReadable reports whether a log record, which may be empty, can be decoded again. A record can be unreadable even if
+// the old and the new document are both readable. For example, it can exceed the XML parser's limits, or contain a
+// deleted element without the declaration of that element's namespace.
 func isReadable(record []byte) bool {
-	lim := recordLimits()
-	if len(record) <= lim.Value {
-		return true
+	body, _, ok := cutRecord(record)
+	if !ok {
+		return len(record) == 0
 	}
-	// Split the record at its quotes. Each attribute value is one of the pieces, so checking every piece covers all
-	// values.
-	for text := range bytes.SplitSeq(record, []byte(`"`)) {
-		if len(text) > lim.Value {
-			return false
-		}
-	}
-	elements := bytes.Count(record, []byte("<")) - bytes.Count(record, []byte("</"))
-	return len(record) <= lim.Size && elements <= lim.Elements
+	_, err := decodeRecord(body)
+	return err == nil
 }
 
 func decodeRecord(body []byte) (Change, error) {

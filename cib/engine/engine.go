@@ -200,6 +200,9 @@ func (e *Engine) load() (replica.Config, error) {
 	if e.cfg.Dir != "" {
 		var err error
 		e.disk.store, err = disk.Open(e.cfg.Dir, e.cfg.Backups)
+		if err == nil {
+			err = e.disk.store.CheckAccess()
+		}
 		if err != nil {
 			return stored, err
 		}
