@@ -235,6 +235,9 @@ func (e *Engine) load() (replica.Config, error) {
 // document. The document could replace the CIB of the other nodes, and the cluster would then be unable to recover any
 // resource.
 func checkWritable(root *etree.Element) error {
+	if v := operation.VersionOf(root); max(v.AdminEpoch, v.Epoch) > operation.MaxSetVersion {
+		return fmt.Errorf("admin_epoch and epoch must not be above %d", operation.MaxSetVersion)
+	}
 	req := cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="check"/>`), DryRun: true}
 	_, err := operation.Apply(root, req, operation.Meta{File: true})
 	return err

@@ -308,15 +308,15 @@ func VersionOf(root *etree.Element) cib.Version {
 	return cib.Version{AdminEpoch: a, Epoch: e, NumUpdates: n}
 }
 
-// maxSetVersion is the highest value to which a write may set a version number. Version numbers never decrease, so they
+// MaxSetVersion is the highest value to which a write may set a version number. Version numbers never decrease, so they
 // need room to grow below the schema's limit of 2^63 - 1. Beyond that limit, every later write would be invalid.
-const maxSetVersion = 1 << 62
+const MaxSetVersion = 1 << 62
 
 func (w *writer) checkVersions() error {
 	now, old := VersionOf(w.root), VersionOf(w.old)
-	isTooHigh := func(now, old uint64) bool { return now > maxSetVersion && now > old+1 }
+	isTooHigh := func(now, old uint64) bool { return now > MaxSetVersion && now > old+1 }
 	if isTooHigh(now.AdminEpoch, old.AdminEpoch) || isTooHigh(now.Epoch, old.Epoch) || isTooHigh(now.NumUpdates, old.NumUpdates) {
-		return w.refuse(cib.CodeConfig, fmt.Sprintf("%s: admin_epoch, epoch and num_updates must not be set above %d", msgSchema, maxSetVersion))
+		return w.refuse(cib.CodeConfig, fmt.Sprintf("%s: admin_epoch, epoch and num_updates must not be set above %d", msgSchema, MaxSetVersion))
 	}
 	if w.req.Force && w.req.Op == cib.OpReplace {
 		return nil

@@ -55,6 +55,8 @@ var (
 	ErrNone = errors.New("trial: no commit is waiting for confirmation")
 	// ErrPending means that another commit is already waiting for confirmation.
 	ErrPending = errors.New("trial: another commit is waiting for confirmation")
+	// ErrWouldClone means that a rollback would put a resource into a clone, although no commit has done so.
+	ErrWouldClone = errors.New("trial: a rollback of the commit would run a single resource on several nodes")
 )
 
 // A Trial is a commit that is waiting for confirmation.
@@ -173,8 +175,7 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 			"the resource could run twice", ids[0])
 	}
 	if ids := undo.UnintendedClones(root); len(ids) > 0 {
-		return nil, nil, fmt.Errorf("trial: the group of %s was changed or cloned later, so after a rollback of the commit "+
-			"the resource would run on several nodes", ids[0])
+		return nil, nil, fmt.Errorf("%w, because the group of %s was changed or cloned later", ErrWouldClone, ids[0])
 	}
 	next, conflicts := undo.Apply(Without(root))
 	for _, c := range conflicts {

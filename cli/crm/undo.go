@@ -62,11 +62,12 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 // checkRollbackReach returns an error if a new commit would interfere with the rollback of an unconfirmed "commit
 // --confirm". If the new commit is forced, checkRollbackReach prints a warning instead.
 //
-// A new commit interferes in two cases:
+// A new commit interferes in these cases:
 //
 //   - It copies or renames a constraint that the rollback would restore. The rollback restores only the original
 //     constraint, so the copy would keep the unconfirmed change.
-//   - It changes the layout of a group or clone whose layout the rollback changes too.
+//   - It renames or dissolves a resource whose constraints the rollback needs; see [config.Config.LostAnchors].
+//   - It makes the rollback impossible, because the rollback would then clone a single resource.
 func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, mode commitMode) error {
 	diff, _, err := trial.TakeBack(now)
 	if err != nil { // No commit is waiting for confirmation, or its rollback is already impossible.
@@ -76,7 +77,13 @@ func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, m
 	if err != nil {
 		return fmt.Errorf("cannot preview the rollback of the unconfirmed commit: %w", err)
 	}
-	for _, problem := range rollbackProblems(config.Between(now, restored), merged) {
+	problems := rollbackProblems(config.Between(now, restored), merged)
+	withRecord, _ := merged.Rebase(now) // This rebase only adds the rollback record, so it cannot conflict.
+	if _, _, err := trial.TakeBack(withRecord.Root()); errors.Is(err, trial.ErrWouldClone) {
+		problems = append(problems, "an earlier commit is waiting for confirmation, and could not be rolled back after "+
+			"your change ("+err.Error()+")")
+	}
+	for _, problem := range problems {
 		if !mode.force && !sh.force {
 			return errors.New(problem + "; nothing was committed: first run 'configure confirm' or 'configure undo'")
 		}
@@ -94,9 +101,9 @@ func rollbackProblems(rollback, commit *config.Config) (problems []string) {
 				"if it is rolled back, the new constraints that you are adding will stay as they are")
 		}
 	}
-	if ids := commit.RegroupedByBoth(rollback); len(ids) > 0 {
+	if ids := commit.LostAnchors(rollback); len(ids) > 0 {
 		problems = append(problems, "an earlier commit that affects the grouping or cloning of "+strings.Join(ids, ", ")+
-			" is waiting for confirmation; after your change, its rollback could fail or lose a constraint")
+			" is waiting for confirmation; after your change, its rollback could lose a constraint")
 	}
 	return problems
 }

@@ -37,6 +37,7 @@ func (c *Core) handle(ev step.Event) {
 		c.onCIBChanged(ev)
 	case step.CIBLost:
 		c.view.Stale = true
+		c.node.ForgetSharedQuorumPolicy()
 	case step.WriteDone:
 		if c.dc != nil {
 			c.dc.WriteDone(ev.Token, ev.Version, ev.Err)

@@ -332,12 +332,19 @@ func (l *Node) mayPeersSurviveWithoutDisks() bool {
 // periodically. The quorum view is not enough evidence, because it can lag behind a split.
 func (l *Node) noteSharedQuorumPolicy() {
 	m := &l.mailbox
-	if l.Options.Text("no-quorum-policy") != "ignore" {
-		m.peersIgnoreQuorum, m.ignoresQuorumAt = false, 0
+	if l.Stale || l.Options.Text("no-quorum-policy") != "ignore" {
+		l.ForgetSharedQuorumPolicy()
 		return
 	}
 	m.ignoresQuorumAt = cmp.Or(m.ignoresQuorumAt, l.Now.Mono)
-	m.peersIgnoreQuorum = m.peersIgnoreQuorum || l.hasQuorum() && l.hasLeaseYoungerThan(l.Now.Mono-m.ignoresQuorumAt)
+	m.peersIgnoreQuorum = m.peersIgnoreQuorum ||
+		l.hasQuorum() && !l.mayLackWrites() && l.hasLeaseYoungerThan(l.Now.Mono-m.ignoresQuorumAt)
+}
+
+// ForgetSharedQuorumPolicy ends the assumption that the other nodes use no-quorum-policy=ignore. Call it when the
+// controller loses its CIB updates, because it can then miss the end of that policy.
+func (l *Node) ForgetSharedQuorumPolicy() {
+	l.mailbox.peersIgnoreQuorum, l.mailbox.ignoresQuorumAt = false, 0
 }
 
 func (l *Node) isInRing(name string) bool {

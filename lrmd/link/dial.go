@@ -164,13 +164,15 @@ func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb, 
 		return nil, err
 	}
 	var first error
-	for _, address := range addresses {
+	for i, address := range addresses {
 		t.Address = net.JoinHostPort(address, port)
 		conn, err := d.askAt(ctx, cfg, t, v, began, max(handshakeTimeout/time.Duration(len(addresses)), minConnectTimeout))
 		if err == nil {
 			d.Resolver.remember(host, addresses, address)
 		}
-		if err == nil || isAnswer(explainNetworkError(err)) {
+		// An address other than the first may have passed to another machine, whose refusal says nothing about the target.
+		isTarget := i == 0 || v == Claim || errors.Is(err, ErrTaken)
+		if err == nil || isTarget && isAnswer(explainNetworkError(err)) {
 			return conn, err
 		}
 		first = cmp.Or(first, err)

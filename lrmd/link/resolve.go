@@ -30,8 +30,8 @@ type Resolver struct {
 }
 
 // addresses returns the addresses at which to try a request, beginning with the one that answered last. A [Claim] gets
-// only current addresses, because a remembered one may belong to another machine by now. That is harmless for the other
-// requests, which only the claimed machine accepts.
+// only current addresses, because a remembered one may belong to another machine by now. Only the claimed machine
+// accepts the other requests.
 func (r Resolver) addresses(ctx context.Context, host string, v Verb) ([]string, error) {
 	lookup := r.Lookup
 	if lookup == nil {

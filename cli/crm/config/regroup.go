@@ -14,18 +14,30 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// RegroupedByBoth returns the sorted IDs of the resources whose place in a group or clone is affected both by the
-// edits in c and by those in other. The two must have the same base. Grouping, cloning, renaming and deleting a
-// resource also rewrite its constraints, so a merge of two such edits can lose a constraint.
-func (c *Config) RegroupedByBoth(other *Config) (ids []string) {
-	base, ours, theirs := layoutsOf(c.base), layoutsOf(c.root), layoutsOf(other.root)
-	for _, id := range slices.Sorted(maps.Keys(base)) {
-		isNested := base[id] != id || ours[id] != "" || theirs[id] != ""
-		if isNested && ours[id] != base[id] && theirs[id] != base[id] {
-			ids = append(ids, id)
+// LostAnchors examines a pending rollback, which must have the same base as c. It returns the sorted IDs of the
+// resources that meet three conditions:
+//
+//   - The rollback changes the group or clone to which the resource belongs, or which it is.
+//   - A constraint names the resource after the rollback.
+//   - The edits in c rename the resource, or dissolve it if it is a group or clone.
+//
+// The edits pass the constraints of such a resource on to its successors. The rollback cannot follow them, and could
+// leave a member without its constraint.
+func (c *Config) LostAnchors(rollback *Config) (ids []string) {
+	base, edited, restored := layoutsOf(c.base), layoutsOf(c.root), layoutsOf(rollback.root)
+	addsResource := slices.ContainsFunc(slices.Collect(maps.Keys(edited)), func(id string) bool { return base[id] == "" })
+	for con := range document.Children(document.Section(rollback.root, "constraints"), "") {
+		for _, id := range grammar.Mentions(grammar.ObjectOf(con, "")) {
+			if base[id] == "" || edited[id] != "" || restored[id] == base[id] {
+				continue
+			}
+			if addsResource || document.ByID(document.Section(c.base, "resources"), "primitive", id) == nil {
+				ids = append(ids, id)
+			}
 		}
 	}
-	return ids
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // layoutsOf maps the ID of each resource to a description of the outermost resource that contains it. The description
