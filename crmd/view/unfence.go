@@ -121,7 +121,7 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 
 // wonRaceAgainst reports whether this partition has certainly won a storage fencing race against the given node.
 // Winning means that this partition has revoked the node's disk access, and that the node cannot have revoked this
-// partition's disk access. Two conditions must hold.
+// partition's disk access. Three conditions must hold.
 //
 // First, the fence device must use disk reservations. A node that has lost its reservation cannot revoke the
 // reservation of another node. A device is assumed to use reservations if its "on" action has to run on the target
@@ -130,9 +130,14 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 // Second, all current members must have been running when the fenced node left. If a member started later, the fenced
 // node might believe that this member is still shut down. The fenced node could then wrongly conclude that it is safe
 // to restore its own disk access.
+//
+// Third, a member must have been unfenced. If neither side has a reservation yet, as after a cold start, each side's
+// fencing succeeds without revoking anything.
 func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
 	cameLater := func(n *peer.Node) bool { return n.Online() && !c.Record(n).SawLeave(r) }
-	return c.usedReservation(r.Report().Event) && !slices.ContainsFunc(c.Peers.All(), cameLater)
+	wasUnfenced := func(n *peer.Node) bool { return n.Online() && c.Record(n).Unfencing != "" }
+	all := c.Peers.All()
+	return c.usedReservation(r.Report().Event) && !slices.ContainsFunc(all, cameLater) && slices.ContainsFunc(all, wasUnfenced)
 }
 
 // usedReservation reports whether the fencing with the result e has certainly revoked a disk reservation.
