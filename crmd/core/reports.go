@@ -35,7 +35,9 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 	r := v.Record(n)
 	switch {
 	case e.Action == "on":
-		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
+		if v.EndsCutOff(e) {
+			r.NoteUnfencing()
+		}
 	case !succeeded:
 		// A failed fencing normally does not cancel an earlier success against the same node. The exception is the
 		// failure that the DC announces when it rejects a device's report of success (see announceVerdict). That kind

@@ -131,13 +131,13 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 // node might believe that this member is still shut down. The fenced node could then wrongly conclude that it is safe
 // to restore its own disk access.
 //
-// Third, a member must have been unfenced. If neither side has a reservation yet, as after a cold start, each side's
-// fencing succeeds without revoking anything.
+// Third, a member must hold a reservation. The fencing of a node without a reservation succeeds even if the sender has
+// none either, as happens on both sides of a split just after a cold start.
 func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
 	cameLater := func(n *peer.Node) bool { return n.Online() && !c.Record(n).SawLeave(r) }
-	wasUnfenced := func(n *peer.Node) bool { return n.Online() && c.Record(n).Unfencing != "" }
+	hasAccess := func(n *peer.Node) bool { return n.Online() && c.Record(n).IsUnfenced() }
 	all := c.Peers.All()
-	return c.usedReservation(r.Report().Event) && !slices.ContainsFunc(all, cameLater) && slices.ContainsFunc(all, wasUnfenced)
+	return c.usedReservation(r.Report().Event) && !slices.ContainsFunc(all, cameLater) && slices.ContainsFunc(all, hasAccess)
 }
 
 // usedReservation reports whether the fencing with the result e has certainly revoked a disk reservation.
@@ -149,11 +149,11 @@ func (c *Cluster) usedReservation(e fencing.Event) bool {
 	return len(levels) > 0 && !slices.ContainsFunc(levels, lacksReservation)
 }
 
-// MayHaveLostRace reports whether this partition might have lost a storage fencing race. The argument e is this
+// MayHaveLostRace reports whether this node might have lost a storage fencing race. The argument e is this
 // partition's attempt to fence another node. If the quorum rules let two partitions fence each other, the other node
-// might have revoked this partition's disk access at the same time. This partition cannot have lost if the attempt has
-// revoked the other node's disk reservation; see [Cluster.wonRaceAgainst].
+// might have revoked this partition's disk access at the same time. This node cannot have lost if it has itself revoked
+// the other node's disk reservation; see [Cluster.wonRaceAgainst]. The other members can still have lost theirs.
 func (c *Cluster) MayHaveLostRace(e fencing.Event) bool {
-	return e.Action != "on" && c.MayHaveRivals() &&
-		(e.State == fencing.StateFailed || e.State == fencing.StateSuccess && !c.usedReservation(e))
+	hasWon := func() bool { return strings.EqualFold(e.Delegate, c.Cfg.Name) && c.usedReservation(e) }
+	return e.Action != "on" && c.MayHaveRivals() && (e.State == fencing.StateFailed || e.State == fencing.StateSuccess && !hasWon())
 }

@@ -64,6 +64,7 @@ type Record struct {
 	// recordedAsDown is set if the CIB has shown the node as down since the last
 	// change of state.
 	recordedAsDown bool
+	sawUnfencing   bool   // see [Record.NoteUnfencing]
 	wasFenced      bool   // see [Record.WasFenced]
 	refutedDevice  string // see [Record.RefutedDevice]
 	registry       *Registry
@@ -79,6 +80,15 @@ type Attributes struct {
 	LeftCleanly bool
 	// Stale is set from the time the DC decides to delete the attributes until the CIB confirms the deletion.
 	Stale bool
+}
+
+// NoteUnfencing records that this controller has seen a successful unfencing of the node. The CIB does not show every
+// such unfencing, because the DC that ordered it may be gone.
+func (r *Record) NoteUnfencing() { r.AwaitsUnfencing, r.sawUnfencing = false, true }
+
+// IsUnfenced reports whether the node has been unfenced, and is not known to have lost its access since.
+func (r *Record) IsUnfenced() bool {
+	return (r.sawUnfencing || r.Unfencing != "") && !r.AwaitsUnfencing
 }
 
 // State returns the node's state.
