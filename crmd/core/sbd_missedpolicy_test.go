@@ -21,7 +21,7 @@ func sbdPairWithDevice(t *testing.T) *cluster {
 	return c
 }
 
-// runWithoutDisks runs the cluster, and resets n once its controller has not vouched for it for the watchdog's timeout.
+// runWithoutDisks runs the cluster, and resets n once its controller has not confirmed its health for the watchdog's timeout.
 func (c *cluster) runWithoutDisks(n *simNode, d time.Duration) {
 	for end := c.now + d; c.now < end; {
 		if c.runFor(100 * time.Millisecond); n.up && c.now-n.sbd.sound > 4500*time.Millisecond {

@@ -51,17 +51,22 @@ func TestQuorumAloneDoesNotAllowUnfencingInATwoNodeCluster(t *testing.T) {
 		flag      string
 		devices   []string // the devices that have fenced node2
 		restarted bool     // the controller of node1 has restarted since node2 left
+		isKeyless bool     // node1 has never been unfenced
 		want      bool
 	}{
 		"exclusive quorum":                   {flag: "Qdevice", want: true},
 		"peer is not fenced":                 {flag: "2Node"},
 		"peer is switched off":               {flag: "2Node", devices: []string{"ipmi"}, restarted: true, want: true},
 		"peer has lost its reservation":      {flag: "2Node", devices: []string{"scsi"}, want: true},
+		"neither node had a reservation":     {flag: "2Node", devices: []string{"scsi"}, isKeyless: true},
 		"peer was not seen to leave":         {flag: "2Node", devices: []string{"scsi"}, restarted: true},
 		"peer can close a port in turn":      {flag: "2Node", devices: []string{"port"}},
 		"peer is cut off and confirmed down": {flag: "2Node", devices: []string{"port", "manual_ack"}, want: true},
 	} {
 		c := twoNodes(t, tc.flag)
+		if !tc.isKeyless {
+			c.Nodes.Get("1").NoteUnfencing()
+		}
 		if tc.restarted {
 			c.Nodes.Get("1").SetController(messaging.MemberID{Node: 1, Client: 2}, 3*time.Second)
 		}
