@@ -205,12 +205,23 @@ func (f *fencer) postponeUnfencing(a *graph.Action) bool {
 	}
 	f.Log(step.Info, "postponing the unfencing of a node", "target", target, "why", why)
 	f.transitions.skipAction(a)
-	if latest := f.Fences.History(target); lasting && (len(latest) == 0 || latest[0].Why != why) {
+	if lasting && !f.isLatestResult(target, why) {
 		f.sendOutput(fencing.Postpone(fencing.Request{
 			ID: f.Cfg.NewID(), Target: target, Action: "on", Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
 		}, why, f.Now.Wall))
 	}
 	return true
+}
+
+// isLatestResult reports whether the status shows the given reason as the latest result of a target's fencing history.
+// It ignores the entries that a new one could not displace: the pending ones, and those from a clock that is ahead.
+func (f *fencer) isLatestResult(target, why string) bool {
+	for _, e := range f.Fences.Shown(target) {
+		if e.State != fencing.StatePending && (e.Why == why || !e.Completed.After(f.Now.Wall)) {
+			return e.Why == why
+		}
+	}
+	return false
 }
 
 func delayOf(a *graph.Action) time.Duration {
