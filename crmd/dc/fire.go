@@ -211,8 +211,14 @@ func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 	node := history.NewNode(a.OnNodeUUID, a.OnNode)
 	node.InheritRole(a.Primitive.ID, t.NodeState(a.OnNodeUUID))
 	records := node.Add(res, history.OriginTimeout, nil)
-	t.writer.writeStatus("timeout of "+a.OperationKey, node.Update(a.Primitive.ID, records, history.OriginTimeout))
-	t.countFailure(a.OnNodeUUID, a.OnNode, a.Primitive.ID, a.Operation, res.Op.Interval, a.Attr("CRM_meta_on_fail") == "ignore")
+	update := node.Update(a.Primitive.ID, records, history.OriginTimeout)
+	t.writer.writeStatusThen("timeout of "+a.OperationKey, update, func(_ cib.Version, err error) {
+		// Count the failure only if the CIB still names this DC. A DC that was paused and replaced times out all of its
+		// actions when it resumes, although they have succeeded. Its fail counts would ban the resource from those nodes.
+		if err == nil {
+			t.countFailure(a.OnNodeUUID, a.OnNode, a.Primitive.ID, a.Operation, res.Op.Interval, a.Attr("CRM_meta_on_fail") == "ignore")
+		}
+	})
 }
 
 // countFailure raises the fail count of a resource on a node and records the time of the failure.

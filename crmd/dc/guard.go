@@ -154,9 +154,14 @@ func (w *writer) mergeInto(what, xpath string, e *etree.Element) {
 
 // writeStatus merges a node_state element into the status section.
 func (w *writer) writeStatus(what string, nodeState *etree.Element) {
+	w.writeStatusThen(what, nodeState, nil)
+}
+
+// writeStatusThen is like writeStatus, but also passes the CIB's answer to a callback.
+func (w *writer) writeStatusThen(what string, nodeState *etree.Element, then func(cib.Version, error)) {
 	root := document.New("cib")
 	document.Add(root, "status").AddChild(nodeState)
-	w.mergeInto(what, "/cib", root)
+	w.writeIfDC(w.UUID(), what, cib.Request{Op: cib.OpModify, XPath: "/cib", Data: document.Compact(root)}, then)
 }
 
 // deleteStatus deletes a part of a node's status, and marks the resulting change as expected. It fails

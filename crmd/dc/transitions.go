@@ -118,6 +118,7 @@ type transitionWriter interface {
 	waitDeadline() time.Duration
 	whenSeen(v cib.Version, f func())
 	writeStatus(what string, nodeState *etree.Element)
+	writeStatusThen(what string, nodeState *etree.Element, then func(cib.Version, error))
 	isWriting() bool
 }
 
