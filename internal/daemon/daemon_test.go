@@ -112,6 +112,11 @@ func TestShutdownStatusIsSentToSystemd(t *testing.T) {
 	})
 	b := make([]byte, 1024)
 	n, err := conn.Read(b)
+	// A daemon does not wait for its own stop notification, because systemd may be slow to accept it. The notification
+	// of an earlier test can therefore arrive here.
+	for err == nil && string(b[:n]) == "STOPPING=1" {
+		n, err = conn.Read(b)
+	}
 	if want := "STATUS=web: its stop failed\nEXTEND_TIMEOUT_USEC=60000000"; err != nil || string(b[:n]) != want {
 		t.Errorf("systemd was told %q, %v, want %q", b[:n], err, want)
 	}
