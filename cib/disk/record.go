@@ -120,13 +120,34 @@ func recordLimits() document.Limits {
 // isReadable reports whether a log record, which may be empty, can be decoded again. A record can be unreadable even if
 // the old and the new document are both readable. For example, it can exceed the XML parser's limits, or contain a
 // deleted element without the declaration of that element's namespace.
+//
+// Decoding every record would slow down each write, so a small record without namespace prefixes is accepted as it is.
 func isReadable(record []byte) bool {
+	if len(record) <= recordLimits().Value && !mayHavePrefix(record) {
+		return true
+	}
 	body, _, ok := cutRecord(record)
 	if !ok {
-		return len(record) == 0
+		return false
 	}
 	_, err := decodeRecord(body)
 	return err == nil
+}
+
+// mayHavePrefix reports whether XML might contain a name with a namespace prefix. Such a name follows a space or "<",
+// and does not begin with a digit, as a time of day does.
+func mayHavePrefix(text []byte) bool {
+	for {
+		before, after, found := bytes.Cut(text, []byte(":"))
+		if !found {
+			return false
+		}
+		at := bytes.LastIndexAny(before, `< "`)
+		if word := before[at+1:]; at >= 0 && before[at] != '"' && len(word) > 0 && (word[0] < '0' || word[0] > '9') {
+			return true
+		}
+		text = after
+	}
 }
 
 func decodeRecord(body []byte) (Change, error) {
