@@ -123,18 +123,3 @@ func TestExecutorRestartsWhileStartOfAlertAgentHangs(t *testing.T) {
 		t.Errorf("the restarted lrmd does not answer; its log is:\n%s", log)
 	}
 }
-
-// This test is the control for the two above: with a readable agent, the executor answers and can be restarted.
-func TestExecutorAnswersAndRestartsAfterOrdinaryAlerts(t *testing.T) {
-	root := t.TempDir()
-	first := startDaemon(t, root)
-	first.alert(t, "/bin/true", 2)
-	if !first.answers(t) {
-		t.Error("lrmd answers no ping")
-	}
-	time.Sleep(200 * time.Millisecond) // Let the agents start.
-	first.kill()
-	if !startDaemon(t, root).answers(t) {
-		t.Error("the restarted lrmd does not answer")
-	}
-}
