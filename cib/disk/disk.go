@@ -121,7 +121,7 @@ func (s *Store) CheckAccess() error {
 		case errors.Is(err, fs.ErrPermission):
 			return fmt.Errorf("disk: %w; make hacluster the owner of the directory and of its files", err)
 		case errors.Is(err, unix.EMFILE), errors.Is(err, unix.ENFILE), errors.Is(err, unix.ENOMEM):
-			return fmt.Errorf("disk: %w", err)
+			return fmt.Errorf("disk: %w; free some memory or file descriptors, and start the daemon again", err)
 		}
 	}
 	return nil
@@ -397,7 +397,8 @@ func (s *Store) save(v Marked) error {
 	root := v.Root
 	data := encode(v)
 	if len(data) > maxFile {
-		return fmt.Errorf("disk: save CIB: the file would have %d bytes, but only %d can be read again", len(data), maxFile)
+		return fmt.Errorf("disk: save CIB: the file would have %d bytes, but only %d can be read again; "+
+			"remove configuration objects or tickets", len(data), maxFile)
 	}
 	s.isReplayed = false
 	// Skip the backup if the configuration is unchanged and only the metadata (the [Mark]) differs. The number of
