@@ -96,8 +96,8 @@ func (l *Node) checkAccess() {
 	a.holdsStarts = isUrgent || a.isLost
 	a.inDoubt, a.isRepeatDue, a.isLost = false, false, false
 	if a.isDeferred = a.unfencing == nil && !l.anyActive(); a.isDeferred {
-		// The CIB does not show this node as unfenced, so no resource can start here. Defer the disk access check until
-		// an unfencing or a CIB merge makes the CIB show the node as unfenced.
+		// The CIB does not show this node as unfenced. Defer the disk access check until an unfencing or a CIB merge
+		// changes that. A plan that was made from an earlier CIB may still order a start, which whyNoAccess refuses.
 		return
 	}
 	a.round, a.joinAt = l.NextToken(), l.Now.Mono+maxJoinWait
@@ -215,6 +215,8 @@ func (l *Node) whyNoAccess(rsc string) string {
 	switch a := &l.access; {
 	case a.isLost:
 		why = l.name + " is cut off from its disks and has not been unfenced yet"
+	case a.isDeferred:
+		why = l.name + " may be cut off from its disks and has not been unfenced yet"
 	case a.inDoubt, a.awaited > 0 && a.holdsStarts:
 		why = l.name + " is checking whether it was cut off from its disks"
 	default:
