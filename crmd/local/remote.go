@@ -215,6 +215,9 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 			r.ownWrite(l.attributeErasure(r.name), nil)
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}
+		if l.isContested(r) {
+			l.compareRemotesSoon()
+		}
 	}
 	if !r.shown {
 		l.forgetArrivals(r, snap)
