@@ -79,6 +79,14 @@ func (s *scheduler) tagRefs(id string) []string {
 	return s.c.Tags[id]
 }
 
+// isUnusedTemplate reports whether id names a template that no resource uses. In a resource set, such a template stands
+// for no resources. Pacemaker ignores the rest of the constraint instead, so that deleting the last user of a template
+// would remove the orders, colocations and tickets of other resources.
+func (s *scheduler) isUnusedTemplate(id string) bool {
+	users, isTemplate := s.c.Templates[id]
+	return isTemplate && len(users) == 0 && s.c.IsRunByQuorate()
+}
+
 // maxSetRefs limits the number of tags and resources in an expanded resource set. Without a limit, the expansion would
 // never end if tags referred to each other in a loop.
 const maxSetRefs = 100_000
@@ -92,7 +100,7 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	}
 	cp := document.Clone(e)
 	any := false
-	for set := range document.Children(cp, "resource_set") {
+	for _, set := range cp.SelectElements("resource_set") {
 		var todo, out []string
 		for ref := range document.Children(set, "resource_ref") {
 			todo = append(todo, document.ID(ref))
@@ -105,7 +113,7 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 				continue
 			}
 			refs := s.tagRefs(id)
-			if len(refs) == 0 || n > maxSetRefs {
+			if len(refs) == 0 && !s.isUnusedTemplate(id) || n > maxSetRefs {
 				s.errorf("ignoring resource sets for constraint '" + document.ID(e) + "' because '" + id +
 					"' is not a valid resource or tag")
 				return nil
@@ -117,8 +125,11 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 		for _, id := range out {
 			document.Add(set, "resource_ref", "id", id)
 		}
+		if len(out) == 0 && any {
+			cp.RemoveChild(set)
+		}
 	}
-	if !any {
+	if !any || document.Child(cp, "resource_set") == nil {
 		return nil
 	}
 	return cp

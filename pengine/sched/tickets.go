@@ -121,6 +121,12 @@ func (r *rsc) applyTicket(t *ticketRef) {
 			return // do not fence: the ticket's state is unknown, and the ticket was not revoked
 		}
 		for _, n := range r.ActiveOn {
+			if n.Online && !r.s.c.CanFence(n) && r.s.c.IsRunByQuorate() {
+				// Marking the node as unclean would block the stop, and the resource would keep running.
+				r.s.c.Warnings = appendNew(r.s.c.Warnings,
+					"stopping resource "+r.ID+" after the loss of ticket "+t.ticket.ID+", because node "+n.Name+" cannot be fenced")
+				continue
+			}
 			r.s.fenceNode(n, "deadman ticket was lost", false)
 		}
 	case t.loss == lossFreeze && roleMatches:
