@@ -46,6 +46,7 @@ func (t *transitions) maybeRunScheduler() {
 		t.schedule("the retry delay after a repeated failure has ended")
 	}
 	t.scheduleAfterFencing()
+	t.scheduleFollowUp()
 	if !t.pending {
 		if t.run == nil && t.computing == 0 && t.State == fsa.TransitionEngine {
 			t.Input(fsa.InTESuccess, "nothing is left to do")
@@ -61,7 +62,7 @@ func (t *transitions) maybeRunScheduler() {
 	t.states.syncRemoteEntries()
 	t.writer.noteErasuresPlanned()
 	t.Input(fsa.InPECalc, t.why)
-	t.computing, t.pending, t.stale, t.deferred = t.NextToken(), false, false, 0
+	t.computing, t.pending, t.stale, t.deferred, t.followUpAt = t.NextToken(), false, false, 0, 0
 	if !t.settled {
 		// Announce that the startup wait is over, so that a later DC does not wait for
 		// booting nodes again.
@@ -74,7 +75,7 @@ func (t *transitions) maybeRunScheduler() {
 	root := t.Root
 	t.concurrent = t.run
 	if t.concurrent != nil {
-		root = t.concurrent.ledger.Show(root)
+		root, t.concurrent.unseenDown = t.concurrent.ledger.Show(root), nil
 	}
 	if members := t.membersToEvacuate(); len(members) > 0 {
 		root, t.notBefore = withStandby(root, members), t.Now.Mono+evacuationInterval
@@ -191,12 +192,12 @@ func (t *transitions) onComputed(ev step.Computed) {
 // setHoldTimer sets a timer that expires when the DC may start a delayed scheduler run.
 func (t *transitions) setHoldTimer() {
 	if !t.pending {
-		at := t.deferred
-		if erased := t.writer.unplannedErasure(); erased.Set && (at == 0 || erased.At+fencingFollowUpDelay < at) {
-			at = erased.At + fencingFollowUpDelay
+		times := []time.Duration{t.deferred, t.followUpAt}
+		if erased := t.writer.unplannedErasure(); erased.Set {
+			times = append(times, erased.At+followUpDelay)
 		}
-		if at > t.Now.Mono {
-			t.Emit(step.SetTimer{Name: timerHold, At: at})
+		if times = slices.DeleteFunc(times, func(at time.Duration) bool { return at <= t.Now.Mono }); len(times) > 0 {
+			t.Emit(step.SetTimer{Name: timerHold, At: slices.Min(times)})
 		}
 		return
 	}

@@ -28,9 +28,11 @@ type run struct {
 	results map[int]event
 	inputs  map[int][]graph.Input // the inputs of each pseudo event
 	guests  []*graph.Action       // pseudo events that fence a guest node and are not complete yet
-	aborted string
-	leaves  bool // this node itself leaves when the graph is done
-	lost    bool // the transition engine is gone, so no more actions are fired
+	// unseenDown lists the guest nodes that were marked as down after the latest scheduler run began.
+	unseenDown []string
+	aborted    string
+	leaves     bool // this node itself leaves when the graph is done
+	lost       bool // the transition engine is gone, so no more actions are fired
 }
 
 // A runningAction is an action that has been started and has no result yet.
@@ -78,6 +80,9 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 	}
 	if f := r.flights[id]; f != nil && f.action.Kind == graph.RscOp {
 		t.noteProgress(f.action.OnNode)
+		if !failed && needsFollowUp(f.action) && t.followUpAt == 0 {
+			t.followUpAt = t.Now.Mono + followUpDelay
+		}
 	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {

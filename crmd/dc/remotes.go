@@ -31,6 +31,7 @@ func (t *transitions) markGuestsDown() {
 		}
 		t.Log(step.Info, "a guest node is down", "node", a.OnNode)
 		t.states.markRemoteDown(a.OnNode, nil)
+		r.unseenDown = append(r.unseenDown, a.OnNode)
 		return true
 	})
 }

@@ -46,6 +46,10 @@ func (t *transitions) startTransition(g *graph.Graph, reply pengine.Reply, previ
 		g, opts.Running = t.continueRun(r, previous, g)
 	}
 	r.index(g)
+	if previous != nil {
+		// The new graph repeats the fencing of these guests, but they may be running again by now.
+		r.guests = slices.DeleteFunc(r.guests, func(a *graph.Action) bool { return slices.Contains(previous.unseenDown, a.OnNode) })
+	}
 	t.last, t.run, t.outdated = id, r, min(t.outdated, id)
 	t.noteMaintenance(g)
 	t.Input(fsa.InPESuccess, "a graph was computed")
@@ -196,7 +200,10 @@ func (t *transitions) onTransitionDone(r *run, done transition.Done) {
 		t.schedule(done.Why)
 	}
 	if !r.leaves {
-		t.scheduleFollowUp(r)
+		if t.followUpAt == 0 {
+			t.followUps = 0
+		}
+		t.scheduleFollowUp()
 		t.scheduleAfterFencing()
 	}
 	if r.leaves && (!t.pending || slices.ContainsFunc(t.Peers.All(), t.cannotAct)) {

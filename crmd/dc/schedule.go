@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/transition"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -138,17 +137,18 @@ func (t *transitions) recheck() {
 	t.setRecheckTimer()
 }
 
-// fencingFollowUpDelay is the longest time between a fencing and the next scheduler run. The DC normally waits for the
-// current transition to end before it runs the scheduler, but never waits longer than this limit. Running the scheduler
-// immediately after each fencing would slow down the recovery when several nodes are lost.
-const fencingFollowUpDelay = 10 * time.Second
+// followUpDelay is the longest time between an action that may make further actions possible, such as a fencing, and
+// the next scheduler run. The DC normally waits for the current transition to end before it runs the scheduler, but
+// never waits longer than this limit. Running the scheduler immediately after each such action would slow down the
+// recovery when several nodes are lost.
+const followUpDelay = 10 * time.Second
 
 // scheduleAfterFencing requests a scheduler run if the history of a fenced node was erased after the last run
 // began. The erased history might have been blocking other actions, for example because it showed a shutdown lock,
 // an unmanaged resource or a fatal error.
 func (t *transitions) scheduleAfterFencing() {
 	erased := t.writer.unplannedErasure()
-	if erased.Set && (t.run == nil || t.Now.Mono >= erased.At+fencingFollowUpDelay) {
+	if erased.Set && (t.run == nil || t.Now.Mono >= erased.At+followUpDelay) {
 		t.schedule("fencing a node may have made further actions possible")
 	}
 }
@@ -157,8 +157,9 @@ func (t *transitions) scheduleAfterFencing() {
 // prevents an endless loop if the placement of resources never settles.
 const maxFollowUps = 3
 
-// scheduleFollowUp requests another scheduler run if the finished transition might have made further actions
-// possible. That is the case if the transition has completed an action of one of three kinds.
+// scheduleFollowUp requests another scheduler run if an action that has finished since the last run began might have
+// made further actions possible. It waits for the end of the transition, but no longer than [followUpDelay]. There are
+// three kinds of such actions.
 //
 // The first kind of action is a start or migration of a globally unique clone instance. As in Pacemaker, the
 // scheduler can need several runs to move all such instances to the preferred node of a colocated resource.
@@ -168,17 +169,14 @@ const maxFollowUps = 3
 // The second kind is any action that the scheduler has marked with CRM_meta_replan. An example is a stop that must
 // finish before a postponed change can be made. The third kind is the stop of a remote connection, because the
 // connection might have to start again with a new address.
-func (t *transitions) scheduleFollowUp(r *run) {
-	unsettled := false
-	for id, a := range r.actions { // any order: one match is enough
-		unsettled = unsettled || needsFollowUp(a) && r.ledger.State(id) == replan.Done
+func (t *transitions) scheduleFollowUp() {
+	if t.followUpAt == 0 || t.run != nil && (t.run.leaves || t.Now.Mono < t.followUpAt) {
+		return
 	}
-	switch {
-	case !unsettled:
-		t.followUps = 0
-	case t.followUps < maxFollowUps && t.deferred == 0:
+	t.followUpAt = 0
+	if t.followUps < maxFollowUps && t.deferred == 0 {
 		t.followUps++
-		t.schedule("the last transition may have made further actions possible")
+		t.schedule("an action may have made further actions possible")
 	}
 }
 

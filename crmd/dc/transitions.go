@@ -44,8 +44,9 @@ type transitions struct {
 	notBefore time.Duration // the earliest time for the next scheduler run
 	recheckBy time.Time     // when the scheduler expects its result to change, or zero
 
-	terminated int // the number of consecutive transitions that were not aborted but could not run all actions
-	followUps  int // how many times in a row scheduleFollowUp has requested a scheduler run
+	terminated int           // the number of consecutive transitions that were not aborted but could not run all actions
+	followUps  int           // how many times in a row scheduleFollowUp has requested a scheduler run
+	followUpAt time.Duration // the latest time for the next call of scheduleFollowUp to request a run, or 0 if none is needed
 
 	computing  step.Token // the scheduler run in progress, or 0
 	stale      bool       // the scheduler run in progress was canceled

@@ -68,7 +68,7 @@ func (n *planner) merge() *Plan {
 	p := &Plan{Again: n.again, Held: slices.Sorted(maps.Keys(n.blocked))}
 	out := &graph.Graph{Attributes: n.g.Attributes}
 	moved := map[int]int{}
-	m := merger{n: n, out: out, ids: moved, next: 1, synapses: len(n.g.Synapses)}
+	m := merger{n: n, out: out, ids: moved, next: 1, synapses: len(n.g.Synapses), over: map[*trackedAction]bool{}}
 	for _, s := range n.g.Synapses {
 		m.synapses = max(m.synapses, s.ID+1)
 		for _, a := range s.Actions {
@@ -130,6 +130,7 @@ type merger struct {
 	next     int         // the next unused action ID
 	synapses int         // the next unused synapse ID
 	carried  []int
+	over     map[*trackedAction]bool // the results of isOver for pseudo events
 }
 
 // carryOver copies one of the previous transition's synapses into the plan. It also copies the unfinished synapses that
@@ -152,7 +153,7 @@ func (m *merger) carryOver(s *graph.Synapse) {
 	}
 	for _, in := range s.Inputs {
 		from := m.n.l.acts[in.ActionID]
-		if running || from.state >= Done {
+		if running || m.isOver(from) {
 			continue
 		}
 		m.carryOver(from.syn)
@@ -160,6 +161,19 @@ func (m *merger) carryOver(s *graph.Synapse) {
 		c.Inputs = append(c.Inputs, in)
 	}
 	m.out.Synapses = append(m.out.Synapses, c)
+}
+
+// isOver reports whether an action of the previous transition has ended. The ledger does not track pseudo events, so
+// such an event is over when all of its inputs are. It must not be copied then, because the DC would act on it again.
+func (m *merger) isOver(a *trackedAction) bool {
+	if a.src.Kind != graph.PseudoEvent {
+		return a.state >= Done
+	}
+	if _, seen := m.over[a]; !seen {
+		m.over[a] = false // This ends the recursion if pseudo events form a cycle.
+		m.over[a] = !slices.ContainsFunc(a.syn.Inputs, func(in graph.Input) bool { return !m.isOver(m.n.l.acts[in.ActionID]) })
+	}
+	return m.over[a]
 }
 
 // copyNewActions copies the actions of the new graph into the plan. It omits two kinds of

@@ -57,6 +57,7 @@ func (l *Ledger) Next(cib *etree.Element, g *graph.Graph) *Plan {
 		blocked:        map[string]bool{},
 		blockedNodes:   map[string]bool{},
 		migrationNodes: map[string]bool{},
+		unsettledNodes: map[string]bool{},
 	}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
@@ -86,6 +87,10 @@ type planner struct {
 	// migrationNodes holds the source and target nodes of the migrations that are still running from the previous
 	// transition. It omits the migrations that the new graph takes over.
 	migrationNodes map[string]bool
+	// unsettledNodes holds the nodes on which the new graph may have missed a resource. Such a node has run or routed
+	// an action whose result the scheduler did not see, and which the new graph does not take over. The action may have
+	// finished by now.
+	unsettledNodes map[string]bool
 }
 
 // An actionIdentity identifies an action across graphs. The operation key cannot serve this
@@ -140,8 +145,11 @@ func (n *planner) findBlockedSets() {
 		}
 	}
 	for _, a := range n.l.acts { // the iteration order does not matter
-		target := a.src.Attr("CRM_meta_migrate_target")
-		if target != "" && a.outcomeUnknown && n.isBlocked(a.src) {
+		if !a.outcomeUnknown || !n.isBlocked(a.src) {
+			continue
+		}
+		n.unsettledNodes[a.src.OnNode], n.unsettledNodes[a.src.RouterNode] = true, true
+		if target := a.src.Attr("CRM_meta_migrate_target"); target != "" {
 			n.migrationNodes[target] = true
 			n.migrationNodes[a.src.Attr("CRM_meta_migrate_source")] = true
 		}
@@ -255,7 +263,7 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		return n.blockedNodes[a.OnNode] || n.blocked[n.rel.setOf(a.OnNode)] ||
 			n.isBlocked(a) && (n.migrationNodes[a.OnNode] || n.hasRunningAction(a.OnNode, n.isCarriedOver))
 	case a.Operation == "do_shutdown":
-		return n.isBlocked(a) || n.migrationNodes[a.OnNode] || n.hasRunningAction(a.OnNode, n.isCarriedOver)
+		return n.isBlocked(a) || n.migrationNodes[a.OnNode] || n.unsettledNodes[a.OnNode]
 	case a.Operation == "stop" && a.Primitive != nil && n.migrationNodes[a.Primitive.ID]:
 		return true // stopping the connection is the equivalent of a shutdown for a remote node
 	case a.Operation == "migrate_to" && n.mustArrivalWait(a):

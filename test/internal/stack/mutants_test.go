@@ -89,7 +89,7 @@ var mutants = map[string][]edit{
 	},
 	"migration-target-shuts-down": {
 		{"pengine/status/migration.go", "target.MigrationPending = true", "$0 && !MUTANT"},
-		{"pengine/replan/next.go", `if target != "" && a.outcomeUnknown`, "$0 && !MUTANT"},
+		{"pengine/replan/next.go", `"CRM_meta_migrate_target"); target != ""`, "$0 && !MUTANT"},
 		{"pengine/status/migrationtarget.go", "secureAbsentTarget(r *Resource, target *Node) {", "$0\nif MUTANT { return }"},
 		overlookArrivals,
 	},
