@@ -5,11 +5,13 @@ package local
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
 )
@@ -21,7 +23,8 @@ import (
 const (
 	shutdownCheckInterval = time.Second
 	shutdownLogInterval   = 10 * time.Second
-	maxShutdowns          = 64 // the maximum number of API calls that can wait for the shutdown
+	maxIdleShutdown       = 30 * time.Second // how long an idle DC keeps its role while it shuts down
+	maxShutdowns          = 64               // the maximum number of API calls that can wait for the shutdown
 )
 
 // Shutdown stops this node's resources and leaves the cluster. The reply is sent once the node has left.
@@ -67,7 +70,7 @@ func (l *Node) drainTick() {
 	}
 	limit := l.Options.Duration("shutdown-escalation")
 	if limit > 0 && l.Now.Mono-l.drainSince >= limit {
-		l.abandonShutdown("the shutdown did not finish within shutdown-escalation")
+		l.escalateShutdown()
 		return
 	}
 	if l.mayLeaveBeforeFirstPlan() {
@@ -87,6 +90,36 @@ func (l *Node) drainTick() {
 			"for", l.shutdownBlocker(), "since", since, "at_most", limit)
 	}
 	l.Emit(step.SetTimer{Name: timerDrain, At: l.Now.Mono + shutdownCheckInterval})
+}
+
+// escalateShutdown ends a shutdown that has outlasted shutdown-escalation. A node that is known to run nothing leaves
+// cleanly, because its shutdown can only be waiting for other nodes, which is no reason to fence this node.
+func (l *Node) escalateShutdown() {
+	const why = "the shutdown did not finish within shutdown-escalation"
+	if !l.hasNothingToStop() {
+		l.abandonShutdown(why)
+		return
+	}
+	l.Log(step.Warn, "leaving without the DC's approval, because this node runs no resources", "why", why)
+	l.recordShutdown()
+	l.leave(why)
+}
+
+// hasNothingToStop reports whether this node has been probed, and neither runs a resource nor an operation.
+func (l *Node) hasNothingToStop() bool {
+	return l.hasDC() && !l.leavesResources() && !l.awaitsFirstProbes() && len(l.unfinishedOps) == 0
+}
+
+// IsShutdownHeldUp reports whether this node has been shutting down for a long time although it has nothing to stop,
+// and another member stays in the cluster. A DC leaves only when all actions and fencings have ended, which can take
+// any length of time. It should then pass its role to the member that stays.
+func (l *Node) IsShutdownHeldUp() bool {
+	if !l.isShuttingDown() || l.Now.Mono < l.drainSince+maxIdleShutdown || l.leavesResources() {
+		return false
+	}
+	return slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool {
+		return n.ID != l.Cfg.Self && n.Online() && l.Seen.Attr(n.UUID(), "shutdown") == ""
+	})
 }
 
 // requestShutdown sets the shutdown attribute in the CIB, where any later DC finds it too.

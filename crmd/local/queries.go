@@ -55,13 +55,17 @@ func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined 
 // run. That run is delayed until all nodes have joined or dc-deadtime has passed.
 //
 // If any member runs resources, the node normally has to wait for that run. There are two reasons. Only the DC can
-// order stops across nodes, and the departure of even an idle node can cost the other nodes their quorum.
+// order stops across nodes, and the departure of even an idle node can cost the other nodes their quorum. A node that
+// has not been probed waits too, unless it is alone, because a clean exit would tell the others that it runs nothing.
 //
-// The node does not wait in maintenance mode. It also does not wait without quorum, because a
-// node with active resources would be reset or fenced in the meantime.
+// The node does not wait in maintenance mode. It also does not wait without quorum if any member runs resources,
+// because that member would be reset or fenced in the meantime.
 func (l *Node) mayLeaveBeforeFirstPlan() bool {
 	if l.Settled || !l.hasDC() {
 		return false
+	}
+	if l.Options.Bool("maintenance-mode") {
+		return true
 	}
 	isBusy := func(n *peer.Node) bool {
 		// A node might have left the cluster earlier without stopping its resources. Its operation history does
@@ -69,8 +73,18 @@ func (l *Node) mayLeaveBeforeFirstPlan() bool {
 		listed := document.Get(document.Child(l.NodeState(n.UUID()), "lrm"), activelist.Attr)
 		return n.Online() && (listed != "" || l.Runs(n.UUID()))
 	}
-	isAnyBusy := l.anyActive() || l.hasStrays() || slices.ContainsFunc(l.Peers.All(), isBusy)
-	return !isAnyBusy || !l.Quorum.Quorate || l.Options.Bool("maintenance-mode")
+	if l.anyActive() || slices.ContainsFunc(l.Peers.All(), isBusy) {
+		return !l.Quorum.Quorate
+	}
+	isWitness := func(n *peer.Node) bool { return n.Ring && n.ID != l.Cfg.Self }
+	return !l.awaitsFirstProbes() || !slices.ContainsFunc(l.Peers.All(), isWitness)
+}
+
+// awaitsFirstProbes reports whether resources are configured and none of them has been probed on this node. The node
+// then cannot know what it runs, because the init system or an administrator may have started a service.
+func (l *Node) awaitsFirstProbes() bool {
+	resources := document.Section(l.Root, "resources")
+	return len(l.history.Resources()) == 0 && resources != nil && len(resources.ChildElements()) > 0
 }
 
 // lacksQuorum reports whether quorum is missing and resources therefore must not be started.
