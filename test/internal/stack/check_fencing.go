@@ -454,6 +454,8 @@ func (w *world) checkFencing(by, target *machine, op string) {
 		noun = "a remote node"
 	}
 	switch {
+	case w.cfg.isFaultless:
+		w.fail("G3", noun+" was fenced although nothing had failed", "%s by %s", target.name, by.name)
 	case known:
 		w.failWithin(w.limitOfSecondFencing(by, target), "G3", noun+" was fenced although "+st.downBy, "%s by %s", target.name, by.name)
 	case st.requested.outlivesAnswer && st.requested.op == op:
@@ -475,7 +477,7 @@ func (w *world) checkTerminations() bool {
 // checkReset checks that a machine has a valid reason to reset itself: either fencing it would be justified, or it
 // has lost access to shared storage.
 func (w *world) checkReset(m *machine) {
-	if w.causeToFence(m) == "" && m.hasDisks() {
+	if w.cfg.isFaultless || w.causeToFence(m) == "" && m.hasDisks() {
 		w.fail("G3", "a node reset itself without a cause", "%s", m.name)
 	}
 }

@@ -22,6 +22,7 @@ type config struct {
 	startSpread time.Duration // the maximum random delay before a daemon starts
 	computeTime time.Duration // the maximum duration of a scheduler run
 	latency     time.Duration // the maximum delay of a message
+	isFaultless bool          // no step justifies a fencing, even if the cluster's own actions lead to one
 	resources   []*resource
 	remotes     []Line
 	circuits    []*circuit
@@ -70,6 +71,7 @@ func readConfig(s Scenario) *config {
 	c.token = l.duration("token", 800*time.Millisecond)
 	c.fencing = l.text("fencing", "device")
 	c.fenceTime = l.duration("fence-time", 200*time.Millisecond)
+	c.isFaultless = l.text("faults", "") == "none"
 	c.fenceLag = l.duration("fence-lag", 0)
 	c.bootTime = l.duration("boot-time", 20*time.Second)
 	c.startSpread = l.duration("start-spread", 100*time.Millisecond)

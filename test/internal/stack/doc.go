@@ -38,6 +38,7 @@
 //   - [GenerateDelays] gives operations a start delay.
 //   - [GenerateDeletions] deletes a resource, and creates it again.
 //   - [GenerateRoutine] creates a long series of everyday commands.
+//   - [GenerateBursts] sends such commands in quick succession, while the scheduler is slow.
 //
 // A scenario is written as text:
 //
@@ -50,7 +51,7 @@
 //
 //	cluster   nodes token fencing=device|watchdog|none fence-time fence-lag boot-time
 //	          start-spread compute-time latency small=NODE unplugged=MACHINE timing=SEED,
-//	          auto-tie-breaker=yes, and the cluster
+//	          auto-tie-breaker=yes, faults=none if no fencing is justified, and the cluster
 //	          options no-quorum-policy, batch-limit, node-action-limit and stonith-action
 //	device    kind=switch|strips|fabric|reservation level time delay action-limit, and paths=2 for a fabric
 //	remote    reconnect (the remote node is called "far")

@@ -91,6 +91,10 @@ func TestRandomDeletionsKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateDeletions, quick: 40, short: 4}.test(t)
 }
 
+func TestRandomBurstsKeepTheGuarantees(t *testing.T) {
+	family{generate: GenerateBursts, quick: 60, short: 4}.test(t)
+}
+
 func (fam family) test(t *testing.T) {
 	t.Helper()
 	count := *seedCount
@@ -192,7 +196,7 @@ func TestReplayScenarioFromCommandLine(t *testing.T) {
 		"": Generate, "fencing:": GenerateFencing, "routine:": GenerateRoutine, "late:": GenerateLateAnswers,
 		"options:": GenerateOptions, "remote:": GenerateRemoteStorage, "unmanaged:": GenerateUnmanaged,
 		"failures:": GenerateFailures, "degraded:": GenerateDegraded, "restarts:": GenerateRestarts,
-		"delays:": GenerateDelays, "deletions:": GenerateDeletions,
+		"delays:": GenerateDelays, "deletions:": GenerateDeletions, "bursts:": GenerateBursts,
 	}
 	var s Scenario
 	prefix := strings.TrimRight(*replay, "0123456789")
