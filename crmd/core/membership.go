@@ -88,6 +88,11 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 	for _, m := range cc.Members {
 		n := v.Peers.Get(m.Node)
 		n.Seen = true
+		if n.Member != (messaging.MemberID{}) && n.Member.Client < m.Client {
+			// The node has a new controller, although the exit of the previous one has not been reported yet. The
+			// messaging daemon of an older release can deliver the two events in that order.
+			c.onMemberLeft(messaging.MemberChange{Member: n.Member, Reason: messaging.ReasonProcDown})
+		}
 		if n.Member.Client <= m.Client {
 			n.Member = m
 			c.setController(n)

@@ -204,6 +204,11 @@ func (n *simNode) joinGroup(crm int) func() {
 		n.setKnown(nil)
 		self := n.member
 		n.deliverLater("group", 0, step.GroupJoined{Self: self})
+		if announce := n.announceJoin; announce != nil {
+			n.announceJoin = nil
+			announce()
+			return
+		}
 		n.c.groupChange(nil, n.c.part[n.i])
 	}
 }

@@ -168,6 +168,8 @@ type simNode struct {
 	slowWatchdog bool // feeding the watchdog succeeds, but the answer comes too late
 	sbd          simMailbox
 	sessions     map[step.Machine]*session
+
+	announceJoin func() // if set, replaces the usual announcement of the next join
 }
 
 var epoch = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)

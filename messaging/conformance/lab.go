@@ -171,7 +171,7 @@ func (l *Lab) replay(n *Node) {
 		_, err = new(tape.Player).Replay(rec)
 	}
 	if err != nil {
-		l.t.Errorf("cannot replay the recording of node %d: %v", rec.Header.Node, err)
+		l.t.Errorf("cannot replay the recording of a node: %v", err)
 	}
 }
 

@@ -6,6 +6,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"hash/fnv"
 	"maps"
 	"slices"
 	"strings"
@@ -69,14 +70,21 @@ type member struct {
 	group   string
 	queue   *eventQueue
 	backlog *semaphore.Weighted
-	// The next two fields are guarded by the engine's lock (see engineLock).
-	left    bool
-	waiting int // number of this member's messages in Engine.waiting
+	flow    uint64 // see [flowOf]
+	left    bool   // guarded by the engine's lock (see engineLock)
 
 	// The remaining fields are used for statistics.
 	procname        string
 	dispatched      uint64 // number of events delivered; guarded by the engine's lock
 	requests, waits atomic.Uint64
+}
+
+// flowOf returns the [totem.Submit] flow of a group's local members. They share one flow so that their messages stay in
+// order. Otherwise the join of a restarted daemon could overtake the last messages and the exit of its predecessor.
+func flowOf(group string) uint64 {
+	h := fnv.New64a()
+	_, _ = h.Write([]byte(group))
+	return h.Sum64() | 1 // The flow 0 never overtakes.
 }
 
 // Join makes the caller a member of a group.
@@ -86,6 +94,7 @@ func (b *Bus) Join(ctx context.Context, group string) (messaging.Group, error) {
 		bus:      b,
 		pid:      b.pid,
 		group:    group,
+		flow:     flowOf(group),
 		queue:    newEventQueue(),
 		backlog:  semaphore.NewWeighted(maxMemberBacklog),
 		procname: procname(b.pid),

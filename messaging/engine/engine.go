@@ -62,7 +62,8 @@ type Engine struct {
 	names          map[messaging.NodeID]string // the names that nodes report for themselves
 	nextID         uint64                      // the last client ID that was assigned
 	waiting        []submission
-	joins          int // number of group joins in Engine.waiting
+	waitingByFlow  map[uint64]int // the number of messages in waiting that belong to each flow
+	joins          int            // number of group joins in Engine.waiting
 	todo           []totem.Event
 	stepping       bool
 	now            time.Duration // when the engine began to process the current event
@@ -133,11 +134,12 @@ func New(cfg Config) (*Engine, error) {
 	e := &Engine{
 		cfg: cfg, lock: newEngineLock(), done: make(chan struct{}), sendBudget: semaphore.NewWeighted(maxWaiting),
 		timers: map[totem.TimerID]clock.Timer{}, peers: map[messaging.NodeID]*peer{},
-		members:    map[uint64]*member{},
-		names:      map[messaging.NodeID]string{cfg.Self: cfg.Name},
-		pendingOps: map[uint64]chan error{},
-		cleared:    map[string]uint64{},
-		rejections: syncRejections{known: map[messaging.NodeID]bool{}},
+		members:       map[uint64]*member{},
+		waitingByFlow: map[uint64]int{},
+		names:         map[messaging.NodeID]string{cfg.Self: cfg.Name},
+		pendingOps:    map[uint64]chan error{},
+		cleared:       map[string]uint64{},
+		rejections:    syncRejections{known: map[messaging.NodeID]bool{}},
 	}
 	e.views.init()
 	e.traffic.gaps.Clear(cfg.Clock.Now())
@@ -395,7 +397,9 @@ func (e *Engine) submitNextWaiting() bool {
 		e.waiting = nil
 	}
 	if s.from != nil {
-		s.from.waiting--
+		if e.waitingByFlow[s.from.flow]--; e.waitingByFlow[s.from.flow] == 0 {
+			delete(e.waitingByFlow, s.from.flow)
+		}
 	}
 	e.submitToRing(&s)
 	return true
@@ -403,11 +407,12 @@ func (e *Engine) submitNextWaiting() bool {
 
 // submit passes a member's message to the ring, or queues it until there is room.
 func (e *Engine) submit(s submission) {
-	if len(e.waiting) > 0 && s.from.waiting == 0 && !e.groups.Syncing() && e.core.Quick(s.from.id, len(s.body)) {
+	flow := s.from.flow
+	if len(e.waiting) > 0 && e.waitingByFlow[flow] == 0 && !e.groups.Syncing() && e.core.Quick(flow, len(s.body)) {
 		e.submitToRing(&s)
 		return
 	}
-	s.from.waiting++
+	e.waitingByFlow[flow]++
 	e.waiting = append(e.waiting, s)
 }
 
@@ -417,7 +422,7 @@ func (e *Engine) submitToRing(s *submission) {
 	}
 	ev := &totem.Submit{Body: s.body}
 	if s.from != nil {
-		ev.Flow = s.from.id
+		ev.Flow = s.from.flow
 	}
 	e.todo = append(e.todo, ev)
 }

@@ -95,3 +95,12 @@ func (s *msgSet) release(seq uint64) {
 		s.released++
 	}
 }
+
+// releaseCopies frees the leading packets that wrap messages of an old ring, up to the sequence number seq. Their
+// contents were stored on arrival. A recovery that needs more than maxUnreleased packets could otherwise never end.
+func (s *msgSet) releaseCopies(seq uint64) {
+	for s.delivered < min(seq, s.aru) && s.at(s.delivered+1).recovery {
+		s.delivered++
+	}
+	s.release(s.delivered)
+}

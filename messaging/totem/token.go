@@ -32,6 +32,8 @@ func (c *Core) onToken(t *wire.Token) {
 		// member raises Aru, and the token has not yet reached another member that is missing messages. To be
 		// safe, use the lower of the Aru values from the last two token visits.
 		s.release(min(t.Aru, c.lastAru, s.delivered))
+	} else if c.state == Recovery {
+		s.releaseCopies(min(t.Aru, c.lastAru))
 	}
 	lastAru := c.lastAru
 	c.lastAru = t.Aru
