@@ -107,7 +107,7 @@ func (l *Node) escalateShutdown() {
 
 // hasNothingToStop reports whether this node has been probed, and neither runs a resource nor an operation.
 func (l *Node) hasNothingToStop() bool {
-	return l.hasDC() && !l.leavesResources() && !l.awaitsFirstProbes() && len(l.unfinishedOps) == 0
+	return l.hasDC() && !l.leavesResources() && l.isProbed() && len(l.unfinishedOps) == 0
 }
 
 // IsShutdownHeldUp reports whether this node has been shutting down for a long time although it has nothing to stop,

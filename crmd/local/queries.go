@@ -4,6 +4,7 @@
 package local
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -77,14 +78,33 @@ func (l *Node) mayLeaveBeforeFirstPlan() bool {
 		return !l.Quorum.Quorate
 	}
 	isWitness := func(n *peer.Node) bool { return n.Ring && n.ID != l.Cfg.Self }
-	return !l.awaitsFirstProbes() || !slices.ContainsFunc(l.Peers.All(), isWitness)
+	return l.isProbed() || !slices.ContainsFunc(l.Peers.All(), isWitness)
 }
 
-// awaitsFirstProbes reports whether resources are configured and none of them has been probed on this node. The node
-// then cannot know what it runs, because the init system or an administrator may have started a service.
-func (l *Node) awaitsFirstProbes() bool {
-	resources := document.Section(l.Root, "resources")
-	return len(l.history.Resources()) == 0 && resources != nil && len(resources.ChildElements()) > 0
+// isProbed reports whether every configured resource has a result on this node. Without one, the node cannot know what
+// it runs, because the init system or an administrator may have started a service.
+func (l *Node) isProbed() bool {
+	probed := map[string]bool{}
+	for _, r := range l.history.Resources() {
+		if last := r.Last(); last != nil && !history.IsPending(last) {
+			probed[status.StripInstance(r.ID)] = true
+		}
+	}
+	for top := range document.Children(document.Section(l.Root, "resources"), "") {
+		if top.Tag == "bundle" { // Only the containers of a bundle are probed on a cluster node.
+			isPart := func(id string) bool { return strings.HasPrefix(id, document.ID(top)+"-") }
+			if !slices.ContainsFunc(slices.Collect(maps.Keys(probed)), isPart) {
+				return false
+			}
+			continue
+		}
+		for _, p := range append(top.FindElements(".//primitive"), top) {
+			if p.Tag == "primitive" && !probed[document.ID(p)] {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // lacksQuorum reports whether quorum is missing and resources therefore must not be started.

@@ -215,8 +215,9 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 			r.ownWrite(l.attributeErasure(r.name), nil)
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}
-		if l.isContested(r) {
-			l.compareRemotesSoon()
+		if l.heldElsewhere(r.name) {
+			// The displaced holder may still record operations that never run; see [Node.compareRemotes].
+			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 		}
 	}
 	if !r.shown {

@@ -38,9 +38,8 @@ func (l *Node) compareRemotes() {
 	}
 }
 
-// compareRemotesSoon arranges a call of [Node.compareRemotes] after a member has joined, or after this node has taken a
-// connection from another member. That member might still believe that it holds the connection, and might overwrite the
-// remote node's history.
+// compareRemotesSoon arranges a call of [Node.compareRemotes] after a member has joined. That member might still
+// believe that it holds one of this node's remote connections, and might overwrite the remote node's history.
 func (l *Node) compareRemotesSoon() {
 	if len(l.remotes) > 0 {
 		l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
