@@ -283,7 +283,7 @@ func (t *transitions) onActionResult(r *run, id int, e event) {
 	switch {
 	case !a.OfConnection() || a.Operation != "start" || e.failed():
 	case a.Attr("CRM_meta_container") != "":
-		t.abort("guest node " + e.rsc + " is up, and must be probed before any resource starts there")
+		t.invalidate("guest node " + e.rsc + " is up, and must be probed before any resource starts there")
 	default:
 		t.schedule("remote node " + e.rsc + " is up")
 	}

@@ -80,7 +80,7 @@ func (t *transitions) maybeRunScheduler() {
 	if members := t.membersToEvacuate(); len(members) > 0 {
 		root, t.notBefore = withStandby(root, members), t.Now.Mono+evacuationInterval
 	}
-	root = t.withProbeArrivals(root)
+	root = t.starts.show(t.withProbeArrivals(root))
 	if t.DistrustsCIB() {
 		root = frozen(root)
 	}

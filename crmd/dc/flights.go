@@ -80,8 +80,9 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 	}
 	if f := r.flights[id]; f != nil && f.action.Kind == graph.RscOp {
 		t.noteProgress(f.action.OnNode)
-		if !failed && needsFollowUp(f.action) && t.followUpAt == 0 {
-			t.followUpAt = t.Now.Mono + followUpDelay
+		t.starts.noteEnd(f.action)
+		if !failed && needsFollowUp(f.action) {
+			t.planFollowUp(f)
 		}
 	}
 	delete(r.flights, id)

@@ -38,6 +38,7 @@ func (t *transitions) startTransition(g *graph.Graph, reply pengine.Reply, previ
 		BatchLimit: batchLimit(g), NodeLimit: t.nodeLimit(), MigrationLimit: t.Options.Int("migration-limit"),
 	}
 	t.fencer.notePlan(g)
+	t.starts = plannedStartsOf(g)
 	replan.ShutDownAfterProbes(g)
 	previous = t.adoptPendingOps(previous)
 	if previous == nil {
@@ -201,7 +202,7 @@ func (t *transitions) onTransitionDone(r *run, done transition.Done) {
 	}
 	if !r.leaves {
 		if t.followUpAt == 0 {
-			t.followUps = 0
+			clear(t.followUps)
 		}
 		t.scheduleFollowUp()
 		t.scheduleAfterFencing()

@@ -4,10 +4,13 @@
 package dc
 
 import (
+	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -81,19 +84,32 @@ func (t *transitions) abort(why string) {
 // change, or if the last transition ended with the status "Terminated".
 func (t *transitions) setRecheckTimer() {
 	wait := t.Options.Duration("cluster-recheck-interval")
-	if !t.recheckBy.IsZero() {
-		if until := t.recheckBy.Sub(t.Now.Wall) + minRecheckDelay; wait == 0 || until < wait {
-			wait = max(until, minRecheckDelay)
-		}
-	}
 	if t.terminated > 0 {
 		retry := retryTerminated << min(t.terminated-1, maxDoublings)
 		if wait == 0 || retry < wait {
 			wait = retry
 		}
 	}
+	t.recheckAt = 0
 	if wait > 0 {
-		t.Emit(step.SetTimer{Name: timerRecheck, At: t.Now.Mono + wait})
+		t.recheckAt = t.Now.Mono + wait
+	}
+	t.awaitRecheck()
+}
+
+// clockCheckInterval is how often the DC reads the wall clock while it waits for a time-based event. The clock may be
+// set forward meanwhile.
+const clockCheckInterval = time.Minute
+
+// awaitRecheck sets the timer for the next call of [transitions.recheck].
+func (t *transitions) awaitRecheck() {
+	at := t.recheckAt
+	if !t.recheckBy.IsZero() {
+		event := t.Now.Mono + min(max(t.recheckBy.Sub(t.Now.Wall), 0), clockCheckInterval) + minRecheckDelay
+		at = min(cmp.Or(at, event), event)
+	}
+	if at > 0 {
+		t.Emit(step.SetTimer{Name: timerRecheck, At: at})
 	}
 }
 
@@ -130,11 +146,15 @@ func (t *transitions) recheck() {
 	if t.run != nil && t.run.leaves {
 		return
 	}
-	if t.run == nil || !t.recheckBy.IsZero() && !t.Now.Wall.Before(t.recheckBy) {
+	isEventDue := !t.recheckBy.IsZero() && !t.Now.Wall.Before(t.recheckBy)
+	switch isPeriodOver := t.recheckAt > 0 && t.Now.Mono >= t.recheckAt; {
+	case isEventDue || isPeriodOver && t.run == nil:
 		t.schedule("cluster recheck interval passed")
-		return
+	case isPeriodOver:
+		t.setRecheckTimer()
+	default:
+		t.awaitRecheck()
 	}
-	t.setRecheckTimer()
 }
 
 // followUpDelay is the longest time between an action that may make further actions possible, such as a fencing, and
@@ -153,9 +173,21 @@ func (t *transitions) scheduleAfterFencing() {
 	}
 }
 
-// maxFollowUps limits how many times in a row [transitions.scheduleFollowUp] may request a scheduler run. The limit
-// prevents an endless loop if the placement of resources never settles.
+// maxFollowUps limits how many transitions in a row may cause a follow-up run through the same resource. The limit
+// prevents an endless loop if the placement of that resource never settles.
 const maxFollowUps = 3
+
+// planFollowUp notes that a finished action needs a follow-up run, unless its resource has reached [maxFollowUps].
+func (t *transitions) planFollowUp(f *runningAction) {
+	name := status.StripInstance(f.action.Primitive.ID)
+	if !slices.Contains(t.followUps[name], f.key.TransitionID) {
+		if len(t.followUps[name]) >= maxFollowUps {
+			return
+		}
+		t.followUps[name] = append(t.followUps[name], f.key.TransitionID)
+	}
+	t.followUpAt = cmp.Or(t.followUpAt, t.Now.Mono+followUpDelay)
+}
 
 // scheduleFollowUp requests another scheduler run if an action that has finished since the last run began might have
 // made further actions possible. It waits for the end of the transition, but no longer than [followUpDelay]. There are
@@ -174,8 +206,7 @@ func (t *transitions) scheduleFollowUp() {
 		return
 	}
 	t.followUpAt = 0
-	if t.followUps < maxFollowUps && t.deferred == 0 {
-		t.followUps++
+	if t.deferred == 0 {
 		t.schedule("an action may have made further actions possible")
 	}
 }

@@ -43,10 +43,12 @@ type transitions struct {
 	deferred  time.Duration // when the backoff of a repeated failure ends, or 0
 	notBefore time.Duration // the earliest time for the next scheduler run
 	recheckBy time.Time     // when the scheduler expects its result to change, or zero
+	recheckAt time.Duration // when the next periodic scheduler run is due, or 0
+	starts    plannedStarts
 
-	terminated int           // the number of consecutive transitions that were not aborted but could not run all actions
-	followUps  int           // how many times in a row scheduleFollowUp has requested a scheduler run
-	followUpAt time.Duration // the latest time for the next call of scheduleFollowUp to request a run, or 0 if none is needed
+	terminated int              // the number of consecutive transitions that were not aborted but could not run all actions
+	followUps  map[string][]int // for each resource, the recent transitions in which it has caused a follow-up run
+	followUpAt time.Duration    // the latest time for the next call of scheduleFollowUp to request a run, or 0 if none is needed
 
 	computing  step.Token // the scheduler run in progress, or 0
 	stale      bool       // the scheduler run in progress was canceled
@@ -125,11 +127,12 @@ type transitionWriter interface {
 
 func newTransitions(c *view.Cluster) *transitions {
 	return &transitions{
-		Cluster:  c,
-		settled:  c.Settled,
-		removals: map[string]removal{},
-		failures: map[string]int{},
-		backoff:  backoff{},
+		Cluster:   c,
+		settled:   c.Settled,
+		followUps: map[string][]int{},
+		removals:  map[string]removal{},
+		failures:  map[string]int{},
+		backoff:   backoff{},
 
 		failedProbes: map[failedProbe]time.Duration{},
 	}

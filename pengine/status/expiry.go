@@ -35,6 +35,8 @@ func (h *entry) checkExpiry() bool {
 			}
 			if unexpired != 0 && c.Now.Before(due) {
 				c.recheck(due)
+			} else if unexpired != 0 && c.isStartPlanned(r) {
+				c.recheck(c.Now.Add(postponedExpiryInterval))
 			} else if isLast && r.ReconnectMS > 0 && c.IsRunByQuorate() {
 				c.recheck(ran.Add(limit + time.Second)) // the fail count may have been lost with the status section
 			}
@@ -73,6 +75,14 @@ func (h *entry) checkExpiry() bool {
 		}
 	}
 	return expired
+}
+
+// postponedExpiryInterval is how often the scheduler checks whether a recovery has ended, so that its failure can expire.
+const postponedExpiryInterval = 15 * time.Second
+
+// isStartPlanned reports whether the controller lists a resource in [PlannedStartsAttr].
+func (c *Cluster) isStartPlanned(r *Resource) bool {
+	return slices.Contains(strings.Fields(document.Get(c.statusXML, PlannedStartsAttr)), StripInstance(r.ID))
 }
 
 // resultTime returns the time from which the failure timeout of a history entry is measured.

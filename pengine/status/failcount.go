@@ -113,7 +113,7 @@ func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element
 		r.FailureTimeoutMS = 0
 	}
 	if f&FailEffective != 0 && count > 0 && lastUnix > 0 && r.FailureTimeoutMS > 0 &&
-		c.Now.Unix() > lastUnix+int64(seconds(r.FailureTimeoutMS)) {
+		c.Now.Unix() > lastUnix+int64(seconds(r.FailureTimeoutMS)) && !c.isStartPlanned(r) {
 		count = 0
 	}
 	if f&FailLaunched != 0 && len(r.Launched) > 0 && !r.InBundle() {
