@@ -185,7 +185,7 @@ func (c *Core) unfitReason() string {
 		// the role could go to a node that has only just joined. That new DC would not know of the fencing, and
 		// would fence the target a second time.
 		return ""
-	case c.node.IsShutdownHeldUp():
+	case c.node.IsShutdownHeldUp() && (c.dc == nil || !c.dc.IsNotifying()):
 		return "its shutdown is waiting for actions on other nodes"
 	case c.cannotStore(v.Peers.Get(v.Cfg.Self)):
 		return "it cannot store the CIB"

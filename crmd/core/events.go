@@ -205,4 +205,5 @@ func (c *Core) onTimer(name string) {
 			c.dc.Timer(name)
 		}
 	}
+	c.handOver()
 }

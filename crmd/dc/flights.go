@@ -80,10 +80,10 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 	}
 	if f := r.flights[id]; f != nil && f.action.Kind == graph.RscOp {
 		t.noteProgress(f.action.OnNode)
-		t.starts.noteEnd(f.action)
-		if !failed && needsFollowUp(f.action) {
-			t.planFollowUp(f)
-		}
+		t.noteOutcome(f, failed)
+	}
+	if failed && !canFail {
+		t.starts = nil // The next plan must reconsider every failure.
 	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {

@@ -11,6 +11,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -19,47 +20,61 @@ import (
 // failure-timeout, the next plan would otherwise return the resource to the node on which it has failed. A single
 // broken node could then keep the resource down forever.
 
-// plannedStarts holds the resources whose start is in the latest plan and has not ended.
-type plannedStarts map[string]bool
+// plannedStarts holds the starts and promotions that are in the latest plan and have not ended.
+type plannedStarts map[plannedStart]bool
+
+type plannedStart struct{ resource, action, node string }
+
+func plannedStartOf(a *graph.Action) plannedStart {
+	return plannedStart{status.StripInstance(a.Primitive.ID), a.Operation, a.OnNode}
+}
 
 func plannedStartsOf(g *graph.Graph) plannedStarts {
 	starts := plannedStarts{}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
-			if a.Kind == graph.RscOp && a.Operation == "start" && !a.OfConnection() {
-				starts[status.StripInstance(a.Primitive.ID)] = true
+			if a.Kind == graph.RscOp && (a.Operation == "start" || a.Operation == "promote") {
+				starts[plannedStartOf(a)] = true
 			}
 		}
 	}
 	return starts
 }
 
-// noteEnd records that an action has run, whatever its result.
-func (p plannedStarts) noteEnd(a *graph.Action) {
-	if a.Operation == "start" && a.Primitive != nil {
-		delete(p, status.StripInstance(a.Primitive.ID))
-	}
-}
+// noteEnd records that a resource's action has run.
+func (p plannedStarts) noteEnd(a *graph.Action) { delete(p, plannedStartOf(a)) }
 
-// show returns the CIB to pass to the scheduler. The result lists the planned starts if any node has a fail count.
+// show returns the CIB to pass to the scheduler. The result lists the failed resources that are related to a planned
+// start. The recovery of a clone instance or of a guest's connection may start only other resources.
 func (p plannedStarts) show(root *etree.Element) *etree.Element {
-	if len(p) == 0 || !hasFailCounts(root) {
+	if len(p) == 0 {
+		return root
+	}
+	var starting []string
+	for start := range p { // The order does not affect the result.
+		starting = append(starting, start.resource)
+	}
+	recovering := replan.Related(root, failedResources(root), starting)
+	if len(recovering) == 0 {
 		return root
 	}
 	root = document.Clone(root)
-	document.Set(document.Section(root, "status"), status.PlannedStartsAttr, strings.Join(slices.Sorted(maps.Keys(p)), " "))
+	document.Set(document.Section(root, "status"), status.RecoveringAttr, strings.Join(recovering, " "))
 	return root
 }
 
-func hasFailCounts(root *etree.Element) bool {
+// failedResources returns the sorted names of the resources that have a fail count on any node.
+func failedResources(root *etree.Element) []string {
+	names := map[string]bool{}
 	for state := range document.Children(document.Section(root, "status"), "node_state") {
 		for set := range document.Children(document.Child(state, "transient_attributes"), "instance_attributes") {
 			for pair := range document.Children(set, "nvpair") {
-				if strings.HasPrefix(document.Get(pair, "name"), "fail-count-") {
-					return true
+				if rest, ok := strings.CutPrefix(document.Get(pair, "name"), "fail-count-"); ok {
+					name, _, _ := strings.Cut(rest, "#")
+					names[status.StripInstance(name)] = true
 				}
 			}
 		}
 	}
-	return false
+	return slices.Sorted(maps.Keys(names))
 }

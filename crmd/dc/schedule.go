@@ -58,6 +58,7 @@ func (t *transitions) invalidate(why string) {
 // maxStaleRuns runs were all canceled, the current run is allowed to finish. Its slightly outdated plan is
 // acceptable because another run follows at once, just as when the configuration changes during a transition.
 func (t *transitions) onConfigChange(why string) {
+	clear(t.followUps)
 	if t.staleRuns >= maxStaleRuns {
 		t.abort(why)
 		return
@@ -165,10 +166,11 @@ const followUpDelay = 10 * time.Second
 
 // scheduleAfterFencing requests a scheduler run if the history of a fenced node was erased after the last run
 // began. The erased history might have been blocking other actions, for example because it showed a shutdown lock,
-// an unmanaged resource or a fatal error.
+// an unmanaged resource or a fatal error. The run is delayed during a backoff, because each failed start of a guest
+// counts as a fencing.
 func (t *transitions) scheduleAfterFencing() {
 	erased := t.writer.unplannedErasure()
-	if erased.Set && (t.run == nil || t.Now.Mono >= erased.At+followUpDelay) {
+	if erased.Set && (t.run == nil && t.deferred == 0 || t.Now.Mono >= erased.At+followUpDelay) {
 		t.schedule("fencing a node may have made further actions possible")
 	}
 }
@@ -177,9 +179,20 @@ func (t *transitions) scheduleAfterFencing() {
 // prevents an endless loop if the placement of that resource never settles.
 const maxFollowUps = 3
 
-// planFollowUp notes that a finished action needs a follow-up run, unless its resource has reached [maxFollowUps].
-func (t *transitions) planFollowUp(f *runningAction) {
+// noteOutcome notes that a resource's action has ended. It plans a follow-up run if the action needs one, unless the
+// resource has reached [maxFollowUps]. A failure resets that count, because its recovery has a backoff of its own.
+func (t *transitions) noteOutcome(f *runningAction, failed bool) {
+	if f.action.Primitive == nil {
+		return
+	}
+	t.starts.noteEnd(f.action)
 	name := status.StripInstance(f.action.Primitive.ID)
+	if failed {
+		delete(t.followUps, name)
+	}
+	if failed || !needsFollowUp(f.action) {
+		return
+	}
 	if !slices.Contains(t.followUps[name], f.key.TransitionID) {
 		if len(t.followUps[name]) >= maxFollowUps {
 			return

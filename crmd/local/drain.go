@@ -60,13 +60,16 @@ func (l *Node) beginShutdown(first bool) {
 
 // startShutdownTimer starts the timer that monitors a new shutdown request.
 func (l *Node) startShutdownTimer() {
-	l.drainSince, l.drainTold = l.Now.Mono, l.Now.Mono
+	l.drainSince, l.drainTold, l.drainBusy = l.Now.Mono, l.Now.Mono, l.Now.Mono
 	l.Emit(step.SetTimer{Name: timerDrain, At: l.Now.Mono + shutdownCheckInterval})
 }
 
 func (l *Node) drainTick() {
 	if !l.isShuttingDown() {
 		return
+	}
+	if l.leavesResources() {
+		l.drainBusy = l.Now.Mono
 	}
 	limit := l.Options.Duration("shutdown-escalation")
 	if limit > 0 && l.Now.Mono-l.drainSince >= limit {
@@ -114,7 +117,7 @@ func (l *Node) hasNothingToStop() bool {
 // and another member stays in the cluster. A DC leaves only when all actions and fencings have ended, which can take
 // any length of time. It should then pass its role to the member that stays.
 func (l *Node) IsShutdownHeldUp() bool {
-	if !l.isShuttingDown() || l.Now.Mono < l.drainSince+maxIdleShutdown || l.leavesResources() {
+	if !l.isShuttingDown() || l.Now.Mono < l.drainBusy+maxIdleShutdown || l.leavesResources() {
 		return false
 	}
 	return slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool {

@@ -54,6 +54,7 @@ type Node struct {
 	// The state of a shutdown, and of stops without a DC.
 	shutdown                []step.Token  // API calls that wait for this node to leave
 	drainSince              time.Duration // when the first shutdown request arrived
+	drainBusy               time.Duration // the last time during the shutdown at which resources were active
 	drainTold               time.Duration // when the node last logged what the shutdown waits for
 	alone                   bool          // this node stops its resources without a DC
 	stoppingAfterQuorumLoss bool          // this node stops its resources after losing quorum, in parallel with the DC

@@ -4,6 +4,7 @@
 package replan
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
@@ -72,6 +73,19 @@ func findRelations(cib *etree.Element) *relations {
 		}
 	}
 	return r
+}
+
+// Related returns the candidates that are related to any of the given resources. Resources are related if groups,
+// containers or constraints tie their placement or order together.
+func Related(cib *etree.Element, candidates, resources []string) []string {
+	if len(candidates) == 0 {
+		return nil
+	}
+	r, sets := findRelations(cib), map[string]bool{}
+	for _, name := range resources {
+		sets[r.setOf(name)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(candidates), func(name string) bool { return !sets[r.setOf(name)] })
 }
 
 // addBundle records a bundle. If one bundle's ID is a prefix of another's, as with "web" and "web-ip", the two

@@ -125,7 +125,8 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 		for _, id := range out {
 			document.Add(set, "resource_ref", "id", id)
 		}
-		if len(out) == 0 && any {
+		// Keep an empty set in an anti-colocation, where its removal would separate the two neighboring sets.
+		if len(out) == 0 && any && !strings.HasPrefix(document.Get(e, "score"), "-") {
 			cp.RemoveChild(set)
 		}
 	}

@@ -297,16 +297,15 @@ func (r *rsc) reload(n *node) {
 func (s *scheduler) checkParams() {
 	for _, c := range s.c.ParamChecks {
 		r := s.of[c.Rsc]
+		var mayClear bool
 		if c.LastFailure {
-			switch s.c.CompareDigest(c.Rsc, c.Op, c.Node).Result {
-			case status.DigestSame, status.DigestUnknown:
-			default:
-				s.clearFailCount(r, c.Node)
-			}
-			continue
+			result := s.c.CompareDigest(c.Rsc, c.Op, c.Node).Result
+			mayClear = result != status.DigestSame && result != status.DigestUnknown
+		} else {
+			count, _ := s.c.FailCount(c.Node, c.Rsc, status.FailEffective, nil)
+			mayClear = r.checkConfig(c.Node, c.Op) && count != 0
 		}
-		if count, _ := s.c.FailCount(c.Node, c.Rsc, status.FailEffective, nil); r.checkConfig(c.Node, c.Op) &&
-			count != 0 {
+		if mayClear && !s.c.DiffersOnlyInHost(c.Rsc, c.Op, c.Node) {
 			s.clearFailCount(r, c.Node)
 		}
 	}

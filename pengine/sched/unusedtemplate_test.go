@@ -40,3 +40,22 @@ xml constraints <rsc_order id="o"><resource_set id="s1"><resource_ref id="a"/></
 		t.Errorf("b must stop together with its prerequisite: %q", steps)
 	}
 }
+
+// This test checks an anti-colocation that keeps two resources away from the users of a template. If the template has
+// no users, the two resources may still share a node, because they are not in adjacent sets.
+func TestAntiColocationDoesNotSpanSetOfUnusedTemplate(t *testing.T) {
+	const config = `primitive a
+primitive b
+xml resources <template id="batch" class="ocf" provider="pacemaker" type="Dummy"/>
+xml constraints <rsc_colocation id="together" rsc="b" with-rsc="a" score="INFINITY"/>
+xml constraints <rsc_colocation id="apart" score="-INFINITY"><resource_set id="s1"><resource_ref id="a"/></resource_set>` +
+		`<resource_set id="s2"><resource_ref id="batch"/></resource_set>` +
+		`<resource_set id="s3"><resource_ref id="b"/></resource_set></rsc_colocation>`
+	root := settledStack(t, config+"\n"+`xml resources <primitive id="job" template="batch"/>`)
+	job := document.ByID(root, "primitive", "job")
+	job.Parent().RemoveChild(job)
+	steps := runnableSteps(afterResults(t, root).Result.Graph)
+	if hasStep(steps, "stop a") || hasStep(steps, "stop b") {
+		t.Errorf("deleting job must not stop a or b: %q", steps)
+	}
+}

@@ -4,6 +4,7 @@
 package status
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -165,6 +166,22 @@ func (c *Cluster) BundleAddress(r *Resource) string {
 		return ""
 	}
 	return n.Name
+}
+
+// DiffersOnlyInHost reports whether a history entry of a replica's connection would match the configuration if the
+// container were on another host. The move of a container is not a change that an administrator has made, and so must
+// not clear the connection's failures. The result is always false for a CIB that comes from Pacemaker.
+func (c *Cluster) DiffersOnlyInHost(r *Resource, op *etree.Element, n *Node) bool {
+	rep := r.replicaOf()
+	if rep == nil || !c.IsRunByQuorate() {
+		return false
+	}
+	defer func(host *Node) { rep.Host = host }(rep.Host)
+	return slices.ContainsFunc(c.Nodes, func(host *Node) bool {
+		rep.Host = host
+		d := c.digest(r, n, document.Get(op, "operation"), uintAttr(op, "interval"), op, false)
+		return d.Same(document.Get(op, "op-digest"), d.All)
+	})
 }
 
 // bundleSpec holds the configuration of a bundle during unpacking.

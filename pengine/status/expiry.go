@@ -35,7 +35,7 @@ func (h *entry) checkExpiry() bool {
 			}
 			if unexpired != 0 && c.Now.Before(due) {
 				c.recheck(due)
-			} else if unexpired != 0 && c.isStartPlanned(r) {
+			} else if unexpired != 0 && c.isRecovering(r) {
 				c.recheck(c.Now.Add(postponedExpiryInterval))
 			} else if isLast && r.ReconnectMS > 0 && c.IsRunByQuorate() {
 				c.recheck(ran.Add(limit + time.Second)) // the fail count may have been lost with the status section
@@ -80,9 +80,10 @@ func (h *entry) checkExpiry() bool {
 // postponedExpiryInterval is how often the scheduler checks whether a recovery has ended, so that its failure can expire.
 const postponedExpiryInterval = 15 * time.Second
 
-// isStartPlanned reports whether the controller lists a resource in [PlannedStartsAttr].
-func (c *Cluster) isStartPlanned(r *Resource) bool {
-	return slices.Contains(strings.Fields(document.Get(c.statusXML, PlannedStartsAttr)), StripInstance(r.ID))
+// isRecovering reports whether the controller lists a resource in [RecoveringAttr]. It is false for a connection with a
+// reconnect_interval, because the expiry of that connection's failure is what begins its recovery.
+func (c *Cluster) isRecovering(r *Resource) bool {
+	return r.ReconnectMS == 0 && slices.Contains(strings.Fields(document.Get(c.statusXML, RecoveringAttr)), StripInstance(r.ID))
 }
 
 // resultTime returns the time from which the failure timeout of a history entry is measured.

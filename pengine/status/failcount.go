@@ -113,11 +113,16 @@ func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element
 		r.FailureTimeoutMS = 0
 	}
 	if f&FailEffective != 0 && count > 0 && lastUnix > 0 && r.FailureTimeoutMS > 0 &&
-		c.Now.Unix() > lastUnix+int64(seconds(r.FailureTimeoutMS)) && !c.isStartPlanned(r) {
+		c.Now.Unix() > lastUnix+int64(seconds(r.FailureTimeoutMS)) && !c.isRecovering(r) {
 		count = 0
 	}
-	if f&FailLaunched != 0 && len(r.Launched) > 0 && !r.InBundle() {
+	if f&FailLaunched != 0 && len(r.Launched) > 0 {
 		for _, l := range r.Launched {
+			// A bundle's primitive has a threshold of its own. The failures of its connection count against the container,
+			// so that a replica leaves a host on which it cannot be connected. Pacemaker does not count them.
+			if r.InBundle() && !(l.Is(IsConnection) && c.IsRunByQuorate()) {
+				continue
+			}
 			n2, t := c.FailCount(n, l, f, op)
 			count += n2
 			if !t.IsZero() {

@@ -51,9 +51,9 @@ const (
 // appears in the live CIB.
 const PromotingAttr = "promoting"
 
-// PlannedStartsAttr is an attribute of the status section that the controller adds to the scheduler's input. It lists
-// the resources whose start is in the previous plan and has not ended. Their failures do not expire yet.
-const PlannedStartsAttr = "planned-starts"
+// RecoveringAttr is an attribute of the status section that the controller adds to the scheduler's input. It lists
+// the failed resources whose recovery is still in progress. Their failures do not expire yet.
+const RecoveringAttr = "recovering"
 
 // IsRunByQuorate reports whether the CIB comes from a Quorate cluster rather than from Pacemaker. The
 // scheduler applies Quorate's additional safety rules only to such a CIB. For any other CIB, it makes

@@ -5,6 +5,7 @@ package stack
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -81,6 +82,9 @@ func (r *agentRun) begin() {
 		r.end(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusError, ExitReason: err.Error()})
 		return
 	}
+	if op.Agent.IsConnection() && r.failForDefect() {
+		return
+	}
 	if op.Agent.IsConnection() {
 		r.connect(w.now + op.Timeout)
 		return
@@ -93,6 +97,9 @@ func (r *agentRun) begin() {
 		r.applyEarlyEffects()
 	}
 	r.checkReload()
+	if r.failForDefect() {
+		return
+	}
 	fault := r.takeFault()
 	if fault.how == "" && takes > op.Timeout {
 		fault.how = "timeout"
@@ -118,6 +125,37 @@ func (r *agentRun) begin() {
 	default:
 		r.hangInKernel(fault.lasts)
 	}
+}
+
+// A defect is a permanent fault of one machine. Every run of one action of a resource fails there.
+type defect struct {
+	node, resource, action string
+	code                   lrmd.ExitCode // the agent's exit code, or 0 if the agent times out
+}
+
+// failForDefect makes the run fail if a defect applies to it, and reports whether one does. The action has no effect,
+// except that a failed start or promotion still has to be undone.
+func (r *agentRun) failForDefect() bool {
+	name, _, _ := strings.Cut(r.op.Resource, ":")
+	at := r.m
+	if guest := r.w.machine(name); guest != nil && guest.remote != nil && guest.remote.host != nil {
+		at = guest.remote.host // a guest on a defective host is unreachable from every node
+	}
+	i := slices.IndexFunc(r.w.defects, func(d defect) bool {
+		return d.node == at.name && d.resource == name && d.action == actionName(r.op)
+	})
+	if i < 0 {
+		return false
+	}
+	res, takes := lrmd.Result{ExitCode: r.w.defects[i].code}, 20*time.Millisecond
+	if res.ExitCode == outcome.OK {
+		res, takes = lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusTimeout}, r.op.Timeout
+	}
+	r.after(takes, func() {
+		r.w.logf(r.m, "agent: %s of %s fails because of a defect", actionName(r.op), r.op.Resource)
+		r.end(res)
+	})
+	return true
 }
 
 // hangInKernel models an agent in an uninterruptible sleep. The executor gives up on the agent after

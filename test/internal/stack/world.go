@@ -62,6 +62,7 @@ type world struct {
 	begunLevels []levelRun // the multi-device fencing levels in which at least one device has acted
 
 	agentFaults []agentFault
+	defects     []defect
 	faultsUntil time.Duration // the time by which all faults injected so far will have ended
 	busyUntil   time.Duration // when all running agents and fence devices will have finished
 	activeAt    time.Duration // when the cluster last did something
