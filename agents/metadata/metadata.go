@@ -9,8 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/quorate/quorate/internal/value"
 )
@@ -141,11 +143,26 @@ func latin1(in io.Reader) (io.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
+	return strings.NewReader(fromLatin1(b)), nil
+}
+
+func fromLatin1(b []byte) string {
 	r := make([]rune, len(b))
 	for i, c := range b {
 		r[i] = rune(c)
 	}
-	return strings.NewReader(string(r)), nil
+	return string(r)
+}
+
+var declaredEncoding = regexp.MustCompile(`^(\s*<\?xml[^>]*encoding\s*=\s*["'])[^"']*`)
+
+// ToUTF8 converts metadata that is not valid UTF-8 from Latin-1, and updates its XML declaration. It returns other
+// metadata unchanged.
+func ToUTF8(text string) string {
+	if utf8.ValidString(text) {
+		return text
+	}
+	return declaredEncoding.ReplaceAllString(fromLatin1([]byte(text)), "${1}UTF-8")
 }
 
 func checkDepth(text []byte) error {

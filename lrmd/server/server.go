@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/server/wire"
@@ -127,7 +128,7 @@ func (s *service) Metadata(ctx context.Context, req *lrmdv1.MetadataRequest) (*l
 	if err != nil {
 		return nil, err
 	}
-	return &lrmdv1.MetadataResponse{Xml: text}, nil
+	return &lrmdv1.MetadataResponse{Xml: metadata.ToUTF8(text)}, nil // A protobuf string must be valid UTF-8.
 }
 
 func (s *service) Agents(ctx context.Context, req *lrmdv1.AgentsRequest) (*lrmdv1.NamesResponse, error) {
