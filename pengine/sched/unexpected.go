@@ -23,6 +23,9 @@ func (r *rsc) mayKeepExpectedCopy() bool {
 		// to wait until the resource has stopped there.
 		return false
 	}
+	if n := r.node(); n != nil && r.mayBeCutOffOn(n) {
+		return false // The copy may have lost its disks, and its node cannot be unfenced until it has stopped.
+	}
 	if conn := r.guestConnection(); conn != nil {
 		if guest := r.s.findNode(conn.ID); guest != nil && guest.RemoteFenced {
 			return false // The guest counts as fenced, but the remaining copy may still run its resources.

@@ -39,6 +39,7 @@
 //   - [GenerateDeletions] deletes a resource, and creates it again.
 //   - [GenerateRoutine] creates a long series of everyday commands.
 //   - [GenerateBursts] sends such commands in quick succession, while the scheduler is slow.
+//   - [GenerateFaultyBursts] mixes faults into those commands.
 //
 // A scenario is written as text:
 //

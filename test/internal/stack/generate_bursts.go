@@ -12,6 +12,7 @@ import (
 // burstTheme holds the features and steps of the scenarios that [GenerateBursts] creates.
 var burstTheme = theme{
 	features: "vm vm promotable promotable remote guest clone unique group group order order order limits watchdog no-fencing",
+	daemons:  "crmd lrmd cibd pengined transitiond",
 	work:     "move move move ban ban standby standby disable disable disable refresh cleanup set set crash-service crash-service",
 }
 
@@ -20,29 +21,46 @@ var burstTheme = theme{
 // produce that race. No step is a reason to fence a node, so every fencing counts as a violation.
 func GenerateBursts(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 20)), theme: &burstTheme} //nolint:gosec // a seed must be repeatable
+	g.drawBursts(true)
+	return g.scenario
+}
+
+// GenerateFaultyBursts is like [GenerateBursts], but mixes faults into the commands. It also uses storage fencing and
+// the less common settings of [GenerateOptions].
+func GenerateFaultyBursts(seed uint64) Scenario {
+	g := &generator{rng: rand.New(rand.NewPCG(seed, 21)), theme: &burstTheme} //nolint:gosec // a seed must be repeatable
+	g.drawBursts(false)
+	g.addOptions(g.scenario)
+	return g.scenario
+}
+
+func (g *generator) drawBursts(isFaultless bool) {
 	for range 2 + g.rng.IntN(4) {
 		g.features = append(g.features, g.word(g.theme.features))
 	}
 	g.drawCluster()
+	if isFaultless {
+		g.scenario[0] = g.scenario[0].withArg("faults", "none")
+	} else if !g.scenario[0].has("fencing") && !g.has("remote") && !g.has("guest") && g.percent(70) {
+		g.drawDevices()
+	}
 	g.drawResources()
 	for i, l := range g.scenario {
 		switch l.Verb {
 		case "cluster":
-			g.scenario[i] = l.without("unplugged", "boot-time").withArg("compute-time", oneOf(g, "300ms", "1s", "2s", "4s")).
-				withArg("faults", "none")
+			g.scenario[i] = l.without("unplugged", "boot-time").withArg("compute-time", oneOf(g, "300ms", "1s", "2s", "4s"))
 		case "resource":
 			g.scenario[i] = g.withShortDurations(l)
 		}
 	}
 	for range 1 + g.rng.IntN(3) {
-		g.drawBurst()
+		g.drawBurst(isFaultless)
 	}
-	return g.scenario
 }
 
 // drawBurst adds a series of commands. At most one of them is a shutdown or starts maintenance mode. Overlapping
 // shutdowns can cost the quorum, and a shutdown in maintenance mode leaves resources behind. Both justify a fencing.
-func (g *generator) drawBurst() {
+func (g *generator) drawBurst(isFaultless bool) {
 	count := 2 + g.rng.IntN(6)
 	special := g.rng.IntN(count)
 	for i := range count {
@@ -55,7 +73,19 @@ func (g *generator) drawBurst() {
 		} else {
 			g.scenario = append(g.scenario, l.withArg("after", g.upTo(4*time.Second)))
 		}
+		if !isFaultless && g.percent(20) {
+			g.scenario = append(g.scenario, g.drawBriefFault().withArg("after", g.upTo(3*time.Second)))
+		}
 	}
+}
+
+func (g *generator) drawBriefFault() Line {
+	g.daemon = "crmd"
+	l := g.drawStep(g.word("kill kill kill fail-action fail-action power-off partition fence"), false).without("for", "disk", "release")
+	if l.Verb == "power-off" || l.Verb == "partition" {
+		return l.withArg("for", g.upTo(20*time.Second))
+	}
+	return l
 }
 
 // withShortDurations gives the actions of a resource durations that are similar to that of a scheduler run.

@@ -32,6 +32,12 @@ var (
 func GenerateOptions(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 6))} //nolint:gosec // a seed must be repeatable
 	s := oneOf(g, Generate, Generate, Generate, GenerateRoutine)(g.rng.Uint64())
+	g.addOptions(s)
+	return s
+}
+
+// addOptions adds less common settings to the "cluster" and "resource" lines of a scenario.
+func (g *generator) addOptions(s Scenario) {
 	for i, l := range s {
 		switch l.Verb {
 		case "cluster":
@@ -43,7 +49,6 @@ func GenerateOptions(seed uint64) Scenario {
 			}
 		}
 	}
-	return s
 }
 
 // withSomeOf adds a random subset of the arguments to a scenario line. Each argument has a chance of p percent.

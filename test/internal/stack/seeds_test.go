@@ -95,6 +95,10 @@ func TestRandomBurstsKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateBursts, quick: 60, short: 4}.test(t)
 }
 
+func TestRandomFaultyBurstsKeepTheGuarantees(t *testing.T) {
+	family{generate: GenerateFaultyBursts, quick: 40, short: 4}.test(t)
+}
+
 func (fam family) test(t *testing.T) {
 	t.Helper()
 	count := *seedCount
@@ -197,6 +201,7 @@ func TestReplayScenarioFromCommandLine(t *testing.T) {
 		"options:": GenerateOptions, "remote:": GenerateRemoteStorage, "unmanaged:": GenerateUnmanaged,
 		"failures:": GenerateFailures, "degraded:": GenerateDegraded, "restarts:": GenerateRestarts,
 		"delays:": GenerateDelays, "deletions:": GenerateDeletions, "bursts:": GenerateBursts,
+		"faulty:": GenerateFaultyBursts,
 	}
 	var s Scenario
 	prefix := strings.TrimRight(*replay, "0123456789")
