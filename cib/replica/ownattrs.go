@@ -393,10 +393,11 @@ func findOrAddChild(parent, model *etree.Element) *etree.Element {
 // running, or only its daemon has restarted, the member restores its own values when it rejoins.
 func (c *Core) forgetDeparted(left []messaging.MemberChange) {
 	for _, l := range left {
+		hasSuccessor := slices.ContainsFunc(c.members, func(m messaging.MemberID) bool { return m.Node == l.Member.Node })
 		switch {
 		case l.Reason == messaging.ReasonNodeDown:
 			c.table.Forget(fmt.Sprint(l.Member.Node))
-		case c.hasTerms() && l.Member.Node != c.node:
+		case c.hasTerms() && l.Member.Node != c.node && !hasSuccessor:
 			c.table.ForgetPrivate(fmt.Sprint(l.Member.Node))
 		}
 		// Write the departed member's dampened values now instead of waiting for their delay to expire. The cluster

@@ -36,12 +36,12 @@ type revision struct {
 	Deleted bool   `codec:"d"`
 }
 
-// supersedes reports whether a node has missed an update of one of its own attributes. Only updates from clients on
-// other nodes are considered. The receiver is the group's revision of the attribute. The argument is the revision that
-// the attribute's own node has, or the zero value if it has none. If that node has updated the attribute too, its own
-// value wins and the result is false.
+// supersedes reports whether a node has missed an update of one of its own attributes. The receiver is the group's
+// revision of the attribute. The argument is the revision that the attribute's own node has, or the zero value if it has
+// none. The update may have come from a client on another node. If the node has updated the attribute too, its own value
+// wins. The update may also be the node's own, if its replica dropped out of the group before it read that message.
 func (r revision) supersedes(own revision) bool {
-	return r.ByPeer && r.Origin == own.Origin && r.Count > own.Count && r.Own >= own.Own
+	return r.Origin == own.Origin && (r.Own > own.Own || r.ByPeer && r.Count > own.Count && r.Own == own.Own)
 }
 
 // revisions holds the revisions of transient attributes, by node ID and then by attribute name.
