@@ -4,11 +4,13 @@
 package status
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/lazy"
 )
 
 // watchedAttrs and watchedPrefixes describe the node attributes that the scheduler reads regardless of the
@@ -25,6 +27,9 @@ var (
 	watchedPrefixes = []string{"#", "fail-count-", "last-failure-", "master-"}
 )
 
+// submatchReference matches the places where a location rule inserts a submatch of its rsc-pattern into a name.
+var submatchReference = lazy.Regexp(`%[0-9]`)
+
 // ProofPrefix is the name prefix of the node attributes that record the results of fence device
 // checks. The full name is the prefix followed by the device's ID.
 const ProofPrefix = "#fence-proof-"
@@ -34,7 +39,14 @@ const ProofPrefix = "#fence-proof-"
 // refers to it, or if the scheduler itself reads it.
 func Watches(cib *etree.Element) func(name string) bool {
 	named := map[string]bool{}
-	add := func(name string) { named[strings.ToLower(name)] = true }
+	var affixes [][2]string // the text before and after the submatches in a name such as "ping-%1"
+	add := func(name string) {
+		name = strings.ToLower(name)
+		named[name] = true
+		if parts := submatchReference().Split(name, -1); len(parts) > 1 {
+			affixes = append(affixes, [2]string{parts[0], parts[len(parts)-1]})
+		}
+	}
 	for _, name := range watchedAttrs {
 		add(name)
 	}
@@ -62,6 +74,8 @@ func Watches(cib *etree.Element) func(name string) bool {
 				return true
 			}
 		}
-		return named[name]
+		return named[name] || slices.ContainsFunc(affixes, func(a [2]string) bool {
+			return strings.HasPrefix(name, a[0]) && strings.HasSuffix(name, a[1])
+		})
 	}
 }
