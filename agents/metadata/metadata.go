@@ -9,11 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"time"
 	"unicode/utf8"
 
+	"github.com/quorate/quorate/internal/lazy"
 	"github.com/quorate/quorate/internal/value"
 )
 
@@ -154,7 +154,7 @@ func fromLatin1(b []byte) string {
 	return string(r)
 }
 
-var declaredEncoding = regexp.MustCompile(`^(\s*<\?xml[^>]*encoding\s*=\s*["'])[^"']*`)
+var declaredEncoding = lazy.Regexp(`^(\s*<\?xml[^>]*encoding\s*=\s*["'])[^"']*`)
 
 // ToUTF8 converts metadata that is not valid UTF-8 from Latin-1, and updates its XML declaration. It returns other
 // metadata unchanged.
@@ -162,7 +162,7 @@ func ToUTF8(text string) string {
 	if utf8.ValidString(text) {
 		return text
 	}
-	return declaredEncoding.ReplaceAllString(fromLatin1([]byte(text)), "${1}UTF-8")
+	return declaredEncoding().ReplaceAllString(fromLatin1([]byte(text)), "${1}UTF-8")
 }
 
 func checkDepth(text []byte) error {

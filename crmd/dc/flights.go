@@ -82,9 +82,6 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 		t.noteProgress(f.action.OnNode)
 		t.noteOutcome(f, failed)
 	}
-	if failed && !canFail {
-		t.starts = nil // The next plan must reconsider every failure.
-	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {
 		t.schedule("postponed actions can start now that earlier actions have ended")

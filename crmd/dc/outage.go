@@ -4,7 +4,6 @@
 package dc
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -13,7 +12,6 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
-	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -60,11 +58,9 @@ func (d *Controller) EndsSchedulerRun(timer string) bool {
 // IsFencing reports whether this DC is waiting for a fence device.
 func (d *Controller) IsFencing() bool { return d.fencer.coordinator.Running() }
 
-// IsNotifying reports whether the current transition has unfinished notifications. Another DC would not send those that
-// follow an action which has already begun.
+// IsNotifying reports whether the current transition owes notifications for actions that have already begun. Another
+// DC would not send them.
 func (d *Controller) IsNotifying() bool {
 	r := d.transitions.run
-	return r != nil && slices.ContainsFunc(slices.Collect(maps.Values(r.actions)), func(a *graph.Action) bool {
-		return a.Kind == graph.RscOp && a.Operation == "notify" && r.ledger.State(a.ID) < replan.Done
-	})
+	return r != nil && r.ledger.OwesNotifications()
 }

@@ -44,17 +44,30 @@ func plannedStartsOf(g *graph.Graph) plannedStarts {
 // noteEnd records that a resource's action has run.
 func (p plannedStarts) noteEnd(a *graph.Action) { delete(p, plannedStartOf(a)) }
 
+// dropRelated forgets the planned starts that are related to a resource whose action has failed. They may never be
+// reached, so they must not keep failures from expiring.
+func (p plannedStarts) dropRelated(root *etree.Element, failed string) {
+	related := replan.Related(root, p.resources(), []string{failed})
+	maps.DeleteFunc(p, func(start plannedStart, _ bool) bool { return slices.Contains(related, start.resource) })
+}
+
+// resources returns the sorted names of the resources that have a planned start.
+func (p plannedStarts) resources() []string {
+	var names []string
+	for start := range p {
+		names = append(names, start.resource)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // show returns the CIB to pass to the scheduler. The result lists the failed resources that are related to a planned
 // start. The recovery of a clone instance or of a guest's connection may start only other resources.
 func (p plannedStarts) show(root *etree.Element) *etree.Element {
 	if len(p) == 0 {
 		return root
 	}
-	var starting []string
-	for start := range p { // The order does not affect the result.
-		starting = append(starting, start.resource)
-	}
-	recovering := replan.Related(root, failedResources(root), starting)
+	recovering := replan.Related(root, failedResources(root), p.resources())
 	if len(recovering) == 0 {
 		return root
 	}

@@ -189,6 +189,7 @@ func (t *transitions) noteOutcome(f *runningAction, failed bool) {
 	name := status.StripInstance(f.action.Primitive.ID)
 	if failed {
 		delete(t.followUps, name)
+		t.starts.dropRelated(t.Root, name)
 	}
 	if failed || !needsFollowUp(f.action) {
 		return

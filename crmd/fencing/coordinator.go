@@ -125,18 +125,19 @@ type Coordinator struct {
 	// IsMigrating, if set, reports whether a target may still be running a live migration to another node.
 	IsMigrating func(target string) bool
 
-	log   *Log
-	ops   map[string]*op
-	left  map[string]inheritedOp // the idle operations of a former DC, by ID
-	begun int
-	newID func() string
+	log      *Log
+	ops      map[string]*op
+	left     map[string]inheritedOp // the idle operations of a former DC, by ID
+	begun    int
+	timedOut map[devicePath]bool // the paths on which the latest run has timed out
+	newID    func() string
 }
 
 // Coordinator returns a coordinator for a new DC. The coordinator reads the log, which the controller must keep
 // updating. The function newID returns unique IDs for runs.
 func (l *Log) Coordinator(newID func() string) *Coordinator {
 	l.inTransit, l.announcing = nil, nil
-	return &Coordinator{log: l, ops: map[string]*op{}, left: map[string]inheritedOp{}, newID: newID}
+	return &Coordinator{log: l, ops: map[string]*op{}, left: map[string]inheritedOp{}, timedOut: map[devicePath]bool{}, newID: newID}
 }
 
 // A callContext holds the arguments and the output of one call to a [Coordinator] method.
@@ -291,7 +292,7 @@ func (c *Coordinator) advance(m callContext, o *op) {
 			c.withdraw(m, o, why)
 			return
 		}
-		node, ok := l.pickRunner(st, o.req.Target, m.runners)
+		node, ok := l.pickRunner(st, o.req.Target, m.runners, c.timedOut)
 		switch {
 		case !ok && st.onTarget && len(l.tried) == 0:
 			o.recordFailure(Answer{
@@ -389,6 +390,7 @@ func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runn
 }
 
 func (c *Coordinator) answer(m callContext, o *op, a Answer) {
+	c.timedOut[devicePath{o.node, o.device}] = a.Cause == TimedOut
 	if a.Cause == TimedOut {
 		for _, other := range c.sortedOps() {
 			// Any other operation that is waiting for the same device would probably time out too, so make that

@@ -175,8 +175,11 @@ func (l *level) advance() {
 	l.tried = map[string]bool{}
 }
 
-// pickRunner chooses the node that runs a step. It prefers nodes on which the device is
-// started, and otherwise follows the order of runners. There are three special cases.
+// A devicePath is the way from one node to one fence device.
+type devicePath struct{ node, device string }
+
+// pickRunner chooses the node that runs a step. It prefers nodes on which the device is started, avoids those on which
+// its latest run has timed out, and otherwise follows the order of runners. There are three special cases.
 //
 // For a step that restores the power, the first choice is the node that switched the power
 // off. That node is known to reach the device, which matters because an "on" step that times
@@ -188,16 +191,18 @@ func (l *level) advance() {
 //
 // The target itself is chosen only for an unfencing, or if no other runner is eligible for the
 // step. The target never runs the "on" step that would undo its own fencing.
-func (l *level) pickRunner(st *step, target string, runners []Runner) (string, bool) {
-	const self = 3
+func (l *level) pickRunner(st *step, target string, runners []Runner, timedOut map[devicePath]bool) (string, bool) {
+	const self = 4
 	rank := func(r Runner) int {
 		switch {
 		case strings.EqualFold(r.Name, target):
 			return self
 		case st.needsEvidence() && r.SkipsRecords:
-			return 2
+			return 3
 		case st.lenient && l.hasRun(st.device, r.Name):
 			return -1
+		case timedOut[devicePath{r.Name, st.device.ID}]:
+			return 2
 		case st.device.Active[r.Name]:
 			return 0
 		}

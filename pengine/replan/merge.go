@@ -63,6 +63,16 @@ func (l *Ledger) remainingSynapses() map[*graph.Synapse]bool {
 	return left
 }
 
+// OwesNotifications reports whether a notification is running, or would still be sent if the transition were aborted.
+func (l *Ledger) OwesNotifications() bool {
+	for s, remains := range l.remainingSynapses() { // any order: one match is enough
+		if remains && slices.ContainsFunc(s.Actions, func(a *graph.Action) bool { return a.Kind == graph.RscOp && a.Operation == "notify" }) {
+			return true
+		}
+	}
+	return false
+}
+
 // merge builds the plan from the new graph and the remaining actions of the previous transition.
 func (n *planner) merge() *Plan {
 	p := &Plan{Again: n.again, Held: slices.Sorted(maps.Keys(n.blocked))}

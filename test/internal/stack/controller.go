@@ -319,9 +319,9 @@ func (c *controller) delegateAction(a step.Action) {
 		c.runFence(a)
 	case step.QueryFenceTarget: // A simulated device without a host list controls every node.
 	case step.DescribeFence:
-		c.deliver(answerStream, step.FenceDescribed{Agent: a.Agent, Info: describeFenceAgent(a.Agent)})
+		c.deliver(answerStream, c.describe(a.Agent))
 	case step.CheckFence:
-		c.deliver(answerStream, step.FenceChecked{Err: c.w.cfg.device(a.Device.ID).check(c.w.now)})
+		c.deliver(answerStream, step.FenceChecked{Err: c.checkDevice(c.w.cfg.device(a.Device.ID))})
 	case step.CheckAccess:
 		c.checkAccess(a)
 	case step.Vouch:

@@ -4,6 +4,7 @@
 package stack
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -43,6 +44,40 @@ func (d *device) isOn(m *machine) bool {
 		return on
 	}
 	return !d.circuit.isStorage()
+}
+
+// A badPath is a permanent fault between one node and one fence device.
+type badPath struct {
+	node, device string
+	how          string // "fails", "hangs", or "missing" if the node lacks the agent
+}
+
+// pathFault returns the permanent fault between this controller's node and a device, or "".
+func (c *controller) pathFault(device string) string {
+	for _, p := range c.w.badPaths {
+		if p.node == c.m.name && p.device == device {
+			return p.how
+		}
+	}
+	return ""
+}
+
+// checkDevice returns the error of a status query from this controller's node.
+func (c *controller) checkDevice(d *device) error {
+	if c.pathFault(d.name) != "" {
+		return errDevice
+	}
+	return d.check(c.w.now)
+}
+
+// describe answers a request for the metadata of a fence agent.
+func (c *controller) describe(agent string) step.FenceDescribed {
+	for _, d := range c.w.cfg.devices {
+		if "fence_"+d.circuit.kind == agent && c.pathFault(d.name) == "missing" {
+			return step.FenceDescribed{Agent: agent, Err: fence.ErrNotFound}
+		}
+	}
+	return step.FenceDescribed{Agent: agent, Info: describeFenceAgent(agent)}
 }
 
 func (d *device) faultAt(now time.Duration) string {
@@ -102,13 +137,16 @@ func (c *controller) runFence(a step.RunFence) {
 		case target == nil:
 			answer(nil)
 			return
+		case c.pathFault(d.name) == "missing":
+			answer(&fencing.Failure{Cause: fencing.NoDevice, Err: fence.ErrNotFound})
+			return
 		case a.Run.Action == "on" && d.circuit.kind == "reservation" && target != c.m:
 			answer(&fencing.Failure{Cause: fencing.OnTargetOnly, Err: errNotOnTarget})
 			return
 		}
 		run := agentStart{
 			by: c.m, target: target, at: w.now, controller: target.controller, seenBoot: w.seenBoots[sighting{c.m, target}],
-			device: d, op: a.Run.Op, action: a.Run.Action, fault: d.faultAt(w.now),
+			device: d, op: a.Run.Op, action: a.Run.Action, fault: cmp.Or(c.pathFault(d.name), d.faultAt(w.now)),
 		}
 		w.onFenceAgentStart(run)
 		takes := d.circuit.line.duration("time", w.cfg.fenceTime) + w.randomBetween(0, 300*time.Millisecond)
@@ -151,10 +189,10 @@ func (w *world) whenAgentEnds(run agentStart, f func()) {
 // reflects the time at which the fence agent starts, so it can be outdated when it arrives.
 func (c *controller) checkAccess(a step.CheckAccess) {
 	w, d := c.w, c.w.cfg.device(a.Device.ID)
-	answer := step.AccessChecked{Token: a.Token, Device: d.name, Err: d.check(w.now)}
+	answer := step.AccessChecked{Token: a.Token, Device: d.name, Err: c.checkDevice(d)}
 	answer.IsCutOff = answer.Err == nil && !d.isOn(c.m)
 	takes := w.randomBetween(50*time.Millisecond, time.Second)
-	switch d.faultAt(w.now) {
+	switch cmp.Or(c.pathFault(d.name), d.faultAt(w.now)) {
 	case "slow":
 		takes += slowDeviceTime
 	case "hangs":

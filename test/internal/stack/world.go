@@ -63,6 +63,7 @@ type world struct {
 
 	agentFaults []agentFault
 	defects     []defect
+	badPaths    []badPath
 	faultsUntil time.Duration // the time by which all faults injected so far will have ended
 	busyUntil   time.Duration // when all running agents and fence devices will have finished
 	activeAt    time.Duration // when the cluster last did something
