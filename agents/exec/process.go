@@ -153,6 +153,18 @@ func awaitExit(pid int) {
 // still alive. Such a process is usually blocked on a device.
 func GroupSurvives(p agents.Process) bool { return hasMember(p, procstate.IsKilled) }
 
+// SurvivingGroups returns the IDs of all process groups and sessions for which [GroupSurvives] would return true. It
+// reads the process table only once.
+func SurvivingGroups() map[int]bool {
+	groups := map[int]bool{}
+	for pid, st := range readProcesses() {
+		if st.IsAlive() && procstate.IsKilled(pid) {
+			groups[st.Group], groups[st.Session] = true, true
+		}
+	}
+	return groups
+}
+
 // hasMember searches the process group and the session that the process p leads. It reports whether the callback
 // returns true for any living process there.
 func hasMember(p agents.Process, match func(pid int) bool) bool {

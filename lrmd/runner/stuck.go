@@ -48,10 +48,14 @@ func (e *Executor) block(p agents.Process, resources []string) {
 
 // reapStuck unblocks the resources whose unkillable agents have finally exited.
 func (e *Executor) reapStuck() {
+	if len(e.stuck) == 0 {
+		return
+	}
+	surviving := exec.SurvivingGroups()
 	var left []agentProcess
 	var free []string
 	for _, s := range e.stuck {
-		if s.process.PID == 0 || exec.GroupSurvives(s.process) {
+		if s.process.PID == 0 || surviving[s.process.PID] {
 			left = append(left, s)
 		} else {
 			free = append(free, s.changes...)
