@@ -54,6 +54,10 @@ func (t *transitions) onStatusChanged(diffs []view.Difference) {
 		if i := slices.IndexFunc(diff.GoneAttrs, t.isWatchedAttr); i >= 0 && !expected {
 			t.schedule("transient attribute removal: " + diff.GoneAttrs[i])
 		}
+		if slices.Contains(diff.GoneAttrs, "maintenance") {
+			// The DC deletes this attribute when its node is lost, which allows the node to be fenced.
+			t.schedule("transient attribute removal: maintenance")
+		}
 		if slices.Contains(diff.GoneAttrs, nodes.UnfencedAttr) && !expected {
 			// The attribute that records an unfencing disappears when a remote node reboots. Abort the current
 			// graph, because it might start resources on that node without unfencing the node first.
@@ -241,6 +245,10 @@ func (t *transitions) onUnexpectedResult(what string, e event) {
 	ownStop := e.op == "stop" && e.key.TransitionID == -1
 	if repeatedFailure || ownStop {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, what+e.opKey)
+		return
+	}
+	if e.failed() {
+		t.invalidateIfAffordable(what + e.opKey) // A plan that has missed the failure could start a dependent.
 		return
 	}
 	t.abort(what + e.opKey)

@@ -28,8 +28,8 @@ const (
 	computeLimit    = 2 * time.Minute        // timeout of one scheduler run
 	quorumTimeout   = time.Second            // time for the quorum view to catch up with the ring
 	minRecheckDelay = time.Second            // minimum delay of a recheck
-	// maxStaleRuns limits how many times in a row a configuration change may cancel the scheduler run. Without a limit,
-	// a configuration that keeps changing would prevent all recovery.
+	// maxStaleRuns limits how many times in a row a configuration change or a failure may cancel the scheduler run. Without
+	// a limit, a cluster that keeps changing would prevent all recovery.
 	maxStaleRuns = 2
 	// replanAfter is how long the DC waits for the current transition to end before it starts a requested scheduler
 	// run. Most transitions end within this time, so the next plan rarely has to account for unfinished actions.

@@ -33,6 +33,11 @@ func (t *transitions) executeAction(r *run, a *graph.Action) {
 		t.skipAction(a)
 		return
 	}
+	if t.isWithdrawnPromotion(r, a) {
+		t.Log(step.Info, "skipping a promotion because the agent has ruled it out", "key", a.OperationKey, "node", a.OnNode)
+		t.skipAction(a)
+		return
+	}
 	targetRC, _ := strconv.Atoi(a.Attr("CRM_meta_op_target_rc"))
 	id := graph.Key{ActionID: a.ID, TransitionID: r.id, TargetRC: targetRC, UUID: t.uuid}
 	key := id.String()
@@ -67,6 +72,16 @@ func (t *transitions) executeAction(r *run, a *graph.Action) {
 			"operation", a.Operation, "node", a.OnNode)
 		t.confirm(a.ID, false, false, false)
 	}
+}
+
+// isWithdrawnPromotion reports whether an action promotes an instance whose promotion score has become -INFINITY since
+// the plan was made. A database agent sets that score for a replica whose data is outdated.
+func (t *transitions) isWithdrawnPromotion(r *run, a *graph.Action) bool {
+	if a.Kind != graph.RscOp || a.Operation != "promote" || t.outdated < r.id {
+		return false
+	}
+	score, _ := status.ParseScore(t.Seen.Attr(a.OnNodeUUID, "master-"+a.Primitive.ID), 0)
+	return score <= -status.Infinity
 }
 
 func (t *transitions) invoke(a *graph.Action, key string) {

@@ -82,6 +82,9 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 		t.noteProgress(f.action.OnNode)
 		t.noteOutcome(f, failed)
 	}
+	if a := r.actions[id]; failed && !canFail && a != nil && a.Operation == "stonith" {
+		t.starts = nil // The planned starts may never be reached, so they must not keep failures from expiring.
+	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {
 		t.schedule("postponed actions can start now that earlier actions have ended")

@@ -54,11 +54,21 @@ func (t *transitions) invalidate(why string) {
 	t.abort(why)
 }
 
-// onConfigChange cancels the scheduler run in progress after a configuration change. However, if the last
-// maxStaleRuns runs were all canceled, the current run is allowed to finish. Its slightly outdated plan is
-// acceptable because another run follows at once, just as when the configuration changes during a transition.
+// onConfigChange cancels the scheduler run in progress after a configuration change. In maintenance mode it always
+// does so, because no recovery can be waiting for a plan.
 func (t *transitions) onConfigChange(why string) {
 	clear(t.followUps)
+	if t.Options.Bool("maintenance-mode") {
+		t.invalidate(why)
+		return
+	}
+	t.invalidateIfAffordable(why)
+}
+
+// invalidateIfAffordable is like [transitions.invalidate], but lets the scheduler run finish if the last maxStaleRuns
+// runs were all canceled. Constant changes would otherwise prevent all recovery. The outdated plan runs only until the
+// next one is ready.
+func (t *transitions) invalidateIfAffordable(why string) {
 	if t.staleRuns >= maxStaleRuns {
 		t.abort(why)
 		return

@@ -37,8 +37,9 @@ func (h *entry) checkExpiry() bool {
 				c.recheck(due)
 			} else if unexpired != 0 && c.isRecovering(r) {
 				c.recheck(c.Now.Add(postponedExpiryInterval))
-			} else if isLast && r.ReconnectMS > 0 && c.IsRunByQuorate() {
-				c.recheck(ran.Add(limit + time.Second)) // the fail count may have been lost with the status section
+			} else if (isLast || h.status != ExecDone || h.exit != h.target) && c.IsRunByQuorate() {
+				// A failed migration has no fail count, and a fail count can be lost with the status section.
+				c.recheck(ran.Add(limit + time.Second))
 			}
 		}
 	}
