@@ -96,7 +96,7 @@ func (l *Node) drainTick() {
 }
 
 // escalateShutdown ends a shutdown that has outlasted shutdown-escalation. A node that is known to run nothing leaves
-// cleanly, because its shutdown can only be waiting for other nodes, which is no reason to fence this node.
+// cleanly, because its shutdown can only be waiting for other nodes, which does not justify its fencing.
 func (l *Node) escalateShutdown() {
 	const why = "the shutdown did not finish within shutdown-escalation"
 	if !l.hasNothingToStop() {

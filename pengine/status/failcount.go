@@ -119,7 +119,7 @@ func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element
 	if f&FailLaunched != 0 && len(r.Launched) > 0 {
 		for _, l := range r.Launched {
 			// A bundle's primitive has a threshold of its own. The failures of its connection count against the container,
-			// so that a replica leaves a host on which it cannot be connected. Pacemaker does not count them.
+			// so that a replica leaves a host on which it cannot be connected. Pacemaker ignores them.
 			if r.InBundle() && !(l.Is(IsConnection) && c.IsRunByQuorate()) {
 				continue
 			}

@@ -120,15 +120,21 @@ func TestFailureOutlastsRecoveryThatStartsAnotherResource(t *testing.T) {
 	for name, d := range map[string]defectRun{
 		"promotion": {
 			"resource name=db kind=promotable notify=true stop=40s\nresource name=app after=db beside=yes",
-			[]func(*etree.Element){promoted}, []defect{{"node1", "db", "promote", failed}}, "app",
+			[]func(*etree.Element){promoted},
+			[]defect{{"node1", "db", "promote", failed}},
+			"app",
 		},
 		"monitor of a clone": {
 			"resource name=db kind=clone stop=40s\nresource name=app after=db beside=yes prefer=node1 stop=40s",
-			nil, []defect{{"node1", "db", "monitor", failed}}, "app",
+			nil,
+			[]defect{{"node1", "db", "monitor", failed}},
+			"app",
 		},
 		"connection of a guest": {
 			"resource name=vm guest=inner prefer=node1 stop=40s\nresource name=app",
-			inGuest, []defect{{"node1", "inner", "start", 0}}, "app",
+			inGuest,
+			[]defect{{"node1", "inner", "start", 0}},
+			"app",
 		},
 	} {
 		for prefix, timeout := range map[string]string{"control: ": "1h", "": "30s"} {

@@ -88,7 +88,7 @@ func (g *generator) drawBriefFault() Line {
 	return l
 }
 
-// withShortDurations gives the actions of a resource durations that are similar to that of a scheduler run.
+// withShortDurations returns a resource line whose actions take about as long as a scheduler run.
 func (g *generator) withShortDurations(l Line) Line {
 	actions := []string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"}
 	l = l.without(actions...)

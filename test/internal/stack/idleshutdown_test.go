@@ -25,10 +25,14 @@ func TestIdleNodeShutsDownCleanlyDuringLongStartElsewhere(t *testing.T) {
 	const running = "resource name=db prefer=node2 start=25m\nshutdown after=30s for=1h node="
 	for _, c := range []struct{ name, node, scenario string }{
 		{"control with a node that is not the DC", "node3", "cluster nodes=3\n" + running + "node3"},
-		{"control with a shorter start", "node1",
-			"cluster nodes=3\nresource name=db prefer=node2 start=15m\nshutdown after=30s for=1h node=node1"},
-		{"the DC hands over the resource", "node1",
-			"cluster nodes=3\nresource name=db prefer=node1 start=25m\nshutdown healed=yes for=1h node=node1"},
+		{
+			"control with a shorter start", "node1",
+			"cluster nodes=3\nresource name=db prefer=node2 start=15m\nshutdown after=30s for=1h node=node1",
+		},
+		{
+			"the DC hands over the resource", "node1",
+			"cluster nodes=3\nresource name=db prefer=node1 start=25m\nshutdown healed=yes for=1h node=node1",
+		},
 		{"the DC never ran the resource", "node1", "cluster nodes=3\n" + running + "node1"},
 		{"the DC has a watchdog", "node1", "cluster nodes=3 fencing=watchdog\n" + running + "node1"},
 		{"the start uses up the batch limit", "node3", "cluster nodes=3 batch-limit=1\n" + running + "node3"},
