@@ -93,6 +93,7 @@ type ringState struct {
 	watchesRing bool // this replica receives Quorum events
 	seed        string
 	ringID      messaging.RingID // the most recent ring ID from any kind of event
+	groupRing   uint64           // the ring number of the group's latest view, on which all members agree
 	ring        *ringReport      // the latest quorum view
 }
 
@@ -393,6 +394,7 @@ func (c *Core) onGroupLost() {
 // onViewChange handles a membership change.
 func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 	before := c.members
+	c.groupRing = ch.Ring.Seq
 	if ch.Ring.Seq >= c.ringID.Seq {
 		c.enterRing(ch.Ring)
 	}

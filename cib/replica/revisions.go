@@ -32,6 +32,7 @@ type revision struct {
 	Origin  string `codec:"o"`
 	Count   uint64 `codec:"c"`
 	Own     uint64 `codec:"w"` // how many of the counted updates came from the attribute's own node
+	OwnRing uint64 `codec:"r"` // the number of the ring in which the latest of those was made
 	ByPeer  bool   `codec:"p"` // the update came from a client on another node
 	Deleted bool   `codec:"d"`
 }
@@ -40,8 +41,10 @@ type revision struct {
 // revision of the attribute. The argument is the revision that the attribute's own node has, or the zero value if it has
 // none. The update may have come from a client on another node. If the node has updated the attribute too, its own value
 // wins. The update may also be the node's own, if its replica dropped out of the group before it read that message.
+// That does not apply if the node has made another update in a later ring.
 func (r revision) supersedes(own revision) bool {
-	return r.Origin == own.Origin && (r.Own > own.Own || r.ByPeer && r.Count > own.Count && r.Own == own.Own)
+	missedOwn := r.Own > own.Own && r.OwnRing >= own.OwnRing
+	return r.Origin == own.Origin && (missedOwn || r.ByPeer && r.Count > own.Count && r.Own >= own.Own)
 }
 
 // revisions holds the revisions of transient attributes, by node ID and then by attribute name.
@@ -78,6 +81,7 @@ func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
 	isOwn := up.NodeID == fmt.Sprint(from.Node)
 	if isOwn {
 		rev.Own++
+		rev.OwnRing = c.groupRing
 	}
 	// If ByPeer is set, a merge prefers this update to the value that the attribute's own node reports. Do not set
 	// ByPeer for a conditional update (IfDC). The DC sends such an update because it assumes that an absent node is
