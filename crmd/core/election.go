@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/dc"
 	"github.com/quorate/quorate/crmd/election"
 	"github.com/quorate/quorate/crmd/fsa"
@@ -185,7 +186,7 @@ func (c *Core) unfitReason() string {
 		// the role could go to a node that has only just joined. That new DC would not know of the fencing, and
 		// would fence the target a second time.
 		return ""
-	case c.node.IsShutdownHeldUp() && (c.dc == nil || !c.dc.IsNotifying()):
+	case c.shouldLeaveEarly():
 		return "its shutdown is waiting for actions on other nodes"
 	case c.cannotStore(v.Peers.Get(v.Cfg.Self)):
 		return "it cannot store the CIB"
@@ -195,6 +196,26 @@ func (c *Core) unfitReason() string {
 		return reasonRecentOutage
 	}
 	return ""
+}
+
+// shouldLeaveEarly reports whether this node should give up the DC role so that it can finish its shutdown. A DC leaves
+// only when all actions and fencings have ended, which can take any length of time. It keeps the role if the work
+// depends on it: it owes notifications, its vote is needed for quorum, or no other member stays and can be the DC.
+func (c *Core) shouldLeaveEarly() bool {
+	v := c.view
+	if !c.node.IsShutdownHeldUp() || c.dc != nil && c.dc.IsNotifying() {
+		return false
+	}
+	decidesQuorum := func(n messaging.Node) bool {
+		return n.ID == v.Cfg.Self && v.Quorum.TotalVotes < v.Quorum.Quorum+n.Votes
+	}
+	if v.Quorum.Quorate && slices.ContainsFunc(v.Quorum.Nodes, decidesQuorum) {
+		return false
+	}
+	return slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool {
+		isFit := !c.cannotStore(n) && v.Seen.Attr(n.UUID(), crmd.AttrUnusableDaemons) == ""
+		return n.ID != v.Cfg.Self && n.Online() && isFit && v.Seen.Attr(n.UUID(), "shutdown") == ""
+	})
 }
 
 // handOver starts an election in order to pass the DC role to another node. It acts only if this node is the DC,

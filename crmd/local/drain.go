@@ -5,13 +5,11 @@ package local
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
-	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
 )
@@ -113,16 +111,9 @@ func (l *Node) hasNothingToStop() bool {
 	return l.hasDC() && !l.leavesResources() && l.isProbed() && len(l.unfinishedOps) == 0
 }
 
-// IsShutdownHeldUp reports whether this node has been shutting down for a long time although it has nothing to stop,
-// and another member stays in the cluster. A DC leaves only when all actions and fencings have ended, which can take
-// any length of time. It should then pass its role to the member that stays.
+// IsShutdownHeldUp reports whether this node has been shutting down for a long time although it has nothing to stop.
 func (l *Node) IsShutdownHeldUp() bool {
-	if !l.isShuttingDown() || l.Now.Mono < l.drainBusy+maxIdleShutdown || l.leavesResources() {
-		return false
-	}
-	return slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool {
-		return n.ID != l.Cfg.Self && n.Online() && l.Seen.Attr(n.UUID(), "shutdown") == ""
-	})
+	return l.isShuttingDown() && l.Now.Mono >= l.drainBusy+maxIdleShutdown && !l.leavesResources()
 }
 
 // requestShutdown sets the shutdown attribute in the CIB, where any later DC finds it too.
