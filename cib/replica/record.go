@@ -129,8 +129,8 @@ type record struct {
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.
 	Revoked []string `codec:"r,omitempty" json:"revoked,omitempty"`
-	// The Denied field counts the requests to revoke a ticket that this replica did not consider granted. These
-	// requests matter because another partition might hold the ticket; see [denials].
+	// Denied records the latest revocations of each ticket. They also end grants that this replica did not know of; see
+	// [denials].
 	Denied denials `codec:"dn,omitempty" json:"denied,omitempty"`
 	// Granted lists the tickets that are granted in this replica's document. It is stored only so that the
 	// log can name the tickets that were lost in a restart. It is never sent to other replicas or used to

@@ -59,24 +59,29 @@ func (d doubts) with(grant, ticket string) doubts {
 	return all
 }
 
-// A denials map counts ticket revocations that had no local effect, because the status section did not show the ticket
-// as granted. A later merge must still honor such a revocation. The replicas might have lost their status section, and
-// another partition might still hold the ticket.
+// A denials map records the latest ticket revocations that were made with quorum. A later merge must honor such a
+// revocation even for a grant that the replicas did not know of. They might have lost their status section, and another
+// partition might still hold the ticket.
 //
-// Each key combines the ticket with the node that sent the request, so two partitions never
-// increment the same count. The map is never modified once it is in use.
+// Each key combines the ticket with the node that sent the request, so two partitions never change the same entry. Each
+// value is a number that grows with every revocation. The map is never modified once it is in use.
 type denials map[string]uint64
 
 // maxDenials bounds the number of keys in a denials map.
 const maxDenials = 1024
 
-// with returns a copy of d that counts one more revocation of the ticket by the node.
-func (d denials) with(ticket string, node messaging.NodeID) denials {
+// denialsPerRing is the range of revocation numbers that is reserved for each ring.
+const denialsPerRing = 1 << 16
+
+// with returns a copy of d that records another revocation of the ticket by the node, in the ring with the given
+// number. The revocation's number is derived from the ring's, because the node may have lost power before it stored its
+// previous revocation. A plain count would then repeat a number that other nodes have already seen.
+func (d denials) with(ticket string, node messaging.NodeID, ring uint64) denials {
 	key := fmt.Sprint(shortHash(ticket), ".", node)
-	return d.union(denials{key: d[key] + 1})
+	return d.union(denials{key: max(d[key]+1, ring*denialsPerRing)})
 }
 
-// union merges two sets of revocation counts. For each key, it keeps the higher count.
+// union merges two sets of revocations. For each key, it keeps the higher number.
 func (d denials) union(other denials) denials {
 	if len(other) == 0 {
 		return d
@@ -91,7 +96,7 @@ func (d denials) union(other denials) denials {
 	return all
 }
 
-// The exceed method reports whether d has counted more revocations of the ticket than the argument "known" has.
+// The exceed method reports whether d has a revocation of the ticket that the argument "known" lacks.
 func (d denials) exceed(known denials, ticket string) bool {
 	prefix := shortHash(ticket)
 	for key, n := range d {
@@ -123,24 +128,33 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 		return false
 	}
 	next := c.grants.updatedFrom(c.root, shortHash(c.group, origin, seq))
-	for _, id := range slices.Sorted(maps.Keys(c.grants)) {
-		if _, granted := next[id]; !granted {
-			c.record.revoke(c.grants[id])
+	for _, id := range revokedTickets(old, c.root, c.grants, next) {
+		if grant, wasGranted := c.grants[id]; wasGranted {
+			c.record.revoke(grant)
 			revoked = true
 		}
-	}
-	for ticket := range document.Children(ticketsOf(c.root), "ticket_state") {
-		id := document.ID(ticket)
-		_, wasKnown := document.Lookup(document.ChildWith(ticketsOf(old), "ticket_state", "id", id), "granted")
-		state, known := document.Lookup(ticket, "granted")
-		if known && !wasKnown && !value.True(state) && c.hasTerms() && c.standingOf(origin) != standingNone {
-			c.record.Denied = c.record.Denied.with(id, origin.Node)
+		if c.hasTerms() && c.standingOf(origin) != standingNone {
+			c.record.Denied = c.record.Denied.with(id, origin.Node, c.groupRing)
 			revoked = true
 		}
 	}
 	revoked = c.revokeDoubtedGrants(next) || revoked
 	c.grants, c.record.Granted = next, next
 	c.checkpointDue = true
+	return revoked
+}
+
+// revokedTickets returns the tickets that a write has revoked, given the documents and their grants before and after
+// the write. A ticket counts as revoked if its grant has ended, or if its state has changed from unknown to not granted.
+func revokedTickets(old, root *etree.Element, before, after grants) []string {
+	revoked := slices.DeleteFunc(slices.Sorted(maps.Keys(before)), func(id string) bool { return after[id] != "" })
+	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
+		id := document.ID(ticket)
+		_, wasKnown := document.Lookup(document.ChildWith(ticketsOf(old), "ticket_state", "id", id), "granted")
+		if _, known := document.Lookup(ticket, "granted"); known && !wasKnown && after[id] == "" {
+			revoked = append(revoked, id)
+		}
+	}
 	return revoked
 }
 
