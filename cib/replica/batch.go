@@ -179,6 +179,9 @@ func (c *Core) applyBatch(from messaging.MemberID, list []attrs.Update) []error 
 				continue
 			}
 			first[key] = i
+			if c.hasTerms() && c.revisions[up.NodeID][up.Name].Increment == key {
+				continue
+			}
 		}
 		errs[i] = c.applyToTable(from, up)
 	}

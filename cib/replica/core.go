@@ -125,11 +125,9 @@ type storage struct {
 	promiseAt  uint64 // index of the Persist action for the proposed term; 0 once success is reported
 
 	resume *savedStatus // snapshot of the previous process; nil after the first synchronization
-	// savedSection is the status section from the snapshot. It is kept even if the replica cannot resume from the
-	// snapshot because the ring has changed.
-	savedSection  []byte
-	savedFrom     string   // the unique ID of savedSection
-	savedNames    []string // see savedStatus.Had
+	// The saved field holds the snapshot until the first synchronization ends. Unlike resume, it is kept even if the
+	// status section must not be restored, because it supplies this node's own attributes.
+	saved         *savedStatus
 	former        formerGrants
 	changes       uint64
 	checkpointDue bool // the write being applied has changed a ticket

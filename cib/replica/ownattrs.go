@@ -128,18 +128,15 @@ func (c *Core) hadAttrs() []string {
 // ownAttrs returns this node's own attributes, to be sent during a synchronization. It
 // returns nil if they are too large.
 func (c *Core) ownAttrs() *ownAttrs {
-	entries := c.table.Entries()
-	if c.resume != nil {
-		// Use only the snapshot's private attributes. Its other attributes may be older than those
-		// of the running members.
-		entries = slices.DeleteFunc(slices.Clone(c.resume.Status.Entries), func(e attrs.Entry) bool { return !e.Private })
-	}
 	var own ownAttrs
-	if c.savedSection != nil {
-		own = collectAttrs(c.node, savedState(c.savedSection, c.node), entries)
-		own.Saved, own.SavedFrom, own.Had = own.State != nil, c.savedFrom, c.savedNames
+	if c.saved != nil {
+		// Use only the private entries of the snapshot's table. Its other entries may be older than those of the running
+		// members.
+		private := slices.DeleteFunc(slices.Clone(c.saved.Status.Entries), func(e attrs.Entry) bool { return !e.Private })
+		own = collectAttrs(c.node, savedState(c.saved.Status.XML, c.node), private)
+		own.Saved, own.SavedFrom, own.Had = own.State != nil, c.saved.Section, c.saved.Had
 	} else {
-		own = collectAttrs(c.node, nodeState(c.root, c.node), entries)
+		own = collectAttrs(c.node, nodeState(c.root, c.node), c.table.Entries())
 		own.Had = c.hadAttrs()
 	}
 	own.Revisions = c.revisions.of(c.node)
@@ -235,7 +232,7 @@ func trunkOf(section string) string {
 // reports whether it changed the document. The chosen section comes from only one of the merging partitions, so it
 // might lack the current attributes of the nodes in the other partitions.
 func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
-	changed := false
+	changed, entries := false, c.table.Entries()
 	for _, m := range c.members {
 		st, stated := c.sync.states[m]
 		if !stated {
@@ -244,7 +241,7 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 		if st.Own == nil || st.Running && st.Lineage == source.Lineage && st.Digest == source.Digest {
 			continue
 		}
-		c.restoreEntries(m.Node, st.Own, nodeState(root, m.Node))
+		c.restoreEntries(st.Own, c.missedUpdates(m.Node, st.Own.Revisions, nodeState(root, m.Node), entries))
 		own, err := document.Parse(st.Own.State)
 		if err != nil {
 			continue // the member has no node state
@@ -262,16 +259,18 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 			state = document.Add(statusOf(root), "node_state", "id", fmt.Sprint(m.Node), "uname", document.Get(own, "uname"))
 			changed = true
 		}
-		missed := c.mergeRevisions(m.Node, st.Own.Revisions, state)
+		missed := c.missedUpdates(m.Node, st.Own.Revisions, state, entries)
+		had = slices.Concat(had, c.laterDeletions(m.Node, st.Own.Revisions))
+		slices.Sort(had)
+		c.adoptRevisions(m.Node, st.Own.Revisions, missed)
 		changed = mergeOwnAttrs(state, document.Child(own, "transient_attributes"), had, missed) || changed
 	}
 	return changed
 }
 
 // restoreEntries adds the private and dampened values that a node reported for itself to the attribute table. It
-// skips a value if the node has missed a later update of that attribute.
-func (c *Core) restoreEntries(node messaging.NodeID, own *ownAttrs, state *etree.Element) {
-	missed := c.missedUpdates(node, own.Revisions, state)
+// skips the attributes whose latest update the node has missed.
+func (c *Core) restoreEntries(own *ownAttrs, missed []string) {
 	isOutdated := func(e attrs.Entry) bool { return slices.Contains(missed, e.Name) }
 	c.table.Restore(slices.DeleteFunc(slices.Clone(own.Entries), isOutdated))
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -33,18 +34,31 @@ type revision struct {
 	Count   uint64 `codec:"c"`
 	Own     uint64 `codec:"w"` // how many of the counted updates came from the attribute's own node
 	OwnRing uint64 `codec:"r"` // the number of the ring in which the latest of those was made
+	Ring    uint64 `codec:"g"` // the number of the ring in which the update was made
 	ByPeer  bool   `codec:"p"` // the update came from a client on another node
 	Deleted bool   `codec:"d"`
+	// Increment is the request key of the update if the attribute's own node has incremented the value. A merge can
+	// restore that value without the remembered result, and a retry must not increment it again.
+	Increment string `codec:"i"`
 }
 
 // supersedes reports whether a node has missed an update of one of its own attributes. The receiver is the group's
 // revision of the attribute. The argument is the revision that the attribute's own node has, or the zero value if it has
 // none. The update may have come from a client on another node. If the node has updated the attribute too, its own value
 // wins. The update may also be the node's own, if its replica dropped out of the group before it read that message.
-// That does not apply if the node has made another update in a later ring.
 func (r revision) supersedes(own revision) bool {
-	missedOwn := r.Own > own.Own && r.OwnRing >= own.OwnRing
-	return r.Origin == own.Origin && (missedOwn || r.ByPeer && r.Count > own.Count && r.Own >= own.Own)
+	// A replica that has restarted from an old snapshot has lost count of some updates. Only the ring's number then
+	// shows that the node has made an update that the group lacks.
+	if r.Origin != own.Origin || own.OwnRing > r.OwnRing {
+		return false
+	}
+	return r.Own > own.Own || r.ByPeer && r.Count > own.Count && r.Own >= own.Own
+}
+
+// isLaterDeletion reports whether the receiver is a node's deletion of its own attribute, and was made in a later ring
+// than the group's latest update.
+func (r revision) isLaterDeletion(group revision) bool {
+	return r.Deleted && r.OwnRing == r.Ring && group.Ring > 0 && r.Ring > group.Ring
 }
 
 // revisions holds the revisions of transient attributes, by node ID and then by attribute name.
@@ -78,10 +92,14 @@ func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
 		}
 	}
 	rev.Count++
+	rev.Ring, rev.Increment = c.groupRing, ""
 	isOwn := up.NodeID == fmt.Sprint(from.Node)
 	if isOwn {
 		rev.Own++
 		rev.OwnRing = c.groupRing
+	}
+	if isOwn && strings.HasPrefix(up.Value, "value") {
+		rev.Increment = updateKey(&up)
 	}
 	// If ByPeer is set, a merge prefers this update to the value that the attribute's own node reports. Do not set
 	// ByPeer for a conditional update (IfDC). The DC sends such an update because it assumes that an absent node is
@@ -91,27 +109,45 @@ func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
 	c.revisions.set(up.NodeID, up.Name, rev)
 }
 
-// mergeRevisions merges the revisions that a node has reported into those of the chosen status section. It returns the
-// result of [Core.missedUpdates].
-func (c *Core) mergeRevisions(node messaging.NodeID, own map[string]revision, state *etree.Element) (missed []string) {
-	missed = c.missedUpdates(node, own, state)
+// adoptRevisions merges the revisions that a node has reported into those of the chosen status section. It skips the
+// attributes whose latest update the node has missed.
+func (c *Core) adoptRevisions(node messaging.NodeID, own map[string]revision, missed []string) {
 	for name, rev := range own {
 		if !slices.Contains(missed, name) {
 			c.revisions.set(fmt.Sprint(node), name, rev)
 		}
 	}
-	return missed
+}
+
+// laterDeletions returns the names of the attributes that a node has deleted since the chosen status section got its
+// latest update of them. The node's [attrHistory] lacks such a name if the node's replica has never seen that update.
+func (c *Core) laterDeletions(node messaging.NodeID, own map[string]revision) (names []string) {
+	for name, rev := range own {
+		if rev.isLaterDeletion(c.revisions[fmt.Sprint(node)][name]) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // missedUpdates returns the names of the attributes whose latest update a node has missed. The second argument holds
-// the revisions that the node has reported. The third is the node's node_state element in the chosen status section. If
-// an attribute was erased from that element after its latest update, the attribute is left out of the result.
-func (c *Core) missedUpdates(node messaging.NodeID, own map[string]revision, state *etree.Element) (missed []string) {
+// the revisions that the node has reported. The third is the node's node_state element in the chosen status section,
+// and the fourth is that section's attribute table. If an attribute was erased after its latest update, the attribute is
+// left out of the result.
+func (c *Core) missedUpdates(
+	node messaging.NodeID, own map[string]revision, state *etree.Element, entries []attrs.Entry,
+) (missed []string) {
 	present := map[string]bool{}
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
 		present[document.Get(nv, "name")] = true
 	}
-	for name, rev := range c.revisions[fmt.Sprint(node)] {
+	id := fmt.Sprint(node)
+	for _, e := range entries {
+		if e.Pending && e.NodeID == id {
+			present[e.Name] = !e.Deleted
+		}
+	}
+	for name, rev := range c.revisions[id] {
 		if rev.supersedes(own[name]) && present[name] != rev.Deleted {
 			missed = append(missed, name)
 		}
@@ -126,7 +162,7 @@ func (c *Core) adoptOwnRevisions() {
 	for m, st := range c.sync.states {
 		if st.Own != nil {
 			delete(c.revisions, fmt.Sprint(m.Node))
-			c.mergeRevisions(m.Node, st.Own.Revisions, nil)
+			c.adoptRevisions(m.Node, st.Own.Revisions, nil)
 		}
 	}
 }

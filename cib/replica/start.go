@@ -68,8 +68,7 @@ func Start(cfg Config) *Core {
 	case cfg.SnapshotAge < 0 || cfg.SnapshotAge > MaxSnapshotAge:
 		c.former = formerGrants{saved.Status.Grants, oldSnapshot}
 	default:
-		c.resume, c.former = &saved, formerGrants{saved.Status.Grants, otherStatus}
-		c.savedSection, c.savedFrom, c.savedNames = saved.Status.XML, saved.Section, saved.Had
+		c.resume, c.saved, c.former = &saved, &saved, formerGrants{saved.Status.Grants, otherStatus}
 		c.had.restore(saved.Had)
 		c.revisions = saved.Status.Revisions
 		if !saved.Interrupted {

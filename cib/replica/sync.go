@@ -362,12 +362,12 @@ func (c *Core) finishSync() {
 	}
 	c.reportDroppedGrants(c.former.grants, c.former.reason)
 	c.resume, c.former, c.record.Granted = nil, formerGrants{}, c.grants
-	if c.savedSection != nil {
+	if c.saved != nil {
 		// Record the names of this node's attributes, because absent members still have a copy of the attributes from
 		// before this daemon restarted.
 		c.noteAttrNames(c.had.separations)
 	}
-	c.savedSection = nil
+	c.saved = nil
 	if c.record.mark() != c.mark {
 		c.persist()
 	}
