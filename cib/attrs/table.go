@@ -221,6 +221,13 @@ func (t *Table) ForgetPrivate(nodeID string) {
 	}
 }
 
+// ForgetPending drops the value of an attribute if it is still waiting to be written.
+func (t *Table) ForgetPending(key Key) {
+	if t.entries[key].Pending {
+		t.drop(key)
+	}
+}
+
 // Restore copies entries from another table into t. If t is full, Restore only overwrites existing entries and
 // adds no new ones.
 func (t *Table) Restore(entries []Entry) {

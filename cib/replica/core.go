@@ -93,7 +93,7 @@ type ringState struct {
 	watchesRing bool // this replica receives Quorum events
 	seed        string
 	ringID      messaging.RingID // the most recent ring ID from any kind of event
-	groupRing   uint64           // the ring number of the group's latest view, on which all members agree
+	groupRing   uint64           // the latest ring number in the group's views and ring reports, on which all members agree
 	ring        *ringReport      // the latest quorum view
 }
 

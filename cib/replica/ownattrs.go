@@ -241,27 +241,28 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 		if st.Own == nil || st.Running && st.Lineage == source.Lineage && st.Digest == source.Digest {
 			continue
 		}
-		c.restoreEntries(st.Own, c.missedUpdates(m.Node, st.Own.Revisions, nodeState(root, m.Node), entries))
+		state := nodeState(root, m.Node)
+		c.restoreEntries(st.Own, c.missedUpdates(m.Node, st.Own.Revisions, presentAttrs(m.Node, state, entries)))
 		own, err := document.Parse(st.Own.State)
 		if err != nil {
 			continue // the member has no node state
 		}
-		state, had := nodeState(root, m.Node), st.Own.Had
 		if st.Own.Saved && st.Own.SavedFrom == c.section && isOnRecord(state) {
 			continue
 		}
 		changed = dropAttrsOfOtherBoot(state, own) || changed
+		present := presentAttrs(m.Node, state, entries)
+		missed := c.missedUpdates(m.Node, st.Own.Revisions, present)
 		if st.Own.Saved && !c.overridesSection(st.Own.SavedFrom, source) {
-			dropKnownAttrs(own, state)
-			had = nil
+			missed = slices.AppendSeq(missed, maps.Keys(present)) // the chosen section's values are newer than the snapshot
 		}
 		if state == nil {
 			state = document.Add(statusOf(root), "node_state", "id", fmt.Sprint(m.Node), "uname", document.Get(own, "uname"))
 			changed = true
 		}
-		missed := c.missedUpdates(m.Node, st.Own.Revisions, state, entries)
-		had = slices.Concat(had, c.laterDeletions(m.Node, st.Own.Revisions))
+		had := slices.Concat(st.Own.Had, c.laterDeletions(m.Node, st.Own.Revisions))
 		slices.Sort(had)
+		c.dropReplacedEntries(m.Node, st.Own, missed)
 		c.adoptRevisions(m.Node, st.Own.Revisions, missed)
 		changed = mergeOwnAttrs(state, document.Child(own, "transient_attributes"), had, missed) || changed
 	}
@@ -273,6 +274,18 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 func (c *Core) restoreEntries(own *ownAttrs, missed []string) {
 	isOutdated := func(e attrs.Entry) bool { return slices.Contains(missed, e.Name) }
 	c.table.Restore(slices.DeleteFunc(slices.Clone(own.Entries), isOutdated))
+}
+
+// dropReplacedEntries removes a dampened value from the attribute table if the node has made an update of its own that
+// the chosen status section lacks. The timer would otherwise overwrite the node's value after the merge.
+func (c *Core) dropReplacedEntries(node messaging.NodeID, own *ownAttrs, missed []string) {
+	id := fmt.Sprint(node)
+	for name, rev := range own.Revisions {
+		isRestored := slices.ContainsFunc(own.Entries, func(e attrs.Entry) bool { return e.Name == name })
+		if rev != c.revisions[id][name] && !isRestored && !slices.Contains(missed, name) {
+			c.table.ForgetPending(attrs.Key{NodeID: id, Name: name})
+		}
+	}
 }
 
 // overridesSection reports whether the attributes in a member's snapshot take precedence over
@@ -320,19 +333,6 @@ func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 		}
 	}
 	return true
-}
-
-// dropKnownAttrs removes an attribute from a snapshot if the current document also has that attribute, because the
-// current value is newer. The arguments are one node's node_state elements: saved is from the snapshot, and present is
-// from the current document.
-func dropKnownAttrs(saved, present *etree.Element) {
-	for nv := range document.All(document.Child(present, "transient_attributes"), "nvpair") {
-		for set := range document.Children(document.Child(saved, "transient_attributes"), "") {
-			if old := document.ChildWith(set, "nvpair", "name", document.Get(nv, "name")); old != nil {
-				set.RemoveChild(old)
-			}
-		}
-	}
 }
 
 // mergeOwnAttrs copies the attributes that a node reported for itself into the node's node_state element, and

@@ -58,7 +58,7 @@ func (r revision) supersedes(own revision) bool {
 // isLaterDeletion reports whether the receiver is a node's deletion of its own attribute, and was made in a later ring
 // than the group's latest update.
 func (r revision) isLaterDeletion(group revision) bool {
-	return r.Deleted && r.OwnRing == r.Ring && group.Ring > 0 && r.Ring > group.Ring
+	return r.Deleted && r.OwnRing == r.Ring && r.Ring > group.Ring
 }
 
 // revisions holds the revisions of transient attributes, by node ID and then by attribute name.
@@ -131,28 +131,30 @@ func (c *Core) laterDeletions(node messaging.NodeID, own map[string]revision) (n
 }
 
 // missedUpdates returns the names of the attributes whose latest update a node has missed. The second argument holds
-// the revisions that the node has reported. The third is the node's node_state element in the chosen status section,
-// and the fourth is that section's attribute table. If an attribute was erased after its latest update, the attribute is
-// left out of the result.
-func (c *Core) missedUpdates(
-	node messaging.NodeID, own map[string]revision, state *etree.Element, entries []attrs.Entry,
-) (missed []string) {
-	present := map[string]bool{}
-	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
-		present[document.Get(nv, "name")] = true
-	}
-	id := fmt.Sprint(node)
-	for _, e := range entries {
-		if e.Pending && e.NodeID == id {
-			present[e.Name] = !e.Deleted
-		}
-	}
-	for name, rev := range c.revisions[id] {
+// the revisions that the node has reported, and the third is the result of [presentAttrs] for the chosen status section.
+// If an attribute was erased after its latest update, the attribute is left out of the result.
+func (c *Core) missedUpdates(node messaging.NodeID, own map[string]revision, present map[string]bool) (missed []string) {
+	for name, rev := range c.revisions[fmt.Sprint(node)] {
 		if rev.supersedes(own[name]) && present[name] != rev.Deleted {
 			missed = append(missed, name)
 		}
 	}
 	return missed
+}
+
+// presentAttrs reports, by name, which attributes a node will have once its dampened values have been written. The
+// arguments are the node's node_state element, which may be nil, and the entries of the attribute table.
+func presentAttrs(node messaging.NodeID, state *etree.Element, entries []attrs.Entry) map[string]bool {
+	present, id := map[string]bool{}, fmt.Sprint(node)
+	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
+		present[document.Get(nv, "name")] = true
+	}
+	for _, e := range entries {
+		if e.Pending && e.NodeID == id {
+			present[e.Name] = !e.Deleted
+		}
+	}
+	return present
 }
 
 // adoptOwnRevisions replaces the revisions of each member's attributes with those that the member has reported. It

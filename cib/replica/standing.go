@@ -78,6 +78,7 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 		c.reports = map[messaging.MemberID]*ringReport{}
 	}
 	c.reports[from] = report
+	c.groupRing = max(c.groupRing, report.Seq)
 	c.adoptReport(c.decisiveReport(report))
 	c.checkContinuity(report)
 	// If the sender's document contains every acknowledged write, this member's document does too, because the two

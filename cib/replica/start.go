@@ -70,6 +70,7 @@ func Start(cfg Config) *Core {
 	default:
 		c.resume, c.saved, c.former = &saved, &saved, formerGrants{saved.Status.Grants, otherStatus}
 		c.had.restore(saved.Had)
+		c.record.Denied = c.record.Denied.union(saved.Denied)
 		c.revisions = saved.Status.Revisions
 		if !saved.Interrupted {
 			c.continuity = continuous
@@ -99,6 +100,8 @@ type savedStatus struct {
 	Had []string `codec:"h,omitempty"`
 	// Interrupted is set if the status section may have missed a ticket revocation; see [continuity].
 	Interrupted bool `codec:"g,omitempty"`
+	// Denied holds the ticket revocations that the status section has seen. A slow disk may lack some of them.
+	Denied denials `codec:"d,omitempty"`
 }
 
 // Snapshot returns the present state, or nil if the replica is not in a working group.
@@ -111,6 +114,7 @@ func (c *Core) Snapshot() *Snapshot {
 		Nodes:   nodesOf(c.members),
 		Version: operation.VersionOf(c.root),
 		Section: c.section,
+		Denied:  c.record.Denied,
 		Had:     slices.Sorted(maps.Keys(c.had.names)),
 		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants, Doubts: c.doubts},
 	}
