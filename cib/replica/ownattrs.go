@@ -242,7 +242,7 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 			continue
 		}
 		state := nodeState(root, m.Node)
-		c.restoreEntries(st.Own, c.missedUpdates(m.Node, st.Own.Revisions, presentAttrs(m.Node, state, entries)))
+		c.restoreEntries(st, entries, c.missedUpdates(m.Node, st.Own.Revisions, presentAttrs(m.Node, state, entries)))
 		own, err := document.Parse(st.Own.State)
 		if err != nil {
 			continue // the member has no node state
@@ -270,10 +270,15 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 }
 
 // restoreEntries adds the private and dampened values that a node reported for itself to the attribute table. It
-// skips the attributes whose latest update the node has missed.
-func (c *Core) restoreEntries(own *ownAttrs, missed []string) {
-	isOutdated := func(e attrs.Entry) bool { return slices.Contains(missed, e.Name) }
-	c.table.Restore(slices.DeleteFunc(slices.Clone(own.Entries), isOutdated))
+// skips the attributes whose latest update the node has missed. If the node's replica has just restarted, its values come
+// from a snapshot, and do not replace the entries of the chosen table.
+func (c *Core) restoreEntries(st statement, chosen []attrs.Entry, missed []string) {
+	isNewer := map[attrs.Key]bool{}
+	for _, e := range chosen {
+		isNewer[e.Key] = !st.Running
+	}
+	isOutdated := func(e attrs.Entry) bool { return isNewer[e.Key] || slices.Contains(missed, e.Name) }
+	c.table.Restore(slices.DeleteFunc(slices.Clone(st.Own.Entries), isOutdated))
 }
 
 // dropReplacedEntries removes a dampened value from the attribute table if the node has made an update of its own that

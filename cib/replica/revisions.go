@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/beevik/etree"
@@ -58,7 +59,7 @@ func (r revision) supersedes(own revision) bool {
 // isLaterDeletion reports whether the receiver is a node's deletion of its own attribute, and was made in a later ring
 // than the group's latest update.
 func (r revision) isLaterDeletion(group revision) bool {
-	return r.Deleted && r.OwnRing == r.Ring && r.Ring > group.Ring
+	return r.Deleted && r.OwnRing == r.Ring && group.Ring > 0 && r.Ring > group.Ring
 }
 
 // revisions holds the revisions of transient attributes, by node ID and then by attribute name.
@@ -67,6 +68,21 @@ type revisions map[string]map[string]revision
 // of returns a copy of one node's revisions.
 func (r revisions) of(node messaging.NodeID) map[string]revision {
 	return maps.Clone(r[fmt.Sprint(node)])
+}
+
+// forSnapshot returns a copy of the revisions of cluster nodes. Remote nodes have no replica, so a merge never needs
+// theirs. The copy omits the keys of increments, because a restart does not restore every incremented value.
+func (r revisions) forSnapshot() (saved revisions) {
+	for node, byName := range r {
+		if _, err := strconv.ParseUint(node, 10, 32); err != nil {
+			continue
+		}
+		for name, rev := range byName {
+			rev.Increment = ""
+			saved.set(node, name, rev)
+		}
+	}
+	return saved
 }
 
 func (r *revisions) set(node, name string, rev revision) {

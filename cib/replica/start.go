@@ -4,7 +4,6 @@
 package replica
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -118,7 +117,7 @@ func (c *Core) Snapshot() *Snapshot {
 		Had:     slices.Sorted(maps.Keys(c.had.names)),
 		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants, Doubts: c.doubts},
 	}
-	saved.Status.Revisions = revisions{fmt.Sprint(c.node): c.revisions.of(c.node)}
+	saved.Status.Revisions = c.revisions.forSnapshot()
 	saved.Interrupted = c.continuity != continuous
 	return &Snapshot{saved: saved, status: document.Child(c.root, "status"), group: c.group}
 }

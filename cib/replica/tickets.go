@@ -5,6 +5,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -77,20 +78,28 @@ const denialsPerRing = 1 << 16
 // number. The revocation's number is derived from the ring's, because the node may have lost power before it stored its
 // previous revocation. A plain count would then repeat a number that other nodes have already seen.
 func (d denials) with(ticket string, node messaging.NodeID, ring uint64) denials {
-	key := fmt.Sprint(shortHash(ticket), ".", node)
-	return d.union(denials{key: max(d[key]+1, ring*denialsPerRing)})
+	number := max(1, ring*denialsPerRing)
+	for _, earlier := range d {
+		number = max(number, earlier+1)
+	}
+	return d.union(denials{fmt.Sprint(shortHash(ticket), ".", node): number})
 }
 
-// union merges two sets of revocations. For each key, it keeps the higher number.
+// union merges two sets of revocations. For each key, it keeps the higher number. If the result would be too
+// large, it drops the oldest revocations.
 func (d denials) union(other denials) denials {
 	if len(other) == 0 {
 		return d
 	}
 	all := denials{}
 	maps.Copy(all, d)
-	for _, key := range slices.Sorted(maps.Keys(other)) {
-		if all[key] > 0 || len(all) < maxDenials {
-			all[key] = max(all[key], other[key])
+	for key, number := range other {
+		all[key] = max(all[key], number)
+	}
+	if excess := len(all) - maxDenials; excess > 0 {
+		byAge := func(a, b string) int { return cmp.Or(cmp.Compare(all[a], all[b]), cmp.Compare(a, b)) }
+		for _, key := range slices.SortedFunc(maps.Keys(all), byAge)[:excess] {
+			delete(all, key)
 		}
 	}
 	return all
