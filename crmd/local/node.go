@@ -40,7 +40,8 @@ type Node struct {
 	mailbox  sbdState
 	records  selfFencing
 
-	unmanaged unmanagedState
+	unmanaged   unmanagedState
+	firstProbes firstProbes
 
 	cibCheck       cibCheck
 	showOutdatedAt time.Duration // when the node may next update its attribute for an outdated CIB
@@ -153,6 +154,7 @@ func (l *Node) Configured() {
 	l.sendUnitsToAll()
 	l.noteMigratableResources()
 	l.noteUnmanagedSettings()
+	l.noteNewResources()
 	l.restoreNodeEntries()
 	l.clearCutOffsForOlderDC()
 	l.dropUntrackedSoon()

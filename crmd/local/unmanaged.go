@@ -18,16 +18,15 @@ import (
 // This file keeps watchdog fencing safe while resources are unmanaged or in maintenance. Watchdog fencing normally
 // assumes that an idle node runs no services, and that a node stops its services before it stops its cluster
 // stack. Unmanaged resources break both assumptions: an administrator can start them on a node that the cluster
-// considers idle, and they keep running when the cluster stack stops. A node that has not been probed yet cannot
-// consider itself idle either, because the init system may have started a service.
+// considers idle, and they keep running when the cluster stack stops.
 
 // unmanagedState records whether the cluster has unmanaged resources.
 type unmanagedState struct {
 	configured bool // some setting in the configuration can make a resource unmanaged
 	recent     bool // some resource was unmanaged at some time after the DC was last idle
-	withQuorum bool // the value of recent when this node last had quorum
-	probed     bool // a DC has been idle since this controller joined, so its probes have ended
 	unguarded  bool // resources are active although the watchdog is not armed, and that has been logged
+	// peersSawNone is set if no resource was unmanaged when this controller last had quorum.
+	peersSawNone bool
 	// The field "unseen" holds the IDs of the nodes that have been absent ever since a cold start. A node is
 	// included only if maintenance mode was on at some point during its absence.
 	unseen map[string]bool
@@ -52,10 +51,10 @@ func (l *Node) noteUnmanagedSettings() {
 
 // noteUnmanaged updates the facts on which [Node.mayMissManualStart] depends.
 func (l *Node) noteUnmanaged() {
-	u := &l.unmanaged
-	u.recent = u.recent || l.mayHaveUnmanaged()
+	u, hasUnmanaged := &l.unmanaged, l.mayHaveUnmanaged()
+	u.recent = u.recent || hasUnmanaged
 	if l.hasQuorum() {
-		u.withQuorum = u.recent
+		u.peersSawNone = !hasUnmanaged
 	}
 }
 
@@ -69,11 +68,8 @@ func (l *Node) mayHaveUnmanaged() bool {
 // that an administrator might have started services by hand. That is safe, because the administrator may have requested
 // probes before ending the maintenance, and an idle DC has finished those probes. The announcement is ignored if this
 // partition has no quorum, because the nodes in the other partition might still be in maintenance.
-//
-// Once this node has joined, the announcement also shows that it needs no further probes, even if some resources have
-// no result here because their probes are turned off.
 func (l *Node) DCIdle() {
-	l.unmanaged.probed = l.unmanaged.probed || l.joined > 0
+	l.endFirstProbes()
 	if l.hasQuorum() && !l.Stale {
 		l.unmanaged.recent = l.mayHaveUnmanaged()
 	}
@@ -86,14 +82,21 @@ func (l *Node) DCIdle() {
 // node at a time. The assumption is safe because a leaving peer retracts this node's self-fencing record if any
 // resource is unmanaged; see [Node.retractsOnDeparture]. A fenced peer has had no chance to retract the record. Such a
 // peer is therefore assumed to rely on this node's watchdog if the peer could get quorum without this node.
+//
+// If this node is merely waiting for its first probes, only the peers that it has lost count. The probes normally end
+// long before other nodes could start, get quorum and fence it.
 func (l *Node) mayMissManualStart() bool {
-	knowsServices := !l.unmanaged.recent && (l.unmanaged.probed || l.isProbed())
-	if knowsServices || l.storedRecord(byWatchdog, l.uuid) == recordRetracted && !l.hasQuorum() {
+	isRetracted := l.storedRecord(byWatchdog, l.uuid) == recordRetracted && !l.hasQuorum()
+	if isRetracted || !l.unmanaged.recent && !l.awaitsFirstProbe() {
 		return false
 	}
-	mayFence := func(n *peer.Node) bool { return !l.hasDetached(n) && (n.Configured || l.hasJoined(n)) }
-	return !l.isConnected() || l.Quorum.Quorate || slices.ContainsFunc(l.possibleRivals(), mayFence) ||
-		l.mayHaveDeviceRival(l.receivesWrites) || l.mayHaveFencedRival()
+	mayFence := func(n *peer.Node) bool {
+		return !l.hasDetached(n) && (l.hasJoined(n) || n.Configured && l.unmanaged.recent)
+	}
+	if !l.isConnected() || l.Quorum.Quorate || slices.ContainsFunc(l.possibleRivals(), mayFence) {
+		return true
+	}
+	return l.unmanaged.recent && (l.mayHaveDeviceRival(l.receivesWrites) || l.mayHaveFencedRival())
 }
 
 // mayHaveFencedRival reports whether a fenced peer could return and get quorum together with the other absent nodes.
@@ -101,7 +104,7 @@ func (l *Node) mayMissManualStart() bool {
 // configuration.
 func (l *Node) mayHaveFencedRival() bool {
 	isFenced := func(n *peer.Node) bool { return !n.Ring && l.wasFenced(n) }
-	return l.unmanaged.withQuorum && l.mayHaveQuorumWithout(l.Quorum.TotalVotes) && slices.ContainsFunc(l.clusterNodes(), isFenced)
+	return !l.unmanaged.peersSawNone && l.mayHaveQuorumWithout(l.Quorum.TotalVotes) && slices.ContainsFunc(l.clusterNodes(), isFenced)
 }
 
 // warnOfUnguardedResources logs an error if the other nodes might start a second copy of this node's unmanaged

@@ -7,8 +7,6 @@ import (
 	"bytes"
 	"testing"
 	"time"
-
-	"github.com/quorate/quorate/cib/document"
 )
 
 // playWithOutsideStart runs a scenario in which the service "db" is started on a node without the cluster's knowledge.
@@ -82,10 +80,6 @@ partition node=node3 for=2m after=1s`)
 // cluster has a power switch, with watchdogs as the fallback. Node1 has shut down, and the fencing of node2 ends the
 // quorum. Node1 and node2 return while neither node3 nor the switch can be reached, and db is then managed again.
 func TestIdleNodeIsNotFalselyFencedAfterFencingEndedQuorum(t *testing.T) {
-	addWatchdogs := func(w *world) {
-		set := document.ByID(w.nodes[0].disk.stored, "cluster_property_set", "cib-bootstrap-options")
-		document.Add(set, "nvpair", "id", "option-watchdog", "name", "stonith-watchdog-timeout", "value", "10s")
-	}
 	for name, step := range map[string]string{"control with a shutdown": "shutdown node=node2 for=40s", "fencing": "fence node=node2"} {
 		t.Run(name, func(t *testing.T) {
 			playWithOutsideStart(t, "node3", "STEP shutdown node=node1", `cluster nodes=3 boot-time=40s
@@ -95,7 +89,7 @@ unmanage resource=db for=3m after=5s
 shutdown node=node1 for=50s after=20s
 `+step+` after=10s
 partition node=node3 for=10m after=30s
-break-device for=10m after=1ms`, addWatchdogs)
+break-device for=10m after=1ms`, withClusterOption("stonith-watchdog-timeout", "10s"))
 		})
 	}
 }
