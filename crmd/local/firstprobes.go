@@ -34,8 +34,14 @@ func (l *Node) endFirstProbes() {
 }
 
 // awaitsFirstProbe reports whether the first probe of some resource may still be due on this node. Bundles, unique clones
-// and resources without probes have no result under their own ID, so they count until the DC is idle.
+// and resources without probes have no result under their own ID, so they count until the DC is idle. Any running probe
+// counts too, because the DC may have been idle with an earlier configuration than this node has seen.
 func (l *Node) awaitsFirstProbe() bool {
+	for _, op := range l.accepted {
+		if op.Action == "monitor" && op.Interval == 0 {
+			return true
+		}
+	}
 	for id, hasEnded := range l.firstProbes {
 		if hasEnded {
 			continue

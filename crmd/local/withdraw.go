@@ -118,7 +118,7 @@ func (l *Node) mayHoldResources() bool { return len(l.accepted) > 0 || l.needsWa
 // mayHoldResources, it ignores probes and monitors that are in progress, because those operations start nothing.
 //
 // If probes were included, an idle node without quorum would be reset by its watchdog during a slow probe. In a cold
-// start, that could happen to the first node that boots.
+// start, that could happen to the first node that boots. [Node.mayMissManualStart] covers the probes that do matter.
 func (l *Node) needsWatchdog() bool {
 	for _, op := range l.accepted {
 		if op.Action != "monitor" {
