@@ -200,10 +200,11 @@ func (c *Core) unfitReason() string {
 
 // shouldLeaveEarly reports whether this node should give up the DC role so that it can finish its shutdown. A DC leaves
 // only when all actions and fencings have ended, which can take any length of time. It keeps the role if the work
-// depends on it: it owes notifications, its vote is needed for quorum, or no other member stays and can be the DC.
+// depends on it: it owes notifications, its vote is needed for quorum, or no other member stays and can be the DC. It
+// also keeps the role while a member runs an older release, whose DC would disregard the running actions.
 func (c *Core) shouldLeaveEarly() bool {
 	v := c.view
-	if !c.node.IsShutdownHeldUp() || c.dc != nil && c.dc.IsNotifying() {
+	if !c.node.IsShutdownHeldUp() || v.Speakers.Version() < wire.AdoptionSince || c.dc != nil && c.dc.IsNotifying() {
 		return false
 	}
 	decidesQuorum := func(n messaging.Node) bool {

@@ -64,6 +64,9 @@ type Message struct {
 // version on, the voter reads the name from its current nodelist.
 const CurrentNameSince = 3
 
+// AdoptionSince is the first version whose DC takes over the operations that an earlier DC has left running.
+const AdoptionSince = 3
+
 // RecallSince is the first version that has [FenceRecall].
 const RecallSince = 3
 
