@@ -100,7 +100,13 @@ func (s *nodeStates) clearCutOff(n *peer.Node) {
 
 // markRemoteDown records in the CIB that a remote or guest node is down and runs no resources.
 func (s *nodeStates) markRemoteDown(name string, then func(error)) {
-	e := view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(s.Now.Wall.Unix(), 10))
+	// Each fencing must change the node's entry, even within the same second. The controllers wait for that change before
+	// they believe that the node is connected again; see [nodes.Record.Recorded].
+	fencedAt := s.Now.Wall.Unix()
+	if document.Get(s.NodeState(name), "node_fenced") == strconv.FormatInt(fencedAt, 10) {
+		fencedAt++
+	}
+	e := view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(fencedAt, 10))
 	if s.DefinesRemote(name) && s.hasUnfencingDevice() {
 		s.setArrivals(e, s.arrivalsOn(name, name))
 	}
