@@ -162,6 +162,12 @@ func (l *level) currentStep() *step {
 	return nil
 }
 
+// isPastPowerOff reports whether the level has reached or finished the steps that switch the target on again.
+func (l *level) isPastPowerOff() bool {
+	st := l.currentStep()
+	return st != nil && st.lenient || l.at > 0 && l.steps[l.at-1].lenient
+}
+
 // hasActed reports whether the level has finished a step of a device that is not a heuristic.
 // Heuristics are ignored, because they only check a condition and switch nothing. Once a
 // device has acted, the coordinator normally runs the level to its end; see

@@ -61,7 +61,7 @@ func (c *Coordinator) isTooLateToShare(m callContext, o *op, req Request) bool {
 	if req.isFromCluster() || req.joinedAt > 0 || o.spansBoots() || len(o.levels) == 0 {
 		return false
 	}
-	if st := o.levels[0].currentStep(); st != nil && st.lenient {
+	if o.levels[0].isPastPowerOff() {
 		return true // The power is being restored.
 	}
 	runs := c.log.attemptsOf(o.req.ID)

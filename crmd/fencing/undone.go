@@ -48,7 +48,7 @@ func (l *Log) notePowerOn(on Attempt) {
 // already restoring the power.
 func (o *op) notePowerOn(device string) {
 	for _, l := range o.levels {
-		if st := l.currentStep(); st != nil && st.lenient || l.isRestoringPower() {
+		if l.isPastPowerOff() {
 			continue
 		}
 		ordered := l.steps[:l.at]
