@@ -164,6 +164,7 @@ func (c *Core) onCIBChanged(ev step.CIBChanged) {
 	diffs := v.Seen.Update(ev.Root, scope)
 	if !scope.Routine {
 		c.reconcile(false)
+		c.node.NoteRemoteFencings()
 	}
 	c.noteIdleNodes()
 	c.confirmIdleTargets()

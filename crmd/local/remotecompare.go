@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file reconciles the attached remote nodes with the CIB after a join, a merge or a failed write.
+// This file reconciles the attached remote nodes with the CIB after a join, a merge, a fencing or a failed write.
 
 // compareRemotes rewrites the state of each remote node that is out of date in the CIB.
 func (l *Node) compareRemotes() {
@@ -43,6 +43,14 @@ func (l *Node) compareRemotes() {
 func (l *Node) compareRemotesSoon() {
 	if len(l.remotes) > 0 {
 		l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
+	}
+}
+
+// NoteRemoteFencings arranges a call of [Node.compareRemotes] if the CIB shows an attached remote node as fenced. The DC's
+// record of a fencing can arrive after the remote node has rebooted and this node has connected to it.
+func (l *Node) NoteRemoteFencings() {
+	if slices.ContainsFunc(slices.Collect(maps.Values(l.remotes)), l.wasFencedUnseen) {
+		l.compareRemotesSoon()
 	}
 }
 
