@@ -164,7 +164,7 @@ func (c *Core) onCIBChanged(ev step.CIBChanged) {
 	diffs := v.Seen.Update(ev.Root, scope)
 	if !scope.Routine {
 		c.reconcile(false)
-		c.node.NoteRemoteFencings()
+		c.node.DetachFencedRemotes()
 	}
 	c.noteIdleNodes()
 	c.confirmIdleTargets()

@@ -46,11 +46,13 @@ func (l *Node) compareRemotesSoon() {
 	}
 }
 
-// NoteRemoteFencings arranges a call of [Node.compareRemotes] if the CIB shows an attached remote node as fenced. The DC's
-// record of a fencing can arrive after the remote node has rebooted and this node has connected to it.
-func (l *Node) NoteRemoteFencings() {
-	if slices.ContainsFunc(slices.Collect(maps.Values(l.remotes)), l.wasFencedUnseen) {
-		l.compareRemotesSoon()
+// DetachFencedRemotes ends the session with each attached remote node that the CIB shows as fenced. The DC's record of a
+// fencing can arrive after the remote node has rebooted and this node has connected to it.
+func (l *Node) DetachFencedRemotes() {
+	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
+		if r := l.remotes[name]; r != nil && !r.handedOver && l.wasFencedUnseen(r) {
+			l.detachFenced(r)
+		}
 	}
 }
 

@@ -49,3 +49,44 @@ func keepWebAndConnectionOffDC(root *etree.Element) {
 	document.Add(constraints, "rsc_location", "id", "web-not-on-node3", "rsc", "web", "node", "node3", "score", "-INFINITY")
 	document.Add(constraints, "rsc_location", "id", "far-on-node3", "rsc", "far", "node", "node3", "score", "500")
 }
+
+// lateRecord is a scenario in which the DC's record of a fencing reaches the CIB after the remote node has rebooted
+// and node3 has connected to it.
+const lateRecord = `cluster nodes=3 boot-time=4s fence-lag=1s
+remote
+resource name=web prefer=far
+shutdown node=far for=10m
+fence node=far after=5s
+hang node=dc daemon=cibd on=switched after=1ms for=7s
+`
+
+// This test checks that a remote node returns to service if the controller on node3 dies just after the late record. In
+// the control case, the controller dies later.
+func TestRemoteNodeReturnsIfHolderRestartsAfterLateFencingRecord(t *testing.T) {
+	for _, c := range [][2]string{{"control", "9s"}, {"scenario", "7500ms"}} {
+		t.Run(c[0], func(t *testing.T) {
+			text := lateRecord + "kill node=node3 daemon=crmd after=" + c[1] + "\nwrite after=12m"
+			if _, failure := (variant{text: text, edit: keepWebAndConnectionOffDC}).play(t, 0); failure != nil {
+				t.Error(failure)
+			}
+		})
+	}
+}
+
+// This test checks that unrelated CIB writes do not postpone the reaction to a late fencing record. The resource web
+// must start on the remote node while the writes continue, which they do for 70 s or longer.
+func TestFrequentWritesDoNotPostponeReconnectAfterLateFencingRecord(t *testing.T) {
+	for _, c := range [][2]string{{"control", "1500ms"}, {"scenario", "700ms"}} {
+		t.Run(c[0], func(t *testing.T) {
+			text := lateRecord + strings.Repeat("write after="+c[1]+"\n", 100)
+			trace, failure := variant{text: text, edit: keepWebAndConnectionOffDC}.play(t, 0)
+			if failure != nil {
+				t.Error(failure)
+			}
+			during := trace[strings.LastIndex(trace, "far   boots"):strings.LastIndex(trace, "STEP write")]
+			if !strings.Contains(during, "far   agent: start of web begins") {
+				t.Error("web has not started on far while the writes continued")
+			}
+		})
+	}
+}
