@@ -306,7 +306,7 @@ func (c *Coordinator) advance(m callContext, o *op) {
 		case c.log.mayBeUndone(m.now, st, o.req.Target), c.standingFor(m, o) == Undecided, c.awaitsPlan(m, o), c.awaitsMigration(o, st):
 			o.waits, o.recheckAt = true, m.now+recheckInterval
 			return
-		case c.isDeviceBusy(st.device), c.followsReboot(o):
+		case c.isDeviceBusy(st.device), c.followsReboot(o), c.awaitsRestoredPower(o):
 			o.waits = true
 			return
 		default:

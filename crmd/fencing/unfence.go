@@ -158,6 +158,16 @@ func (c *Coordinator) followsReboot(o *op) bool {
 	})
 }
 
+// awaitsRestoredPower reports whether a fencing has to wait because a reboot is switching the outlets of the same target
+// on again. If the two overlapped, the target could join between the "off" actions. Its loss would then cause another
+// overlapping fencing, and so on.
+func (c *Coordinator) awaitsRestoredPower(o *op) bool {
+	restoresPower := func(x *op) bool {
+		return strings.EqualFold(x.req.Target, o.req.Target) && len(x.levels) > 0 && x.levels[0].isPastPowerOff()
+	}
+	return o.req.Action != "on" && o.levels[0].at == 0 && !restoresPower(o) && slices.ContainsFunc(c.sortedOps(), restoresPower)
+}
+
 // PartlyCutOff returns the nodes that are partly fenced. The fencing of such a node is still pending, but one device
 // has already revoked the node's storage or network access. The names are in lower case.
 func (l *Log) PartlyCutOff() []string {

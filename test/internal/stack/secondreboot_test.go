@@ -71,3 +71,24 @@ fence node=node5 via=node3 on=unfence after=1s
 		return ""
 	})
 }
+
+// This test checks that two reboot requests do not start a series of reboots. The target has two outlets, and the second
+// request arrives before the first reboot has ended. In the control case, the second request arrives afterward.
+func TestOverlappingRebootsDoNotCauseARebootLoop(t *testing.T) {
+	for _, c := range [][2]string{{"control", "60s"}, {"scenario", "8s"}} {
+		t.Run(c[0], func(t *testing.T) {
+			trace, failure := variant{text: `cluster nodes=5 token=3s boot-time=2s
+remote
+device kind=strips time=2s
+resource name=web prefer=node5
+fence node=node5 via=node4
+fence node=node5 via=node3 after=` + c[1] + "\nwrite after=200s"}.play(t, 0)
+			if failure != nil {
+				t.Error(failure)
+			}
+			if n := strings.Count(trace, "node5 goes down"); n > 2 {
+				t.Errorf("node5 was switched off %d times after two requests", n)
+			}
+		})
+	}
+}
