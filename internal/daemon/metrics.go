@@ -61,12 +61,6 @@ func serveMetrics(ctx context.Context, addr, config string, reg *prometheus.Regi
 }
 
 func listenAndServeMetrics(ctx context.Context, addr, config string, mux http.Handler, log *slog.Logger) error {
-	srv := &http.Server{
-		Handler: mux, ReadTimeout: metricsTimeout, WriteTimeout: 2 * metricsTimeout,
-		IdleTimeout: time.Minute, MaxHeaderBytes: metricsHeader,
-		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
-	}
-	defer context.AfterFunc(ctx, func() { _ = srv.Close() })()
 	var lc net.ListenConfig
 	lis, err := lc.Listen(ctx, "tcp", addr)
 	if err != nil {
@@ -74,6 +68,17 @@ func listenAndServeMetrics(ctx context.Context, addr, config string, mux http.Ha
 	}
 	defer func() { _ = lis.Close() }()
 	log.Debug("serving metrics", "address", lis.Addr().String())
+	return serveWithLimits(ctx, lis, config, mux, log)
+}
+
+// serveWithLimits serves mux on lis until ctx is done, within the limits for unauthenticated clients.
+func serveWithLimits(ctx context.Context, lis net.Listener, config string, mux http.Handler, log *slog.Logger) error {
+	srv := &http.Server{
+		Handler: mux, ReadTimeout: metricsTimeout, WriteTimeout: 2 * metricsTimeout,
+		IdleTimeout: time.Minute, MaxHeaderBytes: metricsHeader,
+		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+	}
+	defer context.AfterFunc(ctx, func() { _ = srv.Close() })()
 	quiet := slog.New(slog.DiscardHandler) // otherwise the library would log a message at every start
 	return web.Serve(netutil.LimitListener(lis, metricsClients), srv, &web.FlagConfig{WebConfigFile: &config}, quiet)
 }

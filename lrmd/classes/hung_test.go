@@ -5,12 +5,14 @@ package classes
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/ocf"
 )
 
 func TestOperationTimesOutIfReadingAgentHangs(t *testing.T) {
@@ -35,6 +37,21 @@ func TestOperationTimesOutIfReadingAgentHangs(t *testing.T) {
 		synctest.Wait()
 		if failure := files.await(t.Context(), req); failure != nil {
 			t.Errorf("got %v after the repair", failure)
+		}
+	})
+}
+
+func TestMetadataRequestFailsIfReadingAgentHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		files := newAgentFiles(nil, "/volume")
+		files.read = func(string) bool {
+			<-t.Context().Done()
+			return true
+		}
+		class := ocfClass{Class: ocf.New(ocf.Config{Root: t.TempDir()}), files: files}
+		_, err := class.Metadata(t.Context(), "local", "app")
+		if err == nil || !strings.Contains(err.Error(), "check for a hung file system") {
+			t.Errorf("got the error %v, want one about a hung file system", err)
 		}
 	})
 }
