@@ -258,12 +258,13 @@ func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messag
 
 // bestStatus chooses the member whose status section is the most current.
 func (s statements) bestStatus(members []messaging.MemberID, config messaging.MemberID) messaging.MemberID {
-	termOf := func(st statement) term {
+	recordOf := func(st statement) record { // Terms can be compared only within one identity.
 		if st.Record.ID != s[config].Record.ID {
-			return term{}
+			return record{}
 		}
-		return st.Record.Term
+		return st.Record
 	}
+	termOf := func(st statement) term { return recordOf(st).Term }
 	status := slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
 		return cmp.Or(
@@ -283,6 +284,8 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			// Prefer a status section that was in use while a term was established. Comparing the terms is not
 			// enough: a rebooted node still reports the term from its disk, although its status section is new.
 			compareBool(x.SectionHadTerm, y.SectionHadTerm),
+			// A group with a failed disk can run the cluster under a term that it has only promised.
+			recordOf(x).Promised.compare(recordOf(y).Promised),
 			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
 			compareBool(a == config, b == config),
 			s.compareByVersion(a, b),
