@@ -46,6 +46,9 @@ type ownAttrs struct {
 	SavedFrom string `codec:"f,omitempty"`
 }
 
+// isFromSnapshot reports whether the attributes were saved before the member restarted.
+func (a *ownAttrs) isFromSnapshot() bool { return a.Saved || a.SavedFrom != "" }
+
 // isSetByCluster reports whether an attribute is one that the cluster sets on a node, such as
 // the time of unfencing. The node must not restore such an attribute after the cluster has
 // erased it.
@@ -275,7 +278,7 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 func (c *Core) restoreEntries(st statement, chosen []attrs.Entry, missed []string) {
 	isNewer := map[attrs.Key]bool{}
 	for _, e := range chosen {
-		isNewer[e.Key] = !st.Running
+		isNewer[e.Key] = st.Own.isFromSnapshot()
 	}
 	isOutdated := func(e attrs.Entry) bool { return isNewer[e.Key] || slices.Contains(missed, e.Name) }
 	c.table.Restore(slices.DeleteFunc(slices.Clone(st.Own.Entries), isOutdated))
