@@ -31,6 +31,10 @@ func (t *transitions) onStatusChanged(diffs []view.Difference) {
 		for i, o := range diff.Ops {
 			t.onRecord(diff.UUID, diff.Resources[i], o)
 		}
+		if diff.Connected {
+			// The connection's start may have been recorded long before, for example if its holder has rejoined since.
+			t.schedule("remote node " + diff.UUID + " is up")
+		}
 		for _, id := range diff.GoneOps {
 			switch {
 			case t.isExpectedRemoval(diff.UUID, id):

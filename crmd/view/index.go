@@ -35,6 +35,8 @@ func (x *Index) FollowResults(root *etree.Element) {
 type nodeIndex struct {
 	ops   map[string]map[string]string // the executionKey value of each record, by resource and record ID
 	attrs map[string]string            // transient attributes
+	// connected is set if the node is a remote or guest node that is connected, and no longer counts as fenced.
+	connected bool
 }
 
 // An OpID identifies an operation record by its resource and its own ID.
@@ -48,6 +50,7 @@ type Difference struct {
 	GoneOps   []OpID
 	Attrs     []string // names of attributes that are new or changed
 	GoneAttrs []string
+	Connected bool // the node is a remote or guest node that has just become usable
 }
 
 // A Scope is the part of the document that a change touches.
@@ -68,6 +71,7 @@ type statePart struct {
 	uuid     string
 	resource string // if set, only the history of this resource
 	attrs    bool   // only the transient attributes
+	entry    bool   // only the XML attributes of node_state itself
 }
 
 // touchedPart returns the part of a node_state element that a change modifies. The caller reindexes only that
@@ -114,8 +118,10 @@ func ScopeOf(patch *etree.Element) Scope {
 			switch uuid, ok := firstXPathID(path); {
 			case !ok:
 				s.all = true
-			case document.At(ch, "change-result", "node_state") == nil: // The attributes of node_state itself are not indexed.
+			case document.At(ch, "change-result", "node_state") == nil:
 				s.parts = append(s.parts, touchedPart(uuid, ch))
+			case !isMetadataOnly(ch):
+				s.parts = append(s.parts, statePart{uuid: uuid, entry: true})
 			}
 		case path == "/cib" && document.Get(ch, "operation") == "modify":
 			// Attributes such as the version and have-quorum are not indexed.
@@ -208,7 +214,7 @@ func (x *Index) Update(root *etree.Element, s Scope) []Difference {
 	var list []Difference
 	for _, uuid := range slices.Compact(uuids) {
 		d := x.updateNode(uuid, document.ChildWith(status, "node_state", "id", uuid), touched)
-		if len(d.Ops)+len(d.GoneOps)+len(d.Attrs)+len(d.GoneAttrs) > 0 {
+		if len(d.Ops)+len(d.GoneOps)+len(d.Attrs)+len(d.GoneAttrs) > 0 || d.Connected {
 			list = append(list, d)
 		}
 	}
@@ -224,7 +230,9 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[stateP
 	if state == nil {
 		delete(x.nodes, uuid)
 	}
-	d := Difference{UUID: uuid}
+	wasConnected := n.connected
+	n.connected = isConnectedRemote(state)
+	d := Difference{UUID: uuid, Connected: n.connected && !wasConnected}
 	whole := touched[statePart{uuid: uuid}]
 	if whole || touched[statePart{uuid: uuid, attrs: true}] {
 		n.updateAttrs(state, &d)
@@ -243,6 +251,12 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[stateP
 		n.updateOps(state, was, whole, &d)
 	}
 	return d
+}
+
+// isConnectedRemote reports whether a node_state element shows a remote or guest node that is connected and not fenced.
+func isConnectedRemote(state *etree.Element) bool {
+	fencedAt := document.Get(state, "node_fenced")
+	return document.Get(state, "remote_node") == "true" && document.Get(state, "in_ccm") == "true" && (fencedAt == "" || fencedAt == "0")
 }
 
 // updateOps reindexes the operation records of a node's resources. The map "was" holds the
