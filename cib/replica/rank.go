@@ -409,7 +409,7 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 		merged.Before = lastMajor
 	}
 	merged.NextVoters, merged.Series = s.nextVoters(members, &merged), s.mergedSeries(members, merged.ID)
-	merged.Denied = nil
+	merged.PromisedIn, merged.Denied = s.promisedIn(members, &merged), nil
 	for _, m := range members {
 		if other := s[m].Record; other.ID == merged.ID && !merged.supersedesDenials(&other) {
 			merged.Denied = merged.Denied.union(other.Denied)

@@ -75,6 +75,8 @@ type record struct {
 	// Promised is the highest term that has been proposed. The next proposal must use a
 	// higher term.
 	Promised term `codec:"p" json:"promised"`
+	// PromisedIn names the group that made the latest proposal. See [statements.mayHaveMissedPromise].
+	PromisedIn string `codec:"pi,omitempty" json:"promised_in,omitempty"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
 	// Series names the sequence of major terms that this document belongs to. A group chooses the name when it proposes

@@ -226,26 +226,6 @@ func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 	return revoked
 }
 
-// isOutdated reports whether the status section that a merge has chosen is outdated. It is
-// outdated if it comes from a member that was absent while the rest of the cluster continued
-// to run. The tickets in such a section cannot be trusted. The rest of the cluster might have
-// begun to revoke a ticket, and lost power before the revocation was complete.
-//
-// A status section is not outdated merely because other members have had a later minor [term]. With two_node, both
-// partitions might have kept quorum. A section can also be current even though it comes from a snapshot, or from a
-// replica that had dropped out of its group.
-//
-// If the member has lost quorum, a term that the others have only promised counts too. A group recovers resources
-// before its term is established, and a failed disk can keep it from ever establishing the term.
-func (c *Core) isOutdated(source statement) bool {
-	own := source.Record
-	if source.InTerm || own.ID != c.record.ID {
-		return false
-	}
-	missedTerm := own.Term.compare(c.record.Term) < 0 || own.Promised.compare(c.record.Promised) < 0
-	return own.Promised.Major < c.record.Term.Major || source.LostQuorum && missedTerm
-}
-
 // revokeEndedGrants removes the ticket grants that a merged document must not keep, and
 // reports whether it changed the document. It revokes a ticket if either of the following
 // holds:
