@@ -34,8 +34,9 @@ type Core struct {
 	// The section field is a unique ID for the status section. Each process starts with an empty status section
 	// and a new ID. When a synchronization chooses one member's status section, all members adopt the ID of that
 	// section. Older releases have no such ID.
-	section        string
-	sectionHadTerm bool // see [statement.SectionHadTerm]
+	section         string
+	sectionHadTerm  bool    // see [statement.SectionHadTerm]
+	unstoredPromise promise // see [statement.Unstored]
 
 	supported  protocol.Range // protocol versions that this replica supports
 	negotiated negotiation    // protocol version agreed at the latest synchronization

@@ -143,6 +143,9 @@ type statement struct {
 	// SectionHadTerm is set if the member's status section was in use when a group established a [term]. A merge clears
 	// the flag if another member has established a later term with a different status section.
 	SectionHadTerm bool `codec:"st,omitempty"`
+	// Unstored is a promise that the member found in its snapshot but not on its disk, or zero. It shows that the member's
+	// group may have run the cluster. It is kept apart from Record, because the member's document is older than the promise.
+	Unstored promise `codec:"up"`
 }
 
 // part is one chunk of the configuration or the status that is sent in a synchronization.

@@ -45,16 +45,27 @@ func (s statements) mayHaveMissedPromise(source statement) bool {
 	// beside other groups. A snapshot is current, because it is used only if the ring has not changed.
 	mayHavePaused := own.Promised.Minor == 0 && !source.Resumed
 	for _, st := range s {
-		other := st.Record
-		if other.ID != own.ID || other.PromisedIn == own.PromisedIn || other.Promised.compare(own.Term) <= 0 {
-			continue
-		}
-		if source.LostQuorum || mayHavePaused && other.Promised.Major > own.Term.Major {
-			return true
+		for _, p := range []promise{st.Record.promise(), st.Unstored} {
+			isShared := p.Group == own.PromisedIn || p.Group == source.Unstored.Group
+			if p.Document != own.ID || isShared || p.Term.compare(own.Term) <= 0 {
+				continue
+			}
+			if source.LostQuorum || mayHavePaused && p.Term.Major > own.Term.Major {
+				return true
+			}
 		}
 	}
 	return false
 }
+
+// A promise describes a proposed [term] that a replica has seen.
+type promise struct {
+	Document string `codec:"d,omitempty"` // see record.ID
+	Term     term   `codec:"t"`
+	Group    string `codec:"g,omitempty"` // see record.PromisedIn
+}
+
+func (r *record) promise() promise { return promise{r.ID, r.Promised, r.PromisedIn} }
 
 // isUnbrokenMajority reports whether a majority of the voters comes straight from the source's group. No other majority
 // can then have existed since that group formed.

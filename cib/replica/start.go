@@ -4,6 +4,7 @@
 package replica
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -75,6 +76,9 @@ func Start(cfg Config) *Core {
 			c.continuity = continuous
 		}
 	}
+	if saved.Promise.Term.compare(rec.Promised) > 0 {
+		c.unstoredPromise = saved.Promise
+	}
 	return c
 }
 
@@ -101,6 +105,8 @@ type savedStatus struct {
 	Interrupted bool `codec:"g,omitempty"`
 	// Denied holds the ticket revocations that the status section has seen. A slow disk may lack some of them.
 	Denied denials `codec:"d,omitempty"`
+	// Promise is the replica's latest promise, which a failed disk lacks.
+	Promise promise `codec:"p"`
 }
 
 // Snapshot returns the present state, or nil if the replica is not in a working group.
@@ -114,6 +120,7 @@ func (c *Core) Snapshot() *Snapshot {
 		Version: operation.VersionOf(c.root),
 		Section: c.section,
 		Denied:  c.record.Denied,
+		Promise: cmp.Or(c.unstoredPromise, c.record.promise()),
 		Had:     slices.Sorted(maps.Keys(c.had.names)),
 		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants, Doubts: c.doubts},
 	}

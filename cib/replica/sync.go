@@ -100,7 +100,7 @@ func (c *Core) makeStatement(sameGroup bool) statement {
 	if c.supported.Newest < versionTerms {
 		return st
 	}
-	st.Record, st.Own = c.record, c.ownAttrs()
+	st.Record, st.Unstored, st.Own = c.record, c.unstoredPromise, c.ownAttrs()
 	st.Configured, st.Config = isConfigured(c.root), configDigest(c.root)
 	st.InTerm, st.LostQuorum, st.Continuous = c.auth.established, c.lostQuorum, c.continuity == continuous
 	st.HoldsTicket = len(c.grants) > 0 && c.auth.standing > standingNone && !c.lostQuorum

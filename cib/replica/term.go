@@ -112,7 +112,7 @@ func (c *Core) proposeTerm(t term, seed string) {
 	if c.record.ID == "" {
 		c.record.ID = inheritedPrefix + shortHash(seed, c.tag)
 	}
-	c.record.Promised, c.record.PromisedIn = t, c.group
+	c.record.Promised, c.record.PromisedIn, c.unstoredPromise = t, c.group, promise{}
 	if c.auth.standing == standingMajority {
 		c.proposeVoters()
 		if c.record.Series == "" && c.record.lastMajor() == 0 {
