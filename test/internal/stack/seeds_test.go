@@ -99,6 +99,10 @@ func TestRandomFaultyBurstsKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateFaultyBursts, quick: 40, short: 4}.test(t)
 }
 
+func TestRandomFullDisksKeepTheGuarantees(t *testing.T) {
+	family{generate: GenerateFullDisks, quick: 40, short: 4}.test(t)
+}
+
 func (fam family) test(t *testing.T) {
 	t.Helper()
 	count := *seedCount
@@ -201,7 +205,7 @@ func TestReplayScenarioFromCommandLine(t *testing.T) {
 		"options:": GenerateOptions, "remote:": GenerateRemoteStorage, "unmanaged:": GenerateUnmanaged,
 		"failures:": GenerateFailures, "degraded:": GenerateDegraded, "restarts:": GenerateRestarts,
 		"delays:": GenerateDelays, "deletions:": GenerateDeletions, "bursts:": GenerateBursts,
-		"faulty:": GenerateFaultyBursts,
+		"faulty:": GenerateFaultyBursts, "full:": GenerateFullDisks,
 	}
 	var s Scenario
 	prefix := strings.TrimRight(*replay, "0123456789")
