@@ -122,7 +122,7 @@ func (n *Node) copyInstance(r *Resource) {
 // probe or stop fails, because a failed operation does not show the role.
 func (n *Node) Forget(id string) {
 	if r := n.resources[id]; r != nil && r.Active() {
-		if last := r.Last(); document.Get(last, "operation") != "stop" || IsPending(last) && n.instances[id].Known() {
+		if !r.HasIncompleteStop() || IsPending(r.Last()) && n.instances[id].Known() {
 			n.unconfirmed[id] = r
 		}
 	}
@@ -181,7 +181,7 @@ func (n *Node) IsIdle() bool {
 
 func (n *Node) hasIgnoredStop(r *Resource) bool {
 	last := r.Last()
-	return n.Policy != nil && document.Get(last, "operation") == "stop" && !IsPending(last) && n.Policy(r.ID, last) == status.OnFailIgnore
+	return n.Policy != nil && r.HasIncompleteStop() && !IsPending(last) && n.Policy(r.ID, last) == status.OnFailIgnore
 }
 
 // hasUnrecoveredFault reports whether a resource has failed and has not been recovered since.

@@ -58,11 +58,22 @@ type Resource struct {
 }
 
 // Active reports whether the resource may be running, according to its last one-shot
-// operation.
-func (r *Resource) Active() bool { return mayRun(r.Agent, r.Last()) }
+// operation or a later monitor with role=Stopped.
+func (r *Resource) Active() bool { return mayRun(r.Agent, r.Last()) || r.wasFoundRunning() }
+
+// HasIncompleteStop reports whether the last one-shot operation is a stop that is pending or has failed.
+func (r *Resource) HasIncompleteStop() bool {
+	last := r.Last()
+	return document.Get(last, "operation") == "stop" && document.Get(last, "rc-code") != "0"
+}
+
+func (r *Resource) wasFoundRunning() bool { return wasFoundRunning(r.Last(), maps.Values(r.Records)) }
 
 // MayRun is like [Resource.Active] for an <lrm_resource> element. It returns false if rsc is nil.
-func MayRun(rsc *etree.Element) bool { return mayRun(AgentOf(rsc), Last(rsc)) }
+func MayRun(rsc *etree.Element) bool {
+	last := Last(rsc)
+	return mayRun(AgentOf(rsc), last) || wasFoundRunning(last, document.Children(rsc, "lrm_rsc_op"))
+}
 
 // mayRun is like [Runs], but has a special case for remote connection resources. After a successful migrate_to, a
 // connection resource counts as inactive on the node that it is migrating from.

@@ -95,9 +95,9 @@ func (l *Node) shutdownBlocker() string {
 
 func whyActive(r *history.Resource) string {
 	last := r.Last()
-	switch document.Get(last, "operation") {
-	case "stop":
-	case "monitor":
+	switch action := document.Get(last, "operation"); {
+	case r.HasIncompleteStop():
+	case action == "monitor":
 		return "may be active, and is not being stopped"
 	default:
 		return "runs, and is not being stopped"

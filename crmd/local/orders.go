@@ -204,7 +204,7 @@ func (l *machine) whyKeepFailedStop(rsc string) string {
 //     down. For a container, [machine.whyKeepFailedStop] demands an explicit confirmation first.
 func (l *machine) keepsGuestKnown(rsc string) bool {
 	r := l.history.Resource(rsc)
-	if r != nil && document.Get(r.Last(), "operation") == "stop" && r.Active() && !history.IsPending(r.Last()) {
+	if r != nil && r.HasIncompleteStop() && r.Active() && !history.IsPending(r.Last()) {
 		return false
 	}
 	isPart := func(guest string) bool {

@@ -256,7 +256,7 @@ func (l *Node) machineFor(a *graph.Action) *machine {
 		return m
 	}
 	needed := m != nil && slices.ContainsFunc(m.possiblyActive(), func(r *history.Resource) bool {
-		stopping := document.Get(r.Last(), "operation") == "stop"
+		stopping := r.HasIncompleteStop()
 		return r.ID == id && (a.Operation == "stop" || !stopping)
 	})
 	if !needed {

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/selfstop"
 	"github.com/quorate/quorate/crmd/step"
@@ -98,7 +97,7 @@ func (l *Node) describeForStop(m *machine) selfstop.Node {
 			ID:           r.ID,
 			Agent:        r.Agent,
 			Promoted:     r.MayBePromoted(),
-			SkipDemotion: l.selfStop.notDemoted[placedResource{m.name, r.ID}] || document.Get(r.Last(), "operation") == "stop",
+			SkipDemotion: l.selfStop.notDemoted[placedResource{m.name, r.ID}] || r.HasIncompleteStop(),
 			StopFailed:   m == l.machine && l.isStopBlocked(r),
 		})
 	}
@@ -107,8 +106,7 @@ func (l *Node) describeForStop(m *machine) selfstop.Node {
 
 // isStopBlocked reports whether a resource's stop has failed and will not be tried again.
 func (l *Node) isStopBlocked(r *history.Resource) bool {
-	last := r.Last()
-	failedEarlier := document.Get(last, "operation") == "stop" && !history.IsPending(last)
+	failedEarlier := r.HasIncompleteStop() && !history.IsPending(r.Last())
 	return l.selfStop.failed[r.ID] || failedEarlier && !l.mustStop(r.ID)
 }
 

@@ -29,6 +29,12 @@ func MarkCanceled(failure *etree.Element, recovered bool) {
 // IsCanceled reports whether a history entry is the failure of a monitor that no longer runs.
 func IsCanceled(op *etree.Element) bool { return namesItself(op, canceledAttr) }
 
+// SucceededBeforeCancellation reports whether a history entry is the failure of a monitor that succeeded again before it
+// was canceled.
+func SucceededBeforeCancellation(failure *etree.Element) bool {
+	return namesItself(failure, RecoveredAttr)
+}
+
 // namesItself reports whether an attribute of a failure entry is current, which means that it holds the ID of the
 // entry's own failure. An attribute with a different ID is left over from an earlier failure.
 func namesItself(failure *etree.Element, attr string) bool {
@@ -40,7 +46,7 @@ func namesItself(failure *etree.Element, attr string) bool {
 // canceled. The argument is the monitor's failure entry, and the result is the entry of the later success. The
 // result is nil if the monitor did not succeed again before it was canceled.
 func erasedSuccess(failure *etree.Element) *etree.Element {
-	if !namesItself(failure, RecoveredAttr) {
+	if !SucceededBeforeCancellation(failure) {
 		return nil
 	}
 	success := document.Clone(failure)
