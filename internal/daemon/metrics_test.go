@@ -7,13 +7,36 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"net/http"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"google.golang.org/grpc/test/bufconn"
 )
+
+// A pipeListener is an in-memory listener. A send on its channel completes when the server accepts the connection.
+type pipeListener struct {
+	conns  chan net.Conn
+	closed chan struct{}
+	once   sync.Once
+}
+
+func (l *pipeListener) Accept() (net.Conn, error) {
+	select {
+	case conn := <-l.conns:
+		return conn, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *pipeListener) Close() error {
+	l.once.Do(func() { close(l.closed) })
+	return nil
+}
+
+func (l *pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 
 // This test checks that silent clients cannot use up the daemon's file descriptors. A client beyond the limit is accepted
 // only when an earlier connection has timed out.
@@ -21,17 +44,14 @@ func TestMetricsListenerLimitsConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		lis, done := bufconn.Listen(1024), make(chan error, 1)
+		lis, done := &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}, make(chan error, 1)
 		go func() { done <- serveWithLimits(ctx, lis, "", http.NotFoundHandler(), slog.New(slog.DiscardHandler)) }()
 
-		// A dial of this listener returns when the server accepts the connection.
 		timeDial := func() time.Duration {
 			start := time.Now()
-			conn, err := lis.DialContext(ctx)
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() { _ = conn.Close() })
+			client, server := net.Pipe()
+			t.Cleanup(func() { _ = client.Close() })
+			lis.conns <- server
 			return time.Since(start)
 		}
 		for i := range metricsClients {
