@@ -141,16 +141,18 @@ func (n *Node) DropClearedFailures(state *etree.Element) {
 	}
 }
 
-// KeepMonitorFailures copies monitor failures from a node_state element into the history. It copies a failure only if
+// KeepMonitorFailures copies monitor failures from a node_state element into the history. It copies a failure if
 // the resource was stopped after the failure and has not been started again. The executor no longer has such a failure,
 // because the stop canceled the monitor, and the executor then discarded the monitor's result. The scheduler still
 // needs the failure in order to apply policies such as on-fail=stop.
+//
+// It also copies the failure of a canceled monitor with role=Stopped, if that is the only sign of a running service.
 func (n *Node) KeepMonitorFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {
 		failure, last := recorded[r.failureID()], r.Last()
 		stopped := document.Get(last, "operation") == "stop" && !Runs(last) && sameRun(last, recorded[document.ID(last)])
-		if stopped && failure != nil && status.HistoryInterval(failure) > 0 && r.Records[r.failureID()] == nil {
+		if failure != nil && (stopped && status.HistoryInterval(failure) > 0 && r.Records[r.failureID()] == nil || r.hasLostFinding(recorded)) {
 			r.Records[r.failureID()] = document.Clone(failure)
 		}
 	}

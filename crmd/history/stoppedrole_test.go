@@ -43,6 +43,7 @@ func TestResourceIsActiveWhileStoppedRoleMonitorFindsIt(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			n := history.NewNode("1", "node1")
 			add(n, "stop", 0, 1, outcome.OK, outcome.OK)
+			monitor(n, outcome.NotRunning)
 			monitor(n, outcome.OK)
 			c.then(n)
 			r := n.Resource("db")
