@@ -73,6 +73,33 @@ func TestWatchdogFencesNodeAfterOneWayLinkFailure(t *testing.T) {
 	}
 }
 
+// This test checks that the watchdog resets a node on which a monitor with role=Stopped has found a second copy of a
+// service. The node is cut off while a dependent resource is stopping on another node, so it cannot stop that copy.
+func TestWatchdogResetsNodeWithServiceThatWasStartedByHand(t *testing.T) {
+	requireWatchdogTests(t)
+	c := newCluster(t, 3)
+	one, three := c.Node(1), c.Node(3)
+	for _, n := range c.members() {
+		c.run(n, "sh", "-c", "echo WATCHDOG_DEVICE=software >>/etc/default/quorate")
+	}
+	c.start(c.members()...)
+	c.awaitOnline(c.members()...)
+	c.crmConfigure(one, `property stonith-enabled=true stonith-watchdog-timeout=10s
+primitive db ocf:heartbeat:Dummy params state=/run/db.state op monitor interval=5s op monitor interval=2s role=Stopped
+primitive app ocf:heartbeat:Delay params startdelay=0 mondelay=0 stopdelay=40 op stop timeout=90s
+group service db app
+location service-on-node1 service 100: node1
+`)
+	c.awaitResourceOn("app", one)
+	c.awaitLine(one, "crm_mon -1R", "fence node3: .* software watchdog")
+	c.awaitIdle()
+	c.run(three, "touch", "/run/db.state")
+	c.awaitLine(one, "crm_mon -1", "db.*monitor.* on node3")
+	c.must(three.Cut())
+	c.awaitReset(three)
+	c.awaitLine(one, "stonith_admin --history node3", "reboot.* node3")
+}
+
 func requireWatchdogTests(t *testing.T) {
 	t.Helper()
 	if os.Getenv("E2E_WATCHDOG") == "" {
