@@ -72,7 +72,7 @@ func (r *Resource) ClearFailures() (written []*etree.Element, deleted []string) 
 		deleted = append(deleted, r.failureID())
 	}
 	for _, id := range deleted {
-		delete(r.Records, id)
+		r.deleteRecord(id)
 	}
 	return written, deleted
 }

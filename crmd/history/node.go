@@ -42,6 +42,8 @@ type Resource struct {
 	// node; see cannotRun. The flag is never set if the resource is known to have been started. The flag is cleared as
 	// soon as any operation other than a stop is attempted.
 	probeInconclusive bool
+	// foundWithoutRecord is set if a monitor with role=Stopped has found the service, and the record of that was deleted.
+	foundWithoutRecord bool
 	// The probed field is true once any result has shown whether the resource is active.
 	probed bool
 	// The field latest holds up to two results; see [Node.UnrecoveredFailures]. The first is
@@ -66,8 +68,6 @@ func (r *Resource) HasIncompleteStop() bool {
 	last := r.Last()
 	return document.Get(last, "operation") == "stop" && document.Get(last, "rc-code") != "0"
 }
-
-func (r *Resource) wasFoundRunning() bool { return wasFoundRunning(r.Last(), maps.Values(r.Records)) }
 
 // MayRun is like [Resource.Active] for an <lrm_resource> element. It returns false if rsc is nil.
 func MayRun(rsc *etree.Element) bool {
@@ -179,7 +179,7 @@ func (n *Node) Resources() []*Resource {
 // ForgetRecord deletes one record of a resource.
 func (n *Node) ForgetRecord(rsc, id string) {
 	if r := n.resources[rsc]; r != nil {
-		delete(r.Records, id)
+		r.deleteRecord(id)
 	}
 }
 
@@ -222,6 +222,9 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 		return records
 	}
 	r.remember(res)
+	if op.ShowsState() || op.Action == "monitor" && res.Status == lrmd.StatusDone && res.ExitCode == outcome.NotRunning {
+		r.foundWithoutRecord = false
+	}
 	if op.ShowsState() {
 		r.probed = true
 		n.DropUnconfirmed(op.Resource)

@@ -5,15 +5,42 @@ package history
 
 import (
 	"iter"
+	"maps"
 	"slices"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
-	"github.com/quorate/quorate/transition/graph"
 )
+
+// ignoredAttr marks the records of a monitor with role=Stopped and on-fail=ignore. Readers of the CIB can then interpret
+// such a record without evaluating the configuration.
+const ignoredAttr = "op-ignored"
+
+// markIfIgnored sets or resets [ignoredAttr] in a new record of op.
+func (r *Resource) markIfIgnored(op lrmd.Op, record *etree.Element) {
+	switch {
+	case op.Interval > 0 && status.TargetRC(record) == int(outcome.NotRunning) && op.Params["CRM_meta_on_fail"] == "ignore":
+		document.Set(record, ignoredAttr, "true")
+	case document.Get(r.Records[document.ID(record)], ignoredAttr) != "":
+		document.Set(record, ignoredAttr, "") // The CIB merges the new record into the old one.
+	}
+}
+
+// deleteRecord deletes a record. If that record was the only sign of a running service, the resource still counts as
+// active until a result shows its state.
+func (r *Resource) deleteRecord(id string) {
+	wasFound := r.wasFoundRunning()
+	delete(r.Records, id)
+	r.foundWithoutRecord = wasFound && !wasFoundRunning(r.Last(), maps.Values(r.Records))
+}
+
+func (r *Resource) wasFoundRunning() bool {
+	return r.foundWithoutRecord || wasFoundRunning(r.Last(), maps.Values(r.Records))
+}
 
 // wasFoundRunning reports whether a monitor with role=Stopped has found that a resource may be running since its last one-shot
 // operation. The arguments are the record of that operation, which may be nil, and all records of the resource.
@@ -30,13 +57,12 @@ func wasFoundRunning(last *etree.Element, records iter.Seq[*etree.Element]) bool
 }
 
 // isFinding reports whether a record shows a recurring monitor that expected a stopped resource and did not
-// find one. As with a probe, an error or a timeout means that the resource may be running.
+// find one. As in the scheduler, any error means that the resource may be running, unless the monitor has on-fail=ignore.
 func isFinding(record *etree.Element) bool {
-	if status.HistoryInterval(record) == 0 || showsNotRunning(record) {
+	if status.HistoryInterval(record) == 0 || IsPending(record) || isSuccess(record) || status.Annotation(record, ignoredAttr) != "" {
 		return false
 	}
-	key, err := graph.ParseKey(document.Get(record, "transition-key"))
-	return err == nil && key.TargetRC == int(outcome.NotRunning)
+	return status.TargetRC(record) == int(outcome.NotRunning)
 }
 
 // hasStoppedSince reports whether the monitor that made a finding has reported "not running" afterward.

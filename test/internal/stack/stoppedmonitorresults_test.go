@@ -4,12 +4,12 @@
 package stack
 
 import (
-	"bytes"
 	"cmp"
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
 )
 
 // A secondCopy describes a run in which "db" runs on node1, and a second copy is started on node3 outside the cluster.
@@ -20,45 +20,19 @@ type secondCopy struct {
 	fencing string
 	step    string // the step at which the second copy starts
 	faults  string // the faults, or "" if node3 is merely cut off
-	onFail  string // the policy of the monitor, or "" for the default
-	// If failsAfter is not zero, the monitors of the second copy report an error once that time has passed.
+	// The remaining fields are those of [stoppedMonitorRun].
+	onFail     string
+	exit       lrmd.ExitCode
 	failsAfter time.Duration
 }
 
 func (c secondCopy) check(t *testing.T) {
-	s, err := Parse(`cluster nodes=3 fencing=` + c.fencing + `
+	t.Helper()
+	scenario := "cluster nodes=3 fencing=" + c.fencing + `
 resource name=db prefer=node1 stop=3s
 resource name=app prefer=node1 after=db stop=30s
-` + c.step + " healed=yes\n" + cmp.Or(c.faults, "partition node=node3 for=4m after=15s"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var trace bytes.Buffer
-	w := newWorld(s, &trace)
-	operations := document.Child(document.ByID(w.nodes[0].disk.stored, "primitive", "db"), "operations")
-	monitor := document.Add(operations, "op", "id", "db-stopped", "name", "monitor", "role", "Stopped", "interval", "7s")
-	if c.onFail != "" {
-		document.Set(monitor, "on-fail", c.onFail)
-	}
-	w.begin()
-	for w.failure == nil && !w.finished && !bytes.Contains(trace.Bytes(), []byte("STEP")) {
-		w.advance()
-	}
-	node3 := w.machine("node3")
-	db := &service{name: "db", spec: w.cfg.resource("db"), size: "0", started: true, forgotten: true, startedAt: w.now}
-	node3.services["db"] = db
-	if c.failsAfter > 0 {
-		w.after(c.failsAfter, func() { db.sick = true })
-	}
-	for w.failure == nil && !w.finished && w.now < 3*time.Minute {
-		w.advance()
-	}
-	if w.failure != nil {
-		t.Error(w.failure)
-	}
-	if node3.services["db"] == db {
-		t.Errorf("the second copy of db still runs on node3 at %v", w.now)
-	}
+` + c.step + " healed=yes\n" + cmp.Or(c.faults, "partition node=node3 for=4m after=15s")
+	stoppedMonitorRun{scenario: scenario, node: "node3", hasCopy: true, onFail: c.onFail, exit: c.exit, failsAfter: c.failsAfter}.play(t)
 }
 
 // This test checks that a finding of a monitor with role=Stopped counts while that monitor keeps running. The monitor's
@@ -118,5 +92,38 @@ func TestServiceFoundByCanceledMonitorIsRememberedAfterCrash(t *testing.T) {
 		t.Run(daemon, func(t *testing.T) {
 			checkSecondCopyEnds(t, "partition node=node3 for=4m after=15s\nkill node=node3 daemon="+daemon+" after=2s")
 		})
+	}
+}
+
+// This test checks that "not installed" and "invalid parameter" count as findings of a monitor with role=Stopped. The
+// scheduler reads these exit codes as "stopped" only for a probe. After a recurring monitor it plans a stop, and relies
+// on fencing if the node is lost.
+func TestWatchdogResetsNodeWhoseStoppedRoleMonitorReportsHardError(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		exit lrmd.ExitCode
+	}{
+		{"control with a generic error", outcome.GenericError},
+		{"not installed", outcome.NotInstalled},
+		{"invalid parameter", outcome.InvalidParam},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			secondCopy{fencing: "watchdog", step: "write", exit: c.exit}.check(t)
+		})
+	}
+}
+
+// This test checks that a node still knows of a service that a monitor with role=Stopped has found, after a parameter
+// change has cleared the failure. The finding then exists only in the monitor's regular record. The node is cut off,
+// becomes its own DC and cancels the monitor, which deletes that record.
+func TestServiceFoundByCanceledMonitorIsRememberedAfterParameterChange(t *testing.T) {
+	const partition = " after=10s\npartition node=node3 for=4m after=5s"
+	for _, c := range []secondCopy{
+		{name: "control with an unrelated change", fencing: "watchdog", step: "write", faults: "write" + partition},
+		{name: "control with a power switch", fencing: "device", step: "write", faults: "set resource=db" + partition},
+		{name: "a parameter changes", fencing: "watchdog", step: "write", faults: "set resource=db" + partition},
+		{name: "a reloadable parameter changes", fencing: "watchdog", step: "write", faults: "set resource=db reload=yes" + partition},
+	} {
+		t.Run(c.name, c.check)
 	}
 }
