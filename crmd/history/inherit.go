@@ -52,7 +52,6 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 		}
 		document.Set(e, status.SequenceAttr, strconv.Itoa(sequence+1))
 		status.BindAnnotations(e)
-		r.markIfIgnored(res.Op, e)
 		// Set the role attribute to "" explicitly. The CIB merges the new record into the old record, so the old
 		// role would remain if the new record merely omitted the attribute.
 		if document.Get(r.Records[document.ID(e)], status.RoleAttr) != "" {

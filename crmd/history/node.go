@@ -42,8 +42,8 @@ type Resource struct {
 	// node; see cannotRun. The flag is never set if the resource is known to have been started. The flag is cleared as
 	// soon as any operation other than a stop is attempted.
 	probeInconclusive bool
-	// foundWithoutRecord is set if a monitor with role=Stopped has found the service, and the record of that was deleted.
-	foundWithoutRecord bool
+	needsProbe        bool  // see [Resource.NeedsProbe]
+	node              *Node // the history that this resource belongs to
 	// The probed field is true once any result has shown whether the resource is active.
 	probed bool
 	// The field latest holds up to two results; see [Node.UnrecoveredFailures]. The first is
@@ -61,7 +61,7 @@ type Resource struct {
 
 // Active reports whether the resource may be running, according to its last one-shot
 // operation or a later monitor with role=Stopped.
-func (r *Resource) Active() bool { return mayRun(r.Agent, r.Last()) || r.wasFoundRunning() }
+func (r *Resource) Active() bool { return mayRun(r.Agent, r.Last()) || r.needsProbe || r.hasFinding() }
 
 // HasIncompleteStop reports whether the last one-shot operation is a stop that is pending or has failed.
 func (r *Resource) HasIncompleteStop() bool {
@@ -72,7 +72,7 @@ func (r *Resource) HasIncompleteStop() bool {
 // MayRun is like [Resource.Active] for an <lrm_resource> element. It returns false if rsc is nil.
 func MayRun(rsc *etree.Element) bool {
 	last := Last(rsc)
-	return mayRun(AgentOf(rsc), last) || wasFoundRunning(last, document.Children(rsc, "lrm_rsc_op"))
+	return mayRun(AgentOf(rsc), last) || hasFinding(last, document.Children(rsc, "lrm_rsc_op"), showsRunning)
 }
 
 // mayRun is like [Runs], but has a special case for remote connection resources. After a successful migrate_to, a
@@ -187,7 +187,7 @@ func (n *Node) ForgetRecord(rsc, id string) {
 func (n *Node) Know(id string, a lrmd.Agent) *Resource {
 	r := n.resources[id]
 	if r == nil {
-		r = &Resource{ID: id, Records: map[string]*etree.Element{}, Recurring: map[string]lrmd.Op{}}
+		r = &Resource{ID: id, Records: map[string]*etree.Element{}, Recurring: map[string]lrmd.Op{}, node: n}
 		n.resources[id] = r
 	}
 	r.Agent = a
@@ -222,11 +222,8 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 		return records
 	}
 	r.remember(res)
-	if op.ShowsState() || op.Action == "monitor" && res.Status == lrmd.StatusDone && res.ExitCode == outcome.NotRunning {
-		r.foundWithoutRecord = false
-	}
 	if op.ShowsState() {
-		r.probed = true
+		r.probed, r.needsProbe = true, false
 		n.DropUnconfirmed(op.Resource)
 	}
 	ok := res.Status == lrmd.StatusDone && res.ExitCode == 0

@@ -12,78 +12,77 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/outcome"
-	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// ignoredAttr marks the records of a monitor with role=Stopped and on-fail=ignore. Readers of the CIB can then interpret
-// such a record without evaluating the configuration.
-const ignoredAttr = "op-ignored"
+// This file interprets the results of monitors with role=Stopped. A "finding" is a result of such a monitor other than
+// "not running". The scheduler plans a stop after a finding and relies on fencing if the node is lost, so the node must
+// count the resource as active too.
 
-// markIfIgnored sets or resets [ignoredAttr] in a new record of op.
-func (r *Resource) markIfIgnored(op lrmd.Op, record *etree.Element) {
-	switch {
-	case op.Interval > 0 && status.TargetRC(record) == int(outcome.NotRunning) && op.Params["CRM_meta_on_fail"] == "ignore":
-		document.Set(record, ignoredAttr, "true")
-	case document.Get(r.Records[document.ID(record)], ignoredAttr) != "":
-		document.Set(record, ignoredAttr, "") // The CIB merges the new record into the old one.
-	}
-}
-
-// deleteRecord deletes a record. If that record was the only sign of a running service, the resource still counts as
-// active until a result shows its state.
-func (r *Resource) deleteRecord(id string) {
-	wasFound := r.wasFoundRunning()
-	delete(r.Records, id)
-	r.foundWithoutRecord = wasFound && !wasFoundRunning(r.Last(), maps.Values(r.Records))
-}
-
-func (r *Resource) wasFoundRunning() bool {
-	return r.foundWithoutRecord || wasFoundRunning(r.Last(), maps.Values(r.Records))
-}
-
-// wasFoundRunning reports whether a monitor with role=Stopped has found that a resource may be running since its last one-shot
-// operation. The arguments are the record of that operation, which may be nil, and all records of the resource.
+// hasFinding reports whether a resource has a finding that follows its last one-shot operation. The argument last is the
+// record of that operation, or nil. The function counts decides which findings matter.
 //
-// The failure record keeps the finding after the monitor is canceled. It no longer counts once the same monitor has found
+// The failure record keeps a finding after the monitor is canceled. It no longer counts once the same monitor has found
 // the resource stopped again.
-func wasFoundRunning(last *etree.Element, records iter.Seq[*etree.Element]) bool {
+func hasFinding(last *etree.Element, records iter.Seq[*etree.Element], counts func(*etree.Element) bool) bool {
 	for e := range records {
-		if isFinding(e) && (last == nil || status.NewerOp(e, last) > 0) && !hasStoppedSince(e, records) {
+		if isFinding(e) && (last == nil || status.NewerOp(e, last) > 0) && !hasStoppedSince(e, records) && counts(e) {
 			return true
 		}
 	}
 	return false
 }
 
-// isFinding reports whether a record shows a recurring monitor that expected a stopped resource and did not
-// find one. As in the scheduler, any error means that the resource may be running, unless the monitor has on-fail=ignore.
 func isFinding(record *etree.Element) bool {
-	if status.HistoryInterval(record) == 0 || IsPending(record) || isSuccess(record) || status.Annotation(record, ignoredAttr) != "" {
-		return false
-	}
-	return status.TargetRC(record) == int(outcome.NotRunning)
+	return status.HistoryInterval(record) > 0 && !IsPending(record) && status.TargetRC(record) == int(outcome.NotRunning) && !isSuccess(record)
 }
 
 // hasStoppedSince reports whether the monitor that made a finding has reported "not running" afterward.
 func hasStoppedSince(finding *etree.Element, records iter.Seq[*etree.Element]) bool {
 	for e := range records {
-		isOwn := document.ID(e) == document.Get(finding, "operation_key")
-		if isOwn && !IsPending(e) && status.ExitCodeOf(e) == outcome.NotRunning && status.NewerOp(e, finding) > 0 {
+		if document.ID(e) == document.Get(finding, "operation_key") && isSuccess(e) && status.NewerOp(e, finding) > 0 {
 			return true
 		}
 	}
 	return status.SucceededBeforeCancellation(finding)
 }
 
-// hasLostFinding reports whether a history that was rebuilt from the executor lacks a service that a monitor with
-// role=Stopped has found. The executor discards a monitor's result when the monitor is canceled. The argument holds the
-// records in the CIB, by ID.
+// showsRunning reports whether a finding is a running service rather than an error. Only such a finding counts if the
+// monitor's on-fail policy is unknown.
+func showsRunning(finding *etree.Element) bool { return status.ExitCodeOf(finding).ShowsRunning() }
+
+// countsFinding reports whether the scheduler acts on a finding. The policy is looked up every time, because a change of
+// the policy does not restart the monitor.
+func (r *Resource) countsFinding(finding *etree.Element) bool {
+	if r.node == nil || r.node.Policy == nil {
+		return showsRunning(finding)
+	}
+	return r.node.Policy(r.ID, finding) != status.OnFailIgnore
+}
+
+func (r *Resource) hasFinding() bool {
+	return hasFinding(r.Last(), maps.Values(r.Records), r.countsFinding)
+}
+
+// deleteRecord deletes a record, and notes if that was the last record of a finding.
+func (r *Resource) deleteRecord(id string) {
+	had := r.needsProbe || r.hasFinding()
+	delete(r.Records, id)
+	r.needsProbe = had && !r.hasFinding()
+}
+
+// NeedsProbe reports whether the last record of a finding was deleted. The resource still counts as active, but the
+// scheduler cannot see that. The caller must therefore erase the history, which causes a probe. It returns false if r is nil.
+func (r *Resource) NeedsProbe() bool { return r != nil && r.needsProbe }
+
+// hasLostFinding reports whether a history that was rebuilt from the executor lacks a finding. The executor discards a
+// monitor's result when the monitor is canceled. The argument holds the records in the CIB, by ID.
 func (r *Resource) hasLostFinding(recorded map[string]*etree.Element) bool {
 	last, failure := r.Last(), recorded[r.failureID()]
 	key := document.Get(failure, "operation_key")
 	if own := r.Records[key]; own != nil && !IsPending(own) {
 		return false // The executor has the monitor's latest result.
 	}
-	return last != nil && sameRun(last, recorded[document.ID(last)]) && wasFoundRunning(last, slices.Values([]*etree.Element{failure, recorded[key]}))
+	records := slices.Values([]*etree.Element{failure, recorded[key]})
+	return last != nil && sameRun(last, recorded[document.ID(last)]) && hasFinding(last, records, r.countsFinding)
 }

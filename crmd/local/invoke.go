@@ -106,6 +106,10 @@ func (l *machine) invokeCancel(a *graph.Action, key string) {
 		if r := l.history.Resource(rsc); r != nil {
 			delete(r.Recurring, id)
 		}
+		if l.history.Resource(rsc).NeedsProbe() {
+			l.forgetResource(rsc, l.ackAfter(key))
+			return
+		}
 		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, l.ackAfter(key))
 	})
 }

@@ -260,6 +260,10 @@ func (l *Node) OnExpired(e *wire.Expired) {
 		return
 	}
 	written, deleted := r.ClearFailures()
+	if r.NeedsProbe() {
+		m.forgetResource(r.ID, func(cib.Version, error) {}) // If this fails, the resource still counts as active here.
+		return
+	}
 	if len(written) > 0 && m.mayWriteHistory() {
 		m.ownWrite(statusUpdate(m.history.Update(r.ID, written, history.OriginRefresh)), nil)
 	}

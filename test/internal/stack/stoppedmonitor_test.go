@@ -24,9 +24,10 @@ type stoppedMonitorRun struct {
 	exit     lrmd.ExitCode // if not zero, the exit code of all later monitors on the node
 	// If failsAfter is not zero, the monitors of the second copy report an error once that time has passed.
 	failsAfter time.Duration
+	changes    []timedChange
 }
 
-// play runs the scenario for at most three minutes, checks that any second copy has ended, and returns the trace.
+// play runs the scenario for three minutes after its first step, checks that any second copy has ended, and returns the trace.
 func (c stoppedMonitorRun) play(t *testing.T) string {
 	t.Helper()
 	s, err := Parse(c.scenario)
@@ -54,13 +55,16 @@ func (c stoppedMonitorRun) play(t *testing.T) string {
 	if c.exit != outcome.OK {
 		w.defects = append(w.defects, defect{node: c.node, resource: "db", action: "monitor", code: c.exit})
 	}
-	for w.failure == nil && !w.finished && w.now < 3*time.Minute {
+	for _, change := range c.changes {
+		w.after(change.at, func() { change.apply(w) })
+	}
+	for end := w.now + 3*time.Minute; w.failure == nil && !w.finished && w.now < end; {
 		w.advance()
 	}
 	if w.failure != nil {
 		t.Error(w.failure)
 	}
-	if w.machine(c.node).services["db"] == db {
+	if c.hasCopy && w.machine(c.node).services["db"] == db {
 		t.Errorf("the second copy of db still runs on %s at %v", c.node, w.now)
 	}
 	return trace.String()
