@@ -27,7 +27,7 @@ type stoppedMonitorRun struct {
 	changes    []timedChange
 }
 
-// play runs the scenario for three minutes after its first step, checks that any second copy has ended, and returns the trace.
+// play runs the scenario for five minutes after its first step, checks that any second copy ends in time, and returns the trace.
 func (c stoppedMonitorRun) play(t *testing.T) string {
 	t.Helper()
 	s, err := Parse(c.scenario)
@@ -58,14 +58,18 @@ func (c stoppedMonitorRun) play(t *testing.T) string {
 	for _, change := range c.changes {
 		w.after(change.at, func() { change.apply(w) })
 	}
-	for end := w.now + 3*time.Minute; w.failure == nil && !w.finished && w.now < end; {
-		w.advance()
+	runFor := func(length time.Duration) {
+		for end := w.now + length; w.failure == nil && !w.finished && w.now < end; {
+			w.advance()
+		}
 	}
-	if w.failure != nil {
-		t.Error(w.failure)
-	}
+	runFor(3 * time.Minute) // No fault has ended yet.
 	if c.hasCopy && w.machine(c.node).services["db"] == db {
 		t.Errorf("the second copy of db still runs on %s at %v", c.node, w.now)
+	}
+	runFor(2 * time.Minute)
+	if w.failure != nil {
+		t.Error(w.failure)
 	}
 	return trace.String()
 }
