@@ -131,6 +131,11 @@ func (p primitive) createActions() {
 		current == r.MigrationSource && r.node() == r.MigrationTarget && !r.mayBeCutOffOn(r.MigrationTarget):
 		// A migration to the assigned node is half finished. Let it continue, unless the target has yet to be unfenced.
 		// Such a target refuses migrate_from, and cannot be unfenced while the resource is active there.
+	case r.MigrationSource != nil && !r.Is(status.Managed) && r.s.c.IsRunByQuorate():
+		// The resource became unmanaged in the middle of a migration. It cannot be restarted, so planning a restart would
+		// only stop its dependents.
+		moving, migrate, needStop = false, false, false
+		r.MigrationSource, r.MigrationTarget = nil, nil
 	case r.MigrationSource != nil || r.MigrationTarget != nil:
 		needStop, migrate = true, false
 		r.MigrationSource, r.MigrationTarget = nil, nil

@@ -87,6 +87,12 @@ func (h *entry) handleMigrateToSuccess() {
 	if !sourceNewer {
 		r.UnfinishedOn = append(r.UnfinishedOn, h.n)
 	}
+	if from == nil && !sourceNewer && !targetNewer && h.n.Online && h.isUnreadRemote(t) && isKnownOnlyFromProbe(c.History(target, h.historyID())) {
+		// A probe has found the resource on the remote target, so the migration can be finished if that node is online.
+		h.markHalfFinished(t)
+		c.pendingMigrations = append(c.pendingMigrations, pendingMigration{resource: r, target: t, hasArrived: true})
+		return
+	}
 	// The migration is over if the source node has run a newer operation on the resource. If, in addition, the
 	// target node has no history for the resource, no special handling is needed, because the target will be
 	// probed.
@@ -124,13 +130,19 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 	if activeOnTarget {
 		c.addRunning(r, t, false)
-		r.HandedFrom, r.HandedTo, r.UnfinishedOn = h.n, t, append(r.UnfinishedOn, t)
-		if h.n.Online {
-			r.MigrationTarget, r.MigrationSource = t, h.n
-		}
+		h.markHalfFinished(t)
 	} else if !sourceNewer {
 		r.Set(Failed | StopIfFailed)
 		r.Clear(Migratable)
+	}
+}
+
+// markHalfFinished records that a migration to the target still lacks its migrate_from.
+func (h *entry) markHalfFinished(target *Node) {
+	r := h.r
+	r.HandedFrom, r.HandedTo, r.UnfinishedOn = h.n, target, append(r.UnfinishedOn, target)
+	if h.n.Online {
+		r.MigrationTarget, r.MigrationSource = target, h.n
 	}
 }
 
