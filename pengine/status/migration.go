@@ -87,10 +87,12 @@ func (h *entry) handleMigrateToSuccess() {
 	if !sourceNewer {
 		r.UnfinishedOn = append(r.UnfinishedOn, h.n)
 	}
-	if from == nil && !sourceNewer && !targetNewer && h.n.Online && h.isUnreadRemote(t) && isKnownOnlyFromProbe(c.History(target, h.historyID())) {
-		// A probe has found the resource on the remote target, so the migration can be finished if that node is online.
+	isUndisturbed := from == nil && !sourceNewer && !targetNewer && h.n.Online
+	if isUndisturbed && h.isUnreadRemote(t) && !t.IsGuest() && !h.isUnknownOn(target) {
+		// The migration can be finished if the remote target turns out to be online, as it can with a cluster node. A guest is
+		// excluded, because the same transition might restart it.
 		h.markHalfFinished(t)
-		c.pendingMigrations = append(c.pendingMigrations, pendingMigration{resource: r, target: t, hasArrived: true})
+		c.pendingMigrations = append(c.pendingMigrations, pendingMigration{resource: r, target: t, isHalfFinished: true})
 		return
 	}
 	// The migration is over if the source node has run a newer operation on the resource. If, in addition, the

@@ -105,8 +105,8 @@ type pendingMigration struct {
 	ifDeparting bool
 	// lostSource is the source node if it was lost while migrate_to was running.
 	lostSource *Node
-	// hasArrived is set if migrate_to has succeeded and a probe has found the resource on the target.
-	hasArrived bool
+	// isHalfFinished is set if migrate_to has succeeded, and neither node has acted on the resource since.
+	isHalfFinished bool
 }
 
 func (h *entry) isUnreadRemote(target *Node) bool {
@@ -114,18 +114,18 @@ func (h *entry) isUnreadRemote(target *Node) bool {
 }
 
 // stopOnMigrationTargets handles the unfinished migrations to remote and guest nodes. It requests a stop of each
-// migrating resource on the target node, because the resource might have arrived there. A migration that is known to
-// have arrived on a usable node continues instead.
+// migrating resource on the target node, because the resource might have arrived there. A half-finished migration
+// to a usable node continues instead.
 func (c *Cluster) stopOnMigrationTargets() {
 	for _, a := range c.pendingMigrations {
 		if a.ifDeparting && (!a.target.Online || !a.target.Shutdown) {
 			continue
 		}
-		if a.hasArrived {
+		if r := a.resource; a.isHalfFinished {
 			if a.target.Online && !a.target.Unclean && !a.target.Shutdown {
+				c.addRunning(r, a.target, false)
 				continue
 			}
-			r := a.resource
 			r.HandedFrom, r.HandedTo, r.MigrationSource, r.MigrationTarget = nil, nil, nil, nil
 			r.Set(Failed | StopIfFailed)
 			r.Clear(Migratable)

@@ -3,10 +3,7 @@
 
 package stack
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
 // This test checks that a live migration to a remote node completes if that node's connection moves meanwhile. The
 // connection is on node1, which is neither the source nor the target of the migration. It moves without a failure, long
@@ -37,15 +34,8 @@ write
 				if failure != nil {
 					t.Errorf("timing %d: %v", timing, failure)
 				}
-				_, later, ok := strings.Cut(trace, "agent: migrate_to of vm begins")
-				if !ok {
-					t.Fatalf("timing %d: vm did not migrate", timing)
-				}
-				if strings.Contains(later, "agent: start of vm begins") {
-					t.Errorf("timing %d: vm was restarted although nothing had failed", timing)
-				}
-				if strings.Contains(later, "agent: stop of app begins") {
-					t.Errorf("timing %d: app was stopped although nothing had failed", timing)
+				if complaint := reportNeedlessRestart(trace); complaint != "" {
+					t.Errorf("timing %d: %s", timing, complaint)
 				}
 			}
 		})
