@@ -284,7 +284,8 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			// Prefer a status section that was in use while a term was established. Comparing the terms is not
 			// enough: a rebooted node still reports the term from its disk, although its status section is new.
 			compareBool(x.SectionHadTerm, y.SectionHadTerm),
-			// A group with a failed disk can run the cluster under a term that it has only promised.
+			// A group with a failed disk can run the cluster under a term that it has only promised. The higher number is
+			// usually the later one. If it is not, [Core.isOutdated] keeps the choice safe.
 			recordOf(x).Promised.compare(recordOf(y).Promised),
 			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
 			compareBool(a == config, b == config),

@@ -74,13 +74,18 @@ func (s statements) isUnbrokenMajority(source statement) bool {
 	if len(voters) == 0 {
 		voters = source.Record.NextVoters
 	}
-	var together []messaging.NodeID
+	return 2*countAmong(s.groupOf(source), voters) > len(voters)
+}
+
+// groupOf returns, in any order, the nodes whose replicas come straight from the source's group.
+func (s statements) groupOf(source statement) []messaging.NodeID {
+	var nodes []messaging.NodeID
 	for m, st := range s {
 		if st.Running && st.Lineage == source.Lineage {
-			together = append(together, m.Node)
+			nodes = append(nodes, m.Node)
 		}
 	}
-	return 2*countAmong(together, voters) > len(voters)
+	return nodes
 }
 
 // promisedIn returns the value of record.PromisedIn for a merged record. If the members have open promises from
@@ -117,10 +122,8 @@ func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 		return false
 	}
 	var current []*etree.Element
-	for m, st := range c.sync.states {
-		if st.Running && st.Lineage == source.Lineage {
-			current = append(current, nodeState(root, m.Node))
-		}
+	for _, node := range c.sync.states.groupOf(source) {
+		current = append(current, nodeState(root, node))
 	}
 	status, changed := document.Child(root, "status"), false
 	for _, state := range slices.Collect(document.Children(status, "node_state")) {
