@@ -251,6 +251,9 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		// node is running, or the node is a remote node that is being reconnected.
 		return n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) && n.isCarriedOver(o) }) ||
 			n.isReconnecting(a.OnNode)
+	case a.FencesGuest():
+		// Like any other fencing, this stop does not wait for the resources in the guest or for related resources.
+		return n.blockedNodes[a.OnNode] || n.hasUnseenAction(a.Primitive.ID)
 	case isProbe(a) && n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) }):
 		// The node has rejoined the cluster while a fencing action against it is still running, so the node might go
 		// down at any moment. Do not delay the node's probes, which show what resources run on the node. If the node
@@ -291,6 +294,17 @@ func (n *planner) isReconnecting(node string) bool {
 	for _, a := range n.l.acts {
 		isArrival := a.src.Operation == "migrate_from" && a.src.OfConnection() && a.src.Primitive.ID == node
 		if isArrival && (a.state == Running && n.isCarriedOver(a) || a.outcomeUnknown && !n.hasCounterpart[a]) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasUnseenAction reports whether the previous transition has fired an action of the given primitive whose result the
+// scheduler did not see.
+func (n *planner) hasUnseenAction(primitive string) bool {
+	for _, a := range n.l.acts {
+		if a.outcomeUnknown && a.src.Primitive != nil && a.src.Primitive.ID == primitive {
 			return true
 		}
 	}

@@ -426,7 +426,8 @@ func (r *rsc) stopsVsFencing(f *action) {
 		}
 	}
 	for _, a := range r.findTask(taskDemote, f.node, false) {
-		if a.node.Online && !a.node.Unclean && !r.Is(status.Failed) {
+		// A guest counts as online while it is being fenced, but a real demotion would race with the stop of its connection.
+		if a.node.Online && !a.node.Unclean && !r.Is(status.Failed) && !(a.node.IsGuest() && r.s.c.IsRunByQuorate()) {
 			continue
 		}
 		a.set(pseudo | runnable)

@@ -146,6 +146,7 @@ func runStages(
 		s.skipUndeliverableNotifications,
 		s.keepFormerOrders,
 		s.skipUnreachableDependents,
+		s.expediteGuestFencings,
 		s.makeGraph,
 		s.recheckAfterHolds,
 	} {

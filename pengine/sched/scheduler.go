@@ -59,6 +59,8 @@ type scheduler struct {
 	unplaced     map[*rsc]Cause            // recorded only if Input.Trace is set
 
 	targetStops []targetStop // see [scheduler.delayTargetStops]
+	// guestsWithoutTicket lists the guest nodes that are fenced because of loss-policy=fence.
+	guestsWithoutTicket []*node
 }
 
 // schedFlags is a set of resource properties that are used only during scheduling.

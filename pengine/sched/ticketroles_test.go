@@ -5,6 +5,7 @@ package sched_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
@@ -65,5 +66,45 @@ func TestRevokedTicketStopsResourceInInquoratePartition(t *testing.T) {
 				t.Errorf("c is not stopped: %q, warnings %q", steps, res.Warnings)
 			}
 		})
+	}
+}
+
+// This test checks that loss-policy=fence stops the container of a promoted replica without waiting for the bundle's
+// dependents, just as it fences a cluster node without waiting for them.
+func TestTicketRevocationFencesReplicaBeforeDependentsHaveStopped(t *testing.T) {
+	root := settledStack(t, `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
+  primitive db op.monitor=10s op.monitor=11s,role=Promoted meta.container-attribute-target=host
+primitive ip
+order started b ip
+order promoted b ip first-action=promote then-action=start
+granted T true
+ticket t b T rsc-role=Promoted loss-policy=fence`)
+	document.Set(document.ByID(root, "ticket_state", "T"), "granted", "false")
+	g := afterResults(t, root).Result.Graph
+	if steps := stackSteps(g); slices.ContainsFunc(steps, func(step string) bool { return strings.HasPrefix(step, "demote") }) {
+		t.Errorf("the replica is demoted although it is being fenced: %q", steps)
+	}
+	g.Synapses = slices.DeleteFunc(g.Synapses, func(s *graph.Synapse) bool { return s.Actions[0].OperationKey == "ip_stop_0" })
+	stopsContainer := func(step string) bool { return strings.HasPrefix(step, "stop b-podman-") }
+	if steps := runnableSteps(g); !slices.ContainsFunc(steps, stopsContainer) {
+		t.Errorf("only these steps can run while ip is stopping: %q; the plan is %q", steps, stackSteps(g))
+	}
+}
+
+// This test checks that the log names the ticket if loss-policy=freeze stops the dependents of a frozen resource.
+// Pacemaker 2.1.5 stops those dependents too.
+func TestFrozenResourceDrawsWarning(t *testing.T) {
+	root := settledStack(t, promotableDB+`primitive ip
+colocation x ip c INFINITY with-rsc-role=Promoted
+granted T true
+ticket t c T rsc-role=Promoted loss-policy=freeze`)
+	document.Set(document.ByID(root, "ticket_state", "T"), "granted", "false")
+	res := afterResults(t, root).Result
+	if steps := stackSteps(res.Graph); !slices.Equal(steps, []string{"stop ip on n1"}) {
+		t.Errorf("the steps are %q, want only the stop of ip", steps)
+	}
+	const want = "resource db is frozen because ticket T is not granted; the resources that depend on it are stopped"
+	if !slices.Contains(res.Warnings, want) {
+		t.Errorf("the warnings are %q, want %q", res.Warnings, want)
 	}
 }

@@ -127,11 +127,15 @@ func (r *rsc) applyTicket(t *ticketRef) {
 					"stopping resource "+r.ID+" after the loss of ticket "+t.ticket.ID+", because node "+n.Name+" cannot be fenced")
 				continue
 			}
-			r.s.fenceNode(n, "deadman ticket was lost", false)
+			r.s.fenceAfterTicketLoss(n)
 		}
 	case t.loss == lossFreeze && roleMatches:
 		r.Clear(status.Managed)
 		r.Set(status.Blocked)
+		if r.s.c.IsRunByQuorate() {
+			r.s.c.Warnings = appendNew(r.s.c.Warnings, "resource "+r.PrintableID()+" is frozen because ticket "+t.ticket.ID+
+				" is not granted; the resources that depend on it are stopped")
+		}
 	}
 }
 

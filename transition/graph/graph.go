@@ -71,6 +71,13 @@ func (a *Action) OfConnection() bool {
 	return p != nil && p.Class == "ocf" && p.Provider == "pacemaker" && p.Type == "remote"
 }
 
+// FencesGuestMeta is the meta-attribute that marks the stop of a connection or container as an urgent fencing of a guest
+// node. Its value is the guest's name.
+const FencesGuestMeta = "fences_guest"
+
+// FencesGuest reports whether the action has the meta-attribute [FencesGuestMeta].
+func (a *Action) FencesGuest() bool { return a.Attr("CRM_meta_"+FencesGuestMeta) != "" }
+
 // StartsExclusive reports whether the action starts a resource that must not run on more
 // than one node. It returns false for fence devices and remote connections, because they
 // hold no data.
