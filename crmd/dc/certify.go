@@ -63,15 +63,16 @@ func (ce *certifier) inactiveEvidence(rsc, uuid, name string) (certificate.Kind,
 	if migration := ce.findMigrationTo(rsc, uuid, name); migration != nil {
 		return certificate.MayRun, document.Get(migration, "operation_key")
 	}
-	last, n := history.Last(ce.HistoryOf(uuid, rsc)), ce.Peers.ByUUID(uuid)
+	records, n := ce.HistoryOf(uuid, rsc), ce.Peers.ByUUID(uuid)
+	last, isInactive := history.Last(records), !history.MayRun(records)
 	switch {
 	case ce.writer.isErasing(uuid), last == nil && ce.Nodes.Get(uuid).IsFenced():
 		return certificate.Fenced, ce.Nodes.Get(uuid).Report().Event.ID
-	case last == nil, !history.Runs(last) && document.Get(last, "op-status") == "-1":
+	case isInactive && (last == nil || history.IsPending(last)):
 		return certificate.NeverRan, ""
-	case !history.Runs(last) && document.Get(last, "operation") == "monitor":
+	case isInactive && document.Get(last, "operation") == "monitor":
 		return certificate.Probed, document.Get(last, "call-id")
-	case !history.Runs(last), history.IsHandover(last):
+	case isInactive, history.IsHandover(last):
 		// A resource counts as stopped on the source of a migration, even if the resource still runs there.
 		// Otherwise the migrate_from operation on the target would be refused as unsafe.
 		return certificate.Stopped, document.Get(last, "call-id")

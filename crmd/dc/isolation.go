@@ -56,12 +56,11 @@ func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration
 func estimateStops(state *etree.Element) time.Duration {
 	var total time.Duration
 	for r := range document.All(state, "lrm_resource") {
-		o := history.Last(r)
-		if !history.Runs(o) {
+		if !history.MayRun(r) {
 			continue
 		}
 		total += stopOverhead
-		if ms, err := strconv.ParseUint(document.Get(o, "exec-time"), 10, 31); err == nil {
+		if ms, err := strconv.ParseUint(document.Get(history.Last(r), "exec-time"), 10, 31); err == nil {
 			total += 2 * time.Duration(ms) * time.Millisecond
 		}
 	}

@@ -19,6 +19,11 @@ func IsDegraded(op *etree.Element) bool {
 	return exit == ExitDegraded && target == ExitOK || exit == ExitDegradedPromoted && target == ExitPromoted
 }
 
+// confirmsStopped reports whether the entry is the expected result of a recurring monitor with role=Stopped.
+func (h *entry) confirmsStopped() bool {
+	return h.intervalMS > 0 && h.status == ExecDone && h.exit == ExitNotRunning && h.target == ExitNotRunning
+}
+
 // followsOngoingFailure reports whether another monitor of the same resource failed before this entry was recorded
 // and is still failing. If so, the success in this entry must not cancel the resource's recovery, because the
 // failing monitor will not report its failure again. For compatibility, the result is always false for a CIB that

@@ -92,6 +92,9 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 		r.Role = RoleUnpromoted
 	}
 	expired := h.checkExpiry()
+	if h.confirmsStopped() && h.followsOngoingFailure() {
+		return // Another monitor has found the resource, and will not report that again.
+	}
 	old := h.exit
 	h.remap(onFail, expired)
 	if expired && h.handleExpiredFailure(old, lastFailure, onFail) {
