@@ -62,6 +62,12 @@ func Plan(cib *etree.Element, host Node, guests []Node, now time.Time) (*graph.G
 	}
 	for dropBlocked(g) {
 	}
+	peers := findPeers(cib, append([]Node{host}, guests...))
+	for _, s := range g.Synapses {
+		for _, a := range s.Actions {
+			listPeers(a, peers)
+		}
+	}
 	return g, nil
 }
 
