@@ -369,7 +369,10 @@ func (x *search) addColocationCause(
 ) {
 	r := t.Resource
 	name := r.ID
-	if s.Kind == sched.CauseDependent {
+	unpromoted := x.unpromotedPartner(s, partner, p.Node)
+	if unpromoted != nil {
+		f.Text = p.Node + ": " + name + " has to run with the promoted instance of " + s.With + ", which is not promoted on this node"
+	} else if s.Kind == sched.CauseDependent {
 		f.Text = p.Node + ": " + s.With + " is colocated with " + name + " and adds " + s.Score.String() + " to the score"
 	} else if s.Kind == sched.CauseElsewhere {
 		f.Text = p.Node + ": " + name + " has to run with " + s.With + ", which is not assigned to this node"
@@ -391,6 +394,13 @@ func (x *search) addColocationCause(
 		}
 	}
 	x.add(f)
+	if unpromoted != nil && !x.shouldSkip("unpromoted "+unpromoted.Resource.ID, depth+1) {
+		known := len(x.found)
+		x.explainNotPromoted(unpromoted, p.Node)
+		for i := range x.found[known:] {
+			x.found[known+i].edits = nil // Do not suggest a forced promotion, because the instance may have outdated data.
+		}
+	}
 	if partner == nil {
 		return
 	}
@@ -419,6 +429,20 @@ func (x *search) addColocationCause(
 			}
 		}
 	}
+}
+
+// unpromotedPartner returns the instance of a clone that will run unpromoted on a node, if a colocation with the
+// clone's promoted role keeps a resource off that node. Otherwise it returns nil.
+func (x *search) unpromotedPartner(s *sched.Contribution, clone *sched.ResourceTrace, node string) *sched.ResourceTrace {
+	if k := x.findConstraint(s.ID); s.Kind != sched.CauseElsewhere || clone == nil || k == nil || !namesRole(k) {
+		return nil
+	}
+	for _, t := range x.v.primitives(clone.Resource) {
+		if t.Assigned == node && x.v.outcome(t.Resource, node).NextRole == status.RoleUnpromoted {
+			return t
+		}
+	}
+	return nil
 }
 
 func (x *search) failCount(f finding, r *status.Resource, node string) finding {

@@ -204,6 +204,26 @@ func TestExplanationMentionsPendingFencing(t *testing.T) {
 	}
 }
 
+// This test checks that the explanation follows a colocation to the reason why its primary is not promoted. It must not
+// suggest a promotion, because the agent may have withheld the score from an instance with outdated data.
+func TestExplanationNamesMissingPromotionOfPrimary(t *testing.T) {
+	s := scenario{
+		rsc: `<clone id="c"><meta_attributes id="c-m">` + nvpairs("c-m", "promotable=true") + `</meta_attributes>` +
+			dummy("db", "") + `</clone>` + dummy("ip", ""),
+		cons:    `<rsc_colocation id="ip-c" rsc="ip" with-rsc="c" with-rsc-role="Promoted" score="INFINITY"/>`,
+		running: "db@node1 db@node2 db@node3",
+	}
+	a, err := explain.Explain(sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}, explain.Question{Resource: "ip", Node: "node1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := a.Text()
+	if !strings.Contains(text, "which is not promoted on this node") || !strings.Contains(text, "node1: the promotion score of db") ||
+		strings.Contains(text, "master-db") {
+		t.Errorf("want the promotion score as a cause, but not as a suggested change:\n%s", text)
+	}
+}
+
 // This test checks that a change is not suggested if the resulting transition could never
 // complete.
 //

@@ -266,7 +266,7 @@ func (s *scheduler) constraintRole(id, spec string, has bool) (status.Role, bool
 // A location holds node scores for one resource. They come from a location constraint or from node health.
 type location struct {
 	kind  CauseKind
-	id    string
+	id    string // the ID of the constraint's rule if it has one, or else that of the constraint
 	rsc   *rsc
 	role  status.Role
 	probe status.ProbeMode

@@ -163,7 +163,9 @@ func (r *rsc) setInstancePriority(k *rsc) {
 		k.Priority = v
 		if !set {
 			k.Priority = -1
+			k.notePromotionObstacle("the agent has set no promotion score")
 		}
+		k.notePromotionObstacle("the promotion score is " + v.String())
 	case status.RoleUnpromoted, status.RoleStopped:
 		k.Priority = -infinity
 	}
@@ -176,6 +178,9 @@ func (r *rsc) setInstancePriority(k *rsc) {
 			for _, p := range l.nodes {
 				if p.node == chosen || slices.Contains(l.named, p.node) && p.node == k.hostOfReplica(chosen) {
 					k.Priority = k.Priority.Add(p.score)
+					if next != status.RoleUnpromoted {
+						k.notePromotionObstacle("the location rule " + l.id + " forbids it")
+					}
 				}
 			}
 		}

@@ -44,7 +44,7 @@ type Result struct {
 	// It is zero if there is no such time.
 	RecheckBy        time.Time
 	Errors, Warnings []string
-	// Blocks is the subset of the warnings that report blocked actions.
+	// Blocks says what keeps services from being recovered. It includes the warnings that report blocked actions.
 	Blocks        []string
 	guestFencings []*node // the guest nodes that are fenced although their containers have not failed
 	s             *scheduler
@@ -79,6 +79,7 @@ func Schedule(in Input) (*Result, error) {
 			!s.withholdStartsOnUnconnectableNodes() {
 			s.warnAboutStalledActions()
 			s.warnAboutAbandonedResources()
+			s.reportUnpromotableClones()
 			return s.result(), nil
 		}
 	}

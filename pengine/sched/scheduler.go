@@ -102,6 +102,7 @@ type rsc struct {
 	locations          []*location // in the order in which they were unpacked
 	tickets            []*ticketRef
 	promotionPriority  score
+	promotionObstacle  string // see [rsc.notePromotionObstacle]
 	notify             *notifications
 	bundle             *bundle
 	migrateFrom        *action // the migrate_from action that completes a remote connection's migration
