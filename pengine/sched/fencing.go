@@ -426,8 +426,8 @@ func (r *rsc) stopsVsFencing(f *action) {
 		}
 	}
 	for _, a := range r.findTask(taskDemote, f.node, false) {
-		// A guest counts as online while it is being fenced, but a real demotion would race with the stop of its connection.
-		if a.node.Online && !a.node.Unclean && !r.Is(status.Failed) && !(a.node.IsGuest() && r.s.c.IsRunByQuorate()) {
+		// A guest counts as online while it is being fenced. After the loss of a ticket, its fencing does not wait for a demotion.
+		if a.node.Online && !a.node.Unclean && !r.Is(status.Failed) && !slices.Contains(r.s.guestsWithoutTicket, a.node) {
 			continue
 		}
 		a.set(pseudo | runnable)

@@ -89,6 +89,9 @@ ticket t b T rsc-role=Promoted loss-policy=fence`)
 	if steps := runnableSteps(g); !slices.ContainsFunc(steps, stopsContainer) {
 		t.Errorf("only these steps can run while ip is stopping: %q; the plan is %q", steps, stackSteps(g))
 	}
+	if steps := runnableSteps(g); slices.ContainsFunc(steps, func(step string) bool { return strings.HasPrefix(step, "start") }) {
+		t.Errorf("the replica starts again while ip is stopping: %q", steps)
+	}
 }
 
 // This test checks that the log names the ticket if loss-policy=freeze stops the dependents of a frozen resource.

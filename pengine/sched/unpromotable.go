@@ -36,7 +36,7 @@ func (s *scheduler) reportUnpromotableClones() {
 }
 
 // reasonsAgainstPromotion returns why the running instances of a clone are not promoted. It returns nil if an instance
-// will be promoted, if none is meant to be, or if one has yet to start and to set its score.
+// will be promoted, has yet to start and to set its score, or is held back only by the rest of the configuration.
 func (r *rsc) reasonsAgainstPromotion() (reasons []string) {
 	if r.Variant != status.Clone || !r.Is(status.Promotable) || r.PromotedMax == 0 || r.missesTicket() {
 		return nil
@@ -47,7 +47,10 @@ func (r *rsc) reasonsAgainstPromotion() (reasons []string) {
 		case to == nil:
 		case k.State(false) == status.RolePromoted || !k.activeOn(to):
 			return nil
-		case k.promotionObstacle != "" && !k.isUnmanaged():
+		case k.isUnmanaged():
+		case k.promotionObstacle == "":
+			return nil
+		default:
 			reasons = append(reasons, to.Name+": "+k.promotionObstacle)
 		}
 	}

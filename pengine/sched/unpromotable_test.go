@@ -24,6 +24,7 @@ func TestCloneWithoutPromotedInstanceIsReportedAsBlocked(t *testing.T) {
 		"score by location":  {"", clone + "location l c n1 100 role=Promoted", ""},
 		"demoted on purpose": {"", strings.Replace(clone, "true", "true meta.target-role=Unpromoted", 1), ""},
 		"stopped on purpose": {"", strings.Replace(clone, "true", "true meta.target-role=Stopped", 1), ""},
+		"held by colocation": {"5", "node n2\n" + clone + "primitive ip meta.target-role=Stopped\ncolocation x c ip INFINITY rsc-role=Promoted", ""},
 		"ticket elsewhere":   {"", clone + "ticket t c T rsc-role=Promoted", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -61,12 +61,12 @@ write via=node3 after=200s
 func TestRevokedTicketFencesGuestWithoutWaiting(t *testing.T) {
 	const db = "resource name=db prefer=inner ticket=fence"
 	for name, rest := range map[string]string{
-		"control":               db + "\nticket\nticket revoke=1",
-		"start":                 db + " start=100s\nticket\nticket revoke=1 on=start after=5s",
-		"promotion":             db + " kind=promotable max=1 promote=100s\nticket\nticket revoke=1 on=promote after=5s",
-		"stop":                  db + " stop=100s\nticket\ndisable resource=db for=300s\nticket revoke=1 on=stop after=5s",
-		"start of a dependent":  db + "\nresource name=app after=db prefer=node2 start=100s\nticket\nticket revoke=1 after=20s",
-		"dependent of the host": db + "\nresource name=app after=box prefer=node2 stop=100s\nticket\nticket revoke=1",
+		"control":              db + "\nticket\nticket revoke=1",
+		"start":                db + " start=100s\nticket\nticket revoke=1 on=start after=5s",
+		"promotion":            db + " kind=promotable max=1 promote=100s\nticket\nticket revoke=1 on=promote after=5s",
+		"stop":                 db + " stop=100s\nticket\ndisable resource=db for=300s\nticket revoke=1 on=stop after=5s",
+		"start of a dependent": db + "\nresource name=app after=db prefer=node2 start=100s\nticket\nticket revoke=1 after=20s",
+		"stop of a dependent":  db + "\nresource name=app after=db prefer=node2 stop=100s\nticket\nticket revoke=1",
 	} {
 		t.Run(name, func(t *testing.T) {
 			trace, failure := variant{text: "cluster nodes=3\nresource name=box guest=inner prefer=node3\n" + rest + "\n"}.play(t, 1)
