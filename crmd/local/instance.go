@@ -35,6 +35,19 @@ func (l *machine) underRunningName(a *graph.Action) *graph.Action {
 	return &renamed
 }
 
+// copyIdentity copies the meta-attributes that tell an agent which instance of which kind of clone it manages, and on
+// which node. The agent of a promotable clone typically rejects a call without them, and may then report a successful stop.
+func copyIdentity(to, from map[string]string) {
+	for _, name := range []string{
+		"clone", "clone-max", "clone-node-max", "globally-unique", "notify", "promoted-max", "promoted-node-max", "master-max",
+		"master-node-max", "on-node", "on-node-uuid", "physical-host", "container-attribute-target",
+	} {
+		if value, ok := from[metaParam(name)]; ok {
+			to[metaParam(name)] = value
+		}
+	}
+}
+
 // addressInstance adjusts a stop, demotion or notification to use the agent and parameters with which the resource
 // instance was started. The configuration might have changed after the start, and an agent that got the new
 // parameters might not find the running instance. A probe is adjusted by [history.Node.PrepareProbe] instead. All

@@ -297,6 +297,7 @@ func (l *Node) stopRemaining() (failed bool) {
 		return failed
 	}
 	op := lrmd.Op{Resource: last.ID, Agent: last.Agent, Timeout: l.stopTimeout(last.ID), Params: history.InstanceParams(last.Given)}
+	copyIdentity(op.Params, last.Given)
 	op.Params["CRM_meta_timeout"] = strconv.FormatInt(op.Timeout.Milliseconds(), 10)
 	op.Params["crm_feature_set"] = history.FeatureSet
 	if last.MayBePromoted() {
