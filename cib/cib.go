@@ -100,6 +100,10 @@ type Request struct {
 	// Base.NumUpdates is ignored, so the request must not depend on the status section. Other operations ignore
 	// Base.
 	Base *Version
+	// AnyDisks lets a configuration change succeed although this node cannot store it, if enough other nodes can. It is
+	// meant for resource agents, which cannot turn to another node as an administrator can. The flag has no effect on the
+	// acknowledgement while a release without terms is in the cluster.
+	AnyDisks bool
 }
 
 // A Result is the answer to a Request that succeeded. Failures are errors; see
@@ -222,6 +226,10 @@ type AttrUpdate struct {
 	// differs from the node ID in dc-uuid, the update fails with CodeOld. The field is ignored while any node runs
 	// a release that does not support it.
 	IfDC string
+	// NoWait limits how long the update of a transient attribute waits for the other nodes. If they have not answered
+	// after a second, the call succeeds, and the update stays queued in order. It is meant for resource agents, whose
+	// operations must not time out while the ring waits for a lost node.
+	NoWait bool `codec:"-"`
 }
 
 // AttrStorage is the transient attribute that a node sets while it cannot store the CIB. Its value is the

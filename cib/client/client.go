@@ -21,13 +21,15 @@ import (
 
 // A Client implements [cib.Store] over a socket.
 type Client struct {
-	conn    *ipc.DirectConn
-	api     cibv1.StoreClient
-	errs    ipc.ErrorTable
-	user    string // the user to act as; "" means the user of this process
-	batcher *updateBatcher
-	reads   *callStream[cibv1.Store_QueriesClient]
-	writes  *callStream[cibv1.Store_WritesClient]
+	conn *ipc.DirectConn
+	api  cibv1.StoreClient
+	errs ipc.ErrorTable
+	user string // the user to act as; "" means the user of this process
+	// anyDisks is the default for [cib.Request.AnyDisks].
+	anyDisks bool
+	batcher  *updateBatcher
+	reads    *callStream[cibv1.Store_QueriesClient]
+	writes   *callStream[cibv1.Store_WritesClient]
 }
 
 var (
@@ -64,6 +66,13 @@ func (c *Client) As(user string) *Client {
 	return &other
 }
 
+// WithAnyDisks returns a client that sets [cib.Request.AnyDisks] in every request, and shares c's connection.
+func (c *Client) WithAnyDisks() *Client {
+	other := *c
+	other.anyDisks = true
+	return &other
+}
+
 // Do implements [cib.Store].
 func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	if len(req.Data) > cib.MaxRequest {
@@ -73,7 +82,7 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	if text, err := document.Text(req.Data); err == nil { // on failure, let the daemon report the error
 		req.Data = text
 	}
-	req.User = cmp.Or(req.User, c.user)
+	req.User, req.AnyDisks = cmp.Or(req.User, c.user), req.AnyDisks || c.anyDisks
 	resp, err := c.do(ctx, wire.FromRequest(req))
 	if err != nil {
 		return cib.Result{}, err

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -40,10 +41,64 @@ func (e *Engine) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	if up.Permanent {
 		return e.setPermanentAttr(ctx, up, nodeID)
 	}
-	begin := e.clk.Now()
-	_, err := e.submit(ctx, op, len(up.Value), &replica.SetAttr{Up: attrs.Update{AttrUpdate: up, NodeID: nodeID}})
+	begin, ev := e.clk.Now(), &replica.SetAttr{Up: attrs.Update{AttrUpdate: up, NodeID: nodeID}}
+	var err error
+	if up.NoWait {
+		err = e.submitInBackground(ctx, ev)
+	} else {
+		_, err = e.submit(ctx, op, len(up.Value), ev)
+	}
 	e.met.observeRequest(opAttribute, err, e.clk.Now()-begin)
 	return err
+}
+
+const (
+	// briefWait is how long an update with [cib.AttrUpdate.NoWait] waits for its answer.
+	briefWait = time.Second
+	// maxQueuedTime is how long such an update stays queued afterward. It exceeds any stall of the ring.
+	maxQueuedTime = 15 * time.Minute
+)
+
+// submitInBackground sends an update and waits briefly for its answer. It then reports success and leaves the update queued,
+// unless the messaging daemon is away. A later failure can only be logged.
+func (e *Engine) submitInBackground(ctx context.Context, ev *replica.SetAttr) error {
+	const op = cib.OpModify
+	up := ev.Up
+	c, err := e.enqueue(ctx, op, len(up.Value), ev)
+	if err != nil {
+		return err
+	}
+	queued, withdraw := context.WithTimeout(context.WithoutCancel(ctx), maxQueuedTime)
+	answer, hasReturned := make(chan error), make(chan struct{})
+	defer close(hasReturned)
+	go func() {
+		defer withdraw()
+		_, err := e.awaitAnswer(queued, op, c)
+		e.release(len(up.Value))
+		select {
+		case answer <- err:
+		case <-hasReturned:
+			if err != nil && e.ctx.Err() == nil {
+				e.cfg.Log.Warn("a queued update of a node attribute may have been lost", "node", up.Node, "name", up.Name, "err", err)
+			}
+		}
+	}()
+	t := e.clk.NewTimer(briefWait)
+	defer t.Stop()
+	for {
+		select {
+		case err := <-answer:
+			return err
+		case <-ctx.Done():
+			withdraw()
+			return <-answer
+		case <-t.C():
+			if e.met.mode() != replica.ModeAlone {
+				return nil
+			}
+			t.Reset(briefWait)
+		}
+	}
 }
 
 // resolveNode returns the name and ID of the node that an update applies to. An empty node name

@@ -419,10 +419,10 @@ func (e *Engine) recoverDiscards() []*etree.Element {
 	return roots
 }
 
-// checkRoom refuses a configuration change if the disk could not store it. Status changes and HeldOnly
-// requests do not wait for the disk, so they are accepted even if it is full.
+// checkRoom refuses a configuration change if the disk could not store it. Status changes, HeldOnly
+// requests and AnyDisks requests do not need this disk, so they are accepted even if it is full.
 func (e *Engine) checkRoom(req cib.Request, p *publishedDoc, meta operation.Meta) error {
-	if e.disk.store == nil || req.Section == "status" || req.HeldOnly {
+	if e.disk.store == nil || req.Section == "status" || req.HeldOnly || req.AnyDisks {
 		return nil
 	}
 	err := e.makeRoom(int(e.size.Load()) + len(req.Data))

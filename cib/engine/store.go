@@ -89,30 +89,52 @@ func (e *Engine) withDefaultTimeout(ctx context.Context) (context.Context, conte
 
 // submit sends one write and waits for its answer.
 func (e *Engine) submit(ctx context.Context, op cib.Op, size int, ev replica.Event) (cib.Result, error) {
+	c, err := e.enqueue(ctx, op, size, ev)
+	if err != nil {
+		return cib.Result{}, err
+	}
+	defer e.release(size)
+	return e.awaitAnswer(ctx, op, c)
+}
+
+// enqueue passes a write to the replica. If it succeeds, the caller must call [Engine.release] when the write has ended.
+func (e *Engine) enqueue(ctx context.Context, op cib.Op, size int, ev replica.Event) (*call, error) {
 	select {
 	case e.slots <- struct{}{}:
-		defer func() { <-e.slots }()
 	case <-ctx.Done():
-		return cib.Result{}, e.unsentError(ctx, op)
+		return nil, e.unsentError(ctx, op)
 	case <-e.ctx.Done():
-		return cib.Result{}, cib.NotSent(cib.ErrClosed)
+		return nil, cib.NotSent(cib.ErrClosed)
 	}
 	if e.bytes.Add(int64(size)) > maxInBytes {
-		e.bytes.Add(int64(-size))
-		return cib.Result{}, &cib.Error{
+		e.release(size)
+		return nil, &cib.Error{
 			Code: cib.CodeTimeout,
 			Op:   op,
 			What: cib.OutcomeLater,
 			Msg:  "Too many large changes are in progress; try again",
 		}
 	}
-	defer e.bytes.Add(int64(-size))
 	c := &call{ev: ev, reply: make(chan replica.Answer, 1)}
-	if err := e.post(ctx, c); errors.Is(err, cib.ErrClosed) {
-		return cib.Result{}, cib.NotSent(err)
-	} else if err != nil {
-		return cib.Result{}, e.unsentError(ctx, op)
+	err := e.post(ctx, c)
+	if err == nil {
+		return c, nil
 	}
+	e.release(size)
+	if errors.Is(err, cib.ErrClosed) {
+		return nil, cib.NotSent(err)
+	}
+	return nil, e.unsentError(ctx, op)
+}
+
+// release stops counting a write of the given size toward the limits on writes in flight.
+func (e *Engine) release(size int) {
+	e.bytes.Add(int64(-size))
+	<-e.slots
+}
+
+// awaitAnswer waits for the answer to a write. If ctx ends first, it withdraws the write if that is still possible.
+func (e *Engine) awaitAnswer(ctx context.Context, op cib.Op, c *call) (cib.Result, error) {
 	select {
 	case a := <-c.reply:
 		return resultOf(op, a)

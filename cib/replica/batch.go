@@ -62,6 +62,7 @@ type sentFields struct {
 	Groups      []string      `codec:"g,omitempty"`
 	ID          string        `codec:"k,omitempty"`
 	IfDC        string        `codec:"dc,omitempty"`
+	NoWait      bool          `codec:"-"`
 }
 
 // updates returns the attribute updates that a message contains.

@@ -151,6 +151,7 @@ type pendingWrite struct {
 	// acknowledged, the group must give it a write number ([stamp]) in the current term and store it again.
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
+	anyDisks    bool // see [cib.Request.AnyDisks]
 	result      cib.Result
 	err         error
 }
@@ -313,7 +314,7 @@ func (c *Core) submit(id uint64, m message) {
 	c.seq++
 	all := m.All
 	m.Proto, m.Seq, m.All = uint8(c.negotiated.version), c.seq, all || c.echoAll
-	o := &pendingWrite{id: id, seq: c.seq, body: encode(&m), all: all}
+	o := &pendingWrite{id: id, seq: c.seq, body: encode(&m), all: all, anyDisks: m.Req != nil && m.Req.AnyDisks}
 	c.ops[c.seq] = o
 	c.byID[id] = c.seq
 	c.sendOp(o)

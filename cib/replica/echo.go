@@ -61,7 +61,7 @@ func (c *Core) onStored(ev *Stored) {
 		c.unstored = slices.DeleteFunc(c.unstored, func(u pendingPersist) bool { return u.index <= c.stored })
 	}
 	for _, o := range c.waits {
-		if ev.Err != nil && o.persist > c.stored && o.persist <= ev.Index {
+		if ev.Err != nil && o.persist > c.stored && o.persist <= ev.Index && !c.reliesOnOtherDisks(o) {
 			o.err = madeButUnsafe(cib.CodeError, "but could not be stored on this node: "+ev.Err.Error())
 		}
 	}
@@ -183,7 +183,13 @@ func (c *Core) requestEchoFromAll() {
 func (c *Core) answerCompletedWrites() {
 	left := c.waits[:0]
 	for _, o := range c.waits {
-		needsDisks := o.durable() && c.hasTerms()
+		needsDisks, skipsOwnDisk := o.durable() && c.hasTerms(), c.reliesOnOtherDisks(o)
+		if skipsOwnDisk {
+			o.enough = false // An earlier count may have included this member's disk.
+			if !c.echoAll {
+				c.requestEchoFromAll()
+			}
+		}
 		switch {
 		case o.enough || o.err != nil:
 		case needsDisks:
@@ -191,7 +197,7 @@ func (c *Core) answerCompletedWrites() {
 		default:
 			o.enough = c.appliedByEnough(o)
 		}
-		if o.err != nil || o.enough && o.persist <= c.stored && (!needsDisks || c.mayAcknowledge()) {
+		if o.err != nil || o.enough && (o.persist <= c.stored || skipsOwnDisk) && (!needsDisks || c.mayAcknowledge()) {
 			c.finish(o)
 			continue
 		}
@@ -200,6 +206,12 @@ func (c *Core) answerCompletedWrites() {
 	clear(c.waits[len(left):])
 	c.waits = left
 	c.requestConfirmation()
+}
+
+// reliesOnOtherDisks reports whether this member's disk has failed to store a write that may be acknowledged without it.
+// The write then needs the same disks as if another member had sent it.
+func (c *Core) reliesOnOtherDisks(o *pendingWrite) bool {
+	return o.anyDisks && c.diskFailed && o.persist > c.stored && o.durable() && c.hasTerms()
 }
 
 // appliedByEnough reports whether enough members have applied a write. A majority of the group is enough, unless
@@ -217,9 +229,9 @@ func (c *Core) appliedByEnough(o *pendingWrite) bool {
 	return needed <= 0
 }
 
-// onEnoughDisks reports whether enough members have stored a write together with its [stamp]. It
-// assumes that this member has stored the write, so the caller must check the local disk. It
-// returns an error if the write can never be acknowledged.
+// onEnoughDisks reports whether enough members have stored a write together with its [stamp]. Unless
+// [Core.reliesOnOtherDisks] is true, it assumes that this member has stored the write, so the caller must check the
+// local disk. It returns an error if the write can never be acknowledged.
 func (c *Core) onEnoughDisks(o *pendingWrite) (bool, error) {
 	const tooFewDisks = "but too few nodes could store it: see crm_mon for the nodes whose disks fail"
 	switch {
@@ -233,6 +245,9 @@ func (c *Core) onEnoughDisks(o *pendingWrite) (bool, error) {
 		return false, nil
 	}
 	stored, failed := 1, 0
+	if c.reliesOnOtherDisks(o) {
+		stored, failed = 0, 1
+	}
 	for _, m := range c.members {
 		switch e := c.acked[m]; {
 		case m == c.self:

@@ -92,6 +92,8 @@ type sentRequest struct {
 	HeldOnly                        bool     `codec:",omitempty"`
 
 	Base *cib.Version `codec:",omitempty"` // older releases ignore it, and refuse the operation that needs it
+
+	AnyDisks bool `codec:"-"` // only the origin needs it; see [pendingWrite]
 }
 
 // A statement describes a member's document. Each member sends one at the start of a synchronization.

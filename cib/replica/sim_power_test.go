@@ -26,6 +26,8 @@ type scenario struct {
 	grow bool
 	// badDisks lets disks fail and recover.
 	badDisks bool
+	// anyDisks sends the writes with [cib.Request.AnyDisks].
+	anyDisks bool
 	// If noNodeList is set, the cluster is configured only with its expected votes.
 	noNodeList bool
 	// If the field "conflicts" is set, the injected faults may let two disjoint groups both accept writes with quorum.
@@ -40,7 +42,7 @@ func (w *simCluster) createResource(n *node) {
 	id := fmt.Sprintf("r%d-%d", n.id, n.next)
 	n.asked[n.next] = id
 	data := fmt.Appendf(nil, `<primitive id=%q class="lsb" type="x"/>`, id)
-	w.handle(n, &Write{ID: n.next, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: data}})
+	w.handle(n, &Write{ID: n.next, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: data, AnyDisks: w.anyDisks}})
 }
 
 // runRandomSteps repeatedly picks a random node and lets it handle an event, a message or a disk
@@ -130,7 +132,7 @@ func (w *simCluster) replaceMachines() {
 func runScenario(t testing.TB, seed uint64, s scenario, mutate func(*message)) *simCluster {
 	w := newSimCluster(t, seed, s.nodes)
 	w.quiet, w.lossy, w.noNodeList, w.mutate = true, true, s.noNodeList, mutate
-	w.checksDisks = !s.arbiter && !s.grow
+	w.checksDisks, w.anyDisks = !s.arbiter && !s.grow, s.anyDisks
 	if s.arbiter {
 		w.deviceVotes = 1
 		w.tieBreaker = func(part int) bool { return w.nodes[0].core != nil && w.part[1] == part }
@@ -178,6 +180,9 @@ var scenarios = map[string]scenario{
 	"replaced machines": {nodes: 3, replace: true},
 	"quorum device":     {nodes: 2, arbiter: true},
 	"growing node list": {nodes: 5, grow: true},
+	"three, any disks":  {nodes: 3, badDisks: true, anyDisks: true},
+	"four, any disks":   {nodes: 4, badDisks: true, anyDisks: true},
+	"five, any disks":   {nodes: 5, badDisks: true, anyDisks: true},
 	"three unlisted":    {nodes: 3, noNodeList: true, badDisks: true},
 	"five unlisted":     {nodes: 5, noNodeList: true},
 }

@@ -52,6 +52,8 @@ type node struct {
 // membership changes, members that stay together first receive every message that any of
 // them has received (virtual synchrony).
 type simCluster struct {
+	anyDisks bool // new resources are created with [cib.Request.AnyDisks]
+
 	t     testing.TB
 	rng   *rand.Rand
 	nodes []*node

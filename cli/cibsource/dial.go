@@ -17,8 +17,15 @@ func dial(io *cli.IO, user string) (cib.Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	if IsCalledByAgent(io) {
+		c = c.WithAnyDisks()
+	}
 	return c.As(user), nil
 }
+
+// IsCalledByAgent reports whether the tool runs as a part of a resource agent's operation. That operation fails if the tool
+// is slow or keeps failing, so a fault elsewhere in the cluster would cause the recovery of a healthy resource.
+func IsCalledByAgent(io *cli.IO) bool { return io.Env("OCF_RESOURCE_INSTANCE") != "" }
 
 // Controller connects to the node's controller.
 func Controller(io *cli.IO) (crmd.Controller, error) {

@@ -101,7 +101,12 @@ func shellQuote(s string) string {
 // waitUsage is the help text of --wait. By default, a tool waits until a majority of the nodes have the change. The
 // change then survives even if the nodes outside that majority crash.
 const waitUsage = "With 'no' or 'local', wait until this node and a majority of the nodes have the change; " +
-	"with 'cluster', wait until all nodes have it"
+	"with 'cluster', wait until all nodes have it. With 'no', a resource agent waits for at most a second"
+
+// skipsWait reports whether an update with the given value of --wait should set [cib.AttrUpdate.NoWait].
+func skipsWait(io *cli.IO, wait string) bool {
+	return (wait == "" || wait == "no") && cibsource.IsCalledByAgent(io)
+}
 
 // parseWait parses the value of --wait and reports whether to wait for all nodes.
 func parseWait(tool, wait string) (bool, error) {
@@ -129,6 +134,7 @@ func (f *attrdFlags) execute(ctx context.Context, io *cli.IO) ([]cib.Attr, error
 	if up.Everywhere, err = parseWait("attrd_updater", f.wait); err != nil {
 		return nil, err
 	}
+	up.NoWait = skipsWait(io, f.wait)
 	if up.Dampen, err = parseDampening(f.delay); err != nil {
 		return nil, err
 	}
@@ -148,7 +154,7 @@ func (f *attrdFlags) execute(ctx context.Context, io *cli.IO) ([]cib.Attr, error
 	case refresh && inFile:
 		return nil, nil // a file has no delayed updates to flush
 	case refresh:
-		up = cib.AttrUpdate{Flush: true}
+		up = cib.AttrUpdate{Flush: true, NoWait: up.NoWait}
 	case f.query:
 		return f.queryAttribute(ctx, io, store)
 	case f.changed("update-both"):

@@ -345,10 +345,10 @@ func (f *attrFlags) isTransient(place attrs.Place) bool {
 	return place.Scope == attrs.ScopeStatus && f.id == ""
 }
 
-func (f *attrFlags) attrUpdate(place attrs.Place) cib.AttrUpdate {
+func (f *attrFlags) attrUpdate(io *cli.IO, place attrs.Place) cib.AttrUpdate {
 	up := cib.AttrUpdate{
 		Node: place.NodeName, Name: place.Name, Set: place.Set, Value: f.update, Delete: f.remove,
-		Utilization: f.utilization, Everywhere: f.wait == "cluster",
+		Utilization: f.utilization, Everywhere: f.wait == "cluster", NoWait: skipsWait(io, f.wait),
 	}
 	if f.pattern != "" {
 		up.Name, up.Pattern = f.pattern, true
@@ -358,7 +358,7 @@ func (f *attrFlags) attrUpdate(place attrs.Place) cib.AttrUpdate {
 
 func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, root *etree.Element, place attrs.Place) error {
 	if f.isTransient(place) {
-		return f.updateError(io, place, store.SetAttr(ctx, f.attrUpdate(place)))
+		return f.updateError(io, place, store.SetAttr(ctx, f.attrUpdate(io, place)))
 	}
 	pairs, err := f.match(root, place)
 	if err != nil {
@@ -511,7 +511,7 @@ func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, roo
 		return err
 	}
 	if f.isTransient(place) {
-		if err := store.SetAttr(ctx, f.attrUpdate(place)); err != nil {
+		if err := store.SetAttr(ctx, f.attrUpdate(io, place)); err != nil {
 			return operationError("crm_attribute", err)
 		}
 		if cibsource.File(io) != "" { // print the deletions only for a CIB file; a live cluster deletes asynchronously

@@ -42,6 +42,7 @@ func FromRequest(r cib.Request) *cibv1.DoRequest {
 		Client:     r.Client,
 		Id:         r.ID,
 		HeldOnly:   r.HeldOnly,
+		AnyDisks:   r.AnyDisks,
 	}
 	if r.Base != nil {
 		out.Base = FromVersion(*r.Base)
@@ -66,6 +67,7 @@ func ToRequest(r *cibv1.DoRequest) cib.Request {
 		Client:     r.GetClient(),
 		ID:         r.GetId(),
 		HeldOnly:   r.GetHeldOnly(),
+		AnyDisks:   r.GetAnyDisks(),
 	}
 	if base := r.GetBase(); base != nil {
 		out.Base = new(ToVersion(base))
@@ -157,6 +159,7 @@ func FromUpdate(u cib.AttrUpdate) *cibv1.SetAttrRequest {
 		Flush:       u.Flush,
 		Everywhere:  u.Everywhere,
 		IfDc:        u.IfDC,
+		NoWait:      u.NoWait,
 	}
 }
 
@@ -180,5 +183,6 @@ func ToUpdate(u *cibv1.SetAttrRequest) cib.AttrUpdate {
 		Flush:       u.GetFlush(),
 		Everywhere:  u.GetEverywhere(),
 		IfDC:        u.GetIfDc(),
+		NoWait:      u.GetNoWait(),
 	}
 }

@@ -122,7 +122,10 @@ type DoRequest struct {
 	HeldOnly bool `protobuf:"varint,14,opt,name=held_only,json=heldOnly,proto3" json:"held_only,omitempty"`
 	// The version from which a cib_modify_if_current request was computed. The request is
 	// refused if the configuration has changed since, or may be outdated.
-	Base          *Version `protobuf:"bytes,15,opt,name=base,proto3" json:"base,omitempty"`
+	Base *Version `protobuf:"bytes,15,opt,name=base,proto3" json:"base,omitempty"`
+	// Lets a configuration change succeed although this node cannot store it, if enough
+	// other nodes can.
+	AnyDisks      bool `protobuf:"varint,16,opt,name=any_disks,json=anyDisks,proto3" json:"any_disks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -260,6 +263,13 @@ func (x *DoRequest) GetBase() *Version {
 		return x.Base
 	}
 	return nil
+}
+
+func (x *DoRequest) GetAnyDisks() bool {
+	if x != nil {
+		return x.AnyDisks
+	}
+	return false
 }
 
 // DoResponse holds the result of a request or the reason why it was refused.
@@ -919,7 +929,10 @@ type SetAttrRequest struct {
 	// Waits until all nodes have the update, not just a majority.
 	Everywhere bool `protobuf:"varint,16,opt,name=everywhere,proto3" json:"everywhere,omitempty"`
 	// Unless this is empty, a transient attribute is updated only if dc-uuid has this value.
-	IfDc          string `protobuf:"bytes,17,opt,name=if_dc,json=ifDc,proto3" json:"if_dc,omitempty"`
+	IfDc string `protobuf:"bytes,17,opt,name=if_dc,json=ifDc,proto3" json:"if_dc,omitempty"`
+	// Answers after a second at most, and leaves the update of a transient attribute queued
+	// if the other nodes have not confirmed it by then.
+	NoWait        bool `protobuf:"varint,18,opt,name=no_wait,json=noWait,proto3" json:"no_wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1071,6 +1084,13 @@ func (x *SetAttrRequest) GetIfDc() string {
 		return x.IfDc
 	}
 	return ""
+}
+
+func (x *SetAttrRequest) GetNoWait() bool {
+	if x != nil {
+		return x.NoWait
+	}
+	return false
 }
 
 // SetAttrResponse is the answer to SetAttr.
@@ -1382,7 +1402,7 @@ var File_cib_v1_cib_proto protoreflect.FileDescriptor
 
 const file_cib_v1_cib_proto_rawDesc = "" +
 	"\n" +
-	"\x10cib/v1/cib.proto\x12\x06cib.v1\x1a\x1egoogle/protobuf/duration.proto\"\xff\x02\n" +
+	"\x10cib/v1/cib.proto\x12\x06cib.v1\x1a\x1egoogle/protobuf/duration.proto\"\x9c\x03\n" +
 	"\tDoRequest\x12\x0e\n" +
 	"\x02op\x18\x01 \x01(\tR\x02op\x12\x18\n" +
 	"\asection\x18\x02 \x01(\tR\asection\x12\x14\n" +
@@ -1401,7 +1421,8 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"\x06client\x18\f \x01(\tR\x06client\x12\x0e\n" +
 	"\x02id\x18\r \x01(\tR\x02id\x12\x1b\n" +
 	"\theld_only\x18\x0e \x01(\bR\bheldOnly\x12#\n" +
-	"\x04base\x18\x0f \x01(\v2\x0f.cib.v1.VersionR\x04base\"m\n" +
+	"\x04base\x18\x0f \x01(\v2\x0f.cib.v1.VersionR\x04base\x12\x1b\n" +
+	"\tany_disks\x18\x10 \x01(\bR\banyDisks\"m\n" +
 	"\n" +
 	"DoResponse\x12(\n" +
 	"\x06result\x18\x01 \x01(\v2\x0e.cib.v1.ResultH\x00R\x06result\x12+\n" +
@@ -1441,7 +1462,7 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"\bpatchset\x18\x02 \x01(\fR\bpatchset\x12\x16\n" +
 	"\x06client\x18\x03 \x01(\tR\x06client\x12\x1a\n" +
 	"\bsnapshot\x18\x04 \x01(\fR\bsnapshot\x12\x12\n" +
-	"\x04line\x18\x05 \x01(\tR\x04line\"\xce\x03\n" +
+	"\x04line\x18\x05 \x01(\tR\x04line\"\xe7\x03\n" +
 	"\x0eSetAttrRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -1464,7 +1485,8 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"\n" +
 	"everywhere\x18\x10 \x01(\bR\n" +
 	"everywhere\x12\x13\n" +
-	"\x05if_dc\x18\x11 \x01(\tR\x04ifDc\"<\n" +
+	"\x05if_dc\x18\x11 \x01(\tR\x04ifDc\x12\x17\n" +
+	"\ano_wait\x18\x12 \x01(\bR\x06noWait\"<\n" +
 	"\x0fSetAttrResponse\x12)\n" +
 	"\arefusal\x18\x01 \x01(\v2\x0f.cib.v1.RefusalR\arefusal\"C\n" +
 	"\x0fSetAttrsRequest\x120\n" +
