@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/lrmd/certificate"
 )
 
-// This test checks that a stop is no evidence for a start elsewhere if a monitor with role=Stopped has found the
+// This test checks that a stop does not justify a start elsewhere if a monitor with role=Stopped has found the
 // resource since.
 func TestCertificateReportsCopyFoundByStoppedRoleMonitor(t *testing.T) {
 	const state = `<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="2"><lrm_resources>
