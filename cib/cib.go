@@ -100,8 +100,9 @@ type Request struct {
 	// Base.NumUpdates is ignored, so the request must not depend on the status section. Other operations ignore
 	// Base.
 	Base *Version
-	// AnyDisks lets a configuration change succeed although this node cannot store it, if enough other nodes can. It is
-	// meant for resource agents, which cannot turn to another node as an administrator can. The flag has no effect on the
+	// AnyDisks lets a configuration change succeed although this node cannot store it, if enough other nodes can. After
+	// 3 s, the change no longer waits for any disk that it can do without. The flag is meant for resource agents,
+	// which cannot turn to another node as an administrator can. It has no effect on the
 	// acknowledgement while a release without terms is in the cluster.
 	AnyDisks bool
 }

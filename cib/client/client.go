@@ -117,8 +117,9 @@ func (c *Client) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 			"Value of %d bytes exceeds the limit of %d", len(up.Value), cib.MaxRequest)}
 	}
 	up.User = cmp.Or(up.User, c.user)
-	if up.Permanent || up.Everywhere || up.Flush {
-		return c.setAttr(ctx, wire.FromUpdate(up)) // these updates are slow, so batching them would delay the others
+	if up.Permanent || up.Everywhere || up.Flush || up.NoWait {
+		// A batch waits for its slowest update. The first three kinds are slow, and the last must not wait.
+		return c.setAttr(ctx, wire.FromUpdate(up))
 	}
 	return c.sendOrQueue(ctx, wire.FromUpdate(up))
 }

@@ -3,7 +3,10 @@
 
 package replica
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestWriteFromNodeWithFailedDiskNeedsEnoughOtherDisks(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -31,6 +34,44 @@ func TestWriteFromNodeWithFailedDiskNeedsEnoughOtherDisks(t *testing.T) {
 				if w.acked[id] != c.acknowledged || len(first.core.waits) > 0 {
 					t.Errorf("%s was acknowledged: %t, want %t; %d writes still wait", id, w.acked[id], c.acknowledged, len(first.core.waits))
 				}
+			}
+		})
+	}
+}
+
+func TestWriteWithAnyDisksSkipsOnlyHungDisksThatItCanDoWithout(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes        int
+		hung         []int // indexes of the nodes whose disks never answer; the node with index 0 sends the write
+		acknowledged bool
+	}{
+		"the own disk of three":  {3, []int{0}, true},
+		"the next disk of three": {3, []int{1}, true},
+		"two disks of three":     {3, []int{1, 2}, false},
+		"the own and another":    {3, []int{0, 2}, false},
+		"the own disk of two":    {2, []int{0}, true},
+		"the other disk of two":  {2, []int{1}, true},
+		"both disks":             {2, []int{0, 1}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRunningCluster(t, c.nodes, nil)
+			w.quiet, w.anyDisks = true, true
+			first := w.nodes[0]
+			w.createResource(first)
+			for range 2 * slowDiskTicks {
+				for range 20 {
+					for i, n := range w.nodes {
+						w.run(n, -1)
+						w.deliverNext(n)
+						if !slices.Contains(c.hung, i) {
+							w.save(n)
+						}
+					}
+				}
+				w.handle(first, &Tick{})
+			}
+			if got := w.acked[first.asked[first.next]]; got != c.acknowledged {
+				t.Errorf("the write was acknowledged: %t, want %t", got, c.acknowledged)
 			}
 		})
 	}

@@ -152,6 +152,7 @@ type pendingWrite struct {
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
 	anyDisks    bool // see [cib.Request.AnyDisks]
+	ticks       int  // how long the write has waited since it was applied
 	result      cib.Result
 	err         error
 }
@@ -203,6 +204,7 @@ func (c *Core) tick() {
 		return
 	}
 	c.checkOutdatedTimeout()
+	c.checkSlowDisks()
 	c.compareWhenQuiet()
 	if len(c.waits) > 0 && !c.waits[0].enough {
 		if c.stale == c.waits[0].seq {

@@ -208,10 +208,26 @@ func (c *Core) answerCompletedWrites() {
 	c.requestConfirmation()
 }
 
-// reliesOnOtherDisks reports whether this member's disk has failed to store a write that may be acknowledged without it.
-// The write then needs the same disks as if another member had sent it.
+// reliesOnOtherDisks reports whether this member's disk has failed or is slow to store a write that may be acknowledged
+// without it. The write then needs the same disks as if another member had sent it.
 func (c *Core) reliesOnOtherDisks(o *pendingWrite) bool {
-	return o.anyDisks && c.diskFailed && o.persist > c.stored && o.durable() && c.hasTerms()
+	return o.anyDisks && (c.diskFailed || o.skipsSlowDisks()) && o.persist > c.stored && o.durable() && c.hasTerms()
+}
+
+// slowDiskTicks is how long a write with [cib.Request.AnyDisks] waits for disks that it can do without. It is much shorter
+// than the default timeout of an agent's operation.
+const slowDiskTicks = 6
+
+func (o *pendingWrite) skipsSlowDisks() bool { return o.anyDisks && o.ticks >= slowDiskTicks }
+
+// checkSlowDisks counts how long the writes have waited, and answers those that no longer wait for slow disks.
+func (c *Core) checkSlowDisks() {
+	for _, o := range c.waits {
+		o.ticks++
+	}
+	if slices.ContainsFunc(c.waits, (*pendingWrite).skipsSlowDisks) {
+		c.answerCompletedWrites()
+	}
 }
 
 // appliedByEnough reports whether enough members have applied a write. A majority of the group is enough, unless
@@ -246,7 +262,10 @@ func (c *Core) onEnoughDisks(o *pendingWrite) (bool, error) {
 	}
 	stored, failed := 1, 0
 	if c.reliesOnOtherDisks(o) {
-		stored, failed = 0, 1
+		stored = 0
+		if c.diskFailed {
+			failed = 1
+		}
 	}
 	for _, m := range c.members {
 		switch e := c.acked[m]; {
@@ -259,7 +278,7 @@ func (c *Core) onEnoughDisks(o *pendingWrite) (bool, error) {
 	}
 	wanted, least := c.disksNeeded()
 	if stored+failed < len(c.members) {
-		return stored >= wanted, nil
+		return stored >= wanted || stored >= least && o.skipsSlowDisks(), nil
 	}
 	if stored < least {
 		return false, madeButUnsafe(cib.CodeError, tooFewDisks)
