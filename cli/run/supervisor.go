@@ -197,24 +197,26 @@ func (c *child) stopOnDemand(p *os.Process, ended <-chan struct{}) {
 	}
 }
 
-// killIfHung kills a daemon that stops sending watchdog pings, as systemd's WatchdogSec does.
+// killIfHung kills a daemon that stops sending watchdog pings, as systemd's WatchdogSec does. It measures the silence in
+// ticks, because a ticker skips the time for which the whole machine was paused. The daemon could not send pings then either.
 func (c *child) killIfHung(p *os.Process, ended <-chan struct{}) {
-	silence := time.NewTimer(c.hangLimit)
-	defer silence.Stop()
-	for {
+	const ticksPerLimit = 15
+	ticker := time.NewTicker(c.hangLimit / ticksPerLimit)
+	defer ticker.Stop()
+	for silent := 0; silent <= ticksPerLimit; {
 		select {
 		case <-ended:
 			return
 		case <-c.stop:
 			return
 		case <-c.notify.alive:
-			silence.Reset(c.hangLimit)
-		case <-silence.C:
-			c.log.logf(c.name, "killing the daemon because it has not sent a watchdog ping for %v", c.hangLimit)
-			_ = p.Kill()
-			return
+			silent = 0
+		case <-ticker.C:
+			silent++
 		}
 	}
+	c.log.logf(c.name, "killing the daemon because it has not sent a watchdog ping for %v", c.hangLimit)
+	_ = p.Kill()
 }
 
 func describe(err error) string {
