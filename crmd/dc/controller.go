@@ -27,11 +27,13 @@ type Controller struct {
 	warnings    *warnings
 
 	published *wire.DCState // the state that was last sent to the members
+
+	recordedOutages map[string]string // the daemons that [Controller.OnOutage] last recorded as unusable, by node name
 }
 
 // newController creates the parts of a controller and connects them.
 func newController(c *view.Cluster) *Controller {
-	d := &Controller{Cluster: c, certifier: &certifier{Cluster: c}, warnings: &warnings{Cluster: c}}
+	d := &Controller{Cluster: c, certifier: &certifier{Cluster: c}, warnings: &warnings{Cluster: c}, recordedOutages: map[string]string{}}
 	d.fencer = newFencer(c)
 	d.states = newNodeStates(c)
 	d.transitions = newTransitions(c)

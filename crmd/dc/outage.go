@@ -25,9 +25,11 @@ func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
 		d.transitions.noteProgress(n.Name)
 	}
 	d.transitions.releaseSelfIfStalled()
-	if d.Stale || d.Seen.Attr(n.UUID(), crmd.AttrUnusableDaemons) == o.Daemons {
+	// The CIB may not show the previous report yet, because two reports can arrive together after a stall of the ring.
+	if d.Stale || d.Seen.Attr(n.UUID(), crmd.AttrUnusableDaemons) == o.Daemons && d.recordedOutages[n.Name] == o.Daemons {
 		return
 	}
+	d.recordedOutages[n.Name] = o.Daemons
 	d.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: crmd.AttrUnusableDaemons, Value: o.Daemons, Delete: o.Daemons == ""}, nil)
 }
 
