@@ -59,8 +59,8 @@ const (
 	maxQueuedTime = 15 * time.Minute
 )
 
-// submitInBackground sends an update and waits briefly for its answer. It then reports success and leaves the update queued,
-// unless the messaging daemon is away. A later failure can only be logged.
+// submitInBackground sends an update and waits briefly for its answer. It then reports success and leaves the update queued.
+// A later failure can only be logged.
 func (e *Engine) submitInBackground(ctx context.Context, ev *replica.SetAttr) error {
 	const op = cib.OpModify
 	up := ev.Up
@@ -85,19 +85,14 @@ func (e *Engine) submitInBackground(ctx context.Context, ev *replica.SetAttr) er
 	}()
 	t := e.clk.NewTimer(briefWait)
 	defer t.Stop()
-	for {
-		select {
-		case err := <-answer:
-			return err
-		case <-ctx.Done():
-			withdraw()
-			return <-answer
-		case <-t.C():
-			if e.met.mode() != replica.ModeAlone {
-				return nil
-			}
-			t.Reset(briefWait)
-		}
+	select {
+	case err := <-answer:
+		return err
+	case <-ctx.Done():
+		withdraw()
+		return <-answer
+	case <-t.C():
+		return nil
 	}
 }
 

@@ -69,7 +69,7 @@ func TestUpdatesWithNoWaitReturnDuringStallAndApplyInOrder(t *testing.T) {
 	})
 }
 
-func TestUpdateWithNoWaitFailsWhileMessagingIsDown(t *testing.T) {
+func TestUpdateWithNoWaitIsAppliedWhenMessagingReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()
 		e := start(t, net.Bus(1, "node1"), t.TempDir(), nil)
@@ -79,8 +79,15 @@ func TestUpdateWithNoWaitFailsWhileMessagingIsDown(t *testing.T) {
 		}
 		net.Kill(1)
 		synctest.Wait()
-		if err := e.SetAttr(t.Context(), up); cib.OutcomeOf(err) != cib.OutcomeLater {
-			t.Errorf("the update returned %v, want an error that says that nothing was changed", err)
+		up.Value = "2"
+		if err := e.SetAttr(t.Context(), up); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		net.Start(1)
+		time.Sleep(time.Minute)
+		if list, err := e.Attrs(t.Context(), "n", "node1"); err != nil || len(list) != 1 || list[0].Value != "2" {
+			t.Errorf("the attribute is %v (error %v), want 2", list, err)
 		}
 	})
 }
