@@ -277,6 +277,11 @@ func leaveWithTheVote(t *testing.T, l *conformance.Lab, device *scriptedArbiter)
 	t.Helper()
 	l.Stop(2)
 	time.Sleep(time.Second)
+	// The new ring takes longer if node 2 stops while the ring is still forming after another change. A vote for an
+	// earlier ring would not count.
+	for deadline := time.Now().Add(10 * time.Second); len(device.view.Load().Members) > 1 && time.Now().Before(deadline); {
+		time.Sleep(10 * time.Millisecond)
+	}
 	device.vote(t, true)
 	l.Await(1, true, 1)
 }
