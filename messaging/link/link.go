@@ -329,10 +329,10 @@ func (c *Core) Tick(now time.Duration) []Action {
 	for _, id := range c.order {
 		out = c.checkTimeouts(id, out)
 	}
-	// If several peers were up and all have now fallen silent, the likely cause is that this
-	// node has stopped receiving. The peers might still hear this node, so tell them about the
-	// fault.
-	if wereUp > 1 && len(c.Down()) == len(c.order) {
+	// If all peers have fallen silent together, this node may have stopped receiving. The peers might still hear this
+	// node, so tell them about the fault. A single peer needs that news too. Otherwise this node would form its new ring
+	// long before that peer, and would win a fencing race despite any fencing delay.
+	if wereUp > 0 && len(c.Down()) == len(c.order) {
 		c.announceDeafness()
 	}
 	return out
