@@ -144,7 +144,8 @@ func (t *transitions) stillPending(f *runningAction) bool {
 //
 // Each operation ends within its timeout, so a busy executor reports results regularly. An action is overdue only if
 // the executor has been silent for longer than the longest timeout among its operations. No action waits forever,
-// because the executor runs queued operations in order.
+// because the executor runs queued operations in order. The result may also be held up while the ring forms again, which
+// can take longer than cluster-delay if the ring's timeouts are long.
 func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 	if n := nodeOf(t.Cluster, f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
 		return false
@@ -164,7 +165,7 @@ func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 		longest = max(longest, history.LongestTimeout(record))
 	}
 	since = max(since, t.progress[f.action.OnNode])
-	return t.Now.Mono < since+longest+queueSlack
+	return t.Now.Mono < since+longest+queueSlack+t.Timeouts.Reform()
 }
 
 // longestSilence returns the longest time that can pass before the executor reports a result for the action.
