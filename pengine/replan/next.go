@@ -269,6 +269,8 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		return n.isBlocked(a) || n.migrationNodes[a.OnNode] || n.unsettledNodes[a.OnNode]
 	case a.Operation == "stop" && a.Primitive != nil && n.migrationNodes[a.Primitive.ID]:
 		return true // stopping the connection is the equivalent of a shutdown for a remote node
+	case a.Operation == "migrate_to" && a.OfConnection() && n.owesNotification(a.Primitive.ID):
+		return true // The notification is still routed through the node that holds the connection now.
 	case a.Operation == "migrate_to" && n.mustArrivalWait(a):
 		return true
 	}
@@ -294,6 +296,16 @@ func (n *planner) isReconnecting(node string) bool {
 	for _, a := range n.l.acts {
 		isArrival := a.src.Operation == "migrate_from" && a.src.OfConnection() && a.src.Primitive.ID == node
 		if isArrival && (a.state == Running && n.isCarriedOver(a) || a.outcomeUnknown && !n.hasCounterpart[a]) {
+			return true
+		}
+	}
+	return false
+}
+
+// owesNotification reports whether the previous transition has yet to notify an instance on the given node.
+func (n *planner) owesNotification(node string) bool {
+	for _, a := range n.l.acts {
+		if a.src.Kind == graph.RscOp && a.src.Operation == "notify" && a.src.OnNode == node && n.isCarriedOver(a) {
 			return true
 		}
 	}
