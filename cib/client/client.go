@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/peer"
@@ -26,10 +27,11 @@ type Client struct {
 	errs ipc.ErrorTable
 	user string // the user to act as; "" means the user of this process
 	// anyDisks is the default for [cib.Request.AnyDisks].
-	anyDisks bool
-	batcher  *updateBatcher
-	reads    *callStream[cibv1.Store_QueriesClient]
-	writes   *callStream[cibv1.Store_WritesClient]
+	anyDisks   bool
+	retryLimit time.Duration // see [Client.WithReadRetries]
+	batcher    *updateBatcher
+	reads      *callStream[cibv1.Store_QueriesClient]
+	writes     *callStream[cibv1.Store_WritesClient]
 }
 
 var (
@@ -94,10 +96,16 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 }
 
 func (c *Client) do(ctx context.Context, req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
-	streamed := c.streamWrite
 	if cib.Op(req.GetOp()) == cib.OpQuery {
-		streamed = c.streamQuery
+		return retryRead(ctx, c, func() (*cibv1.DoResponse, error) { return c.send(ctx, req, c.streamQuery) })
 	}
+	return c.send(ctx, req, c.streamWrite)
+}
+
+// send sends a request over a stream if possible, and otherwise as a single call.
+func (c *Client) send(
+	ctx context.Context, req *cibv1.DoRequest, streamed func(context.Context, *cibv1.DoRequest) (*cibv1.DoResponse, error),
+) (*cibv1.DoResponse, error) {
 	resp, err := streamed(ctx, req)
 	if !errors.Is(err, errNotStreamed) {
 		return resp, err
@@ -152,9 +160,12 @@ func (c *Client) convertCallError(err error, daemon *peer.Peer) error {
 
 // Attrs implements [cib.Store].
 func (c *Client) Attrs(ctx context.Context, name, node string) ([]cib.Attr, error) {
-	resp, err := c.api.Attrs(ctx, &cibv1.AttrsRequest{Name: name, Node: node, User: c.user})
+	resp, err := retryRead(ctx, c, func() (*cibv1.AttrsResponse, error) {
+		resp, err := c.api.Attrs(ctx, &cibv1.AttrsRequest{Name: name, Node: node, User: c.user})
+		return resp, c.errs.FromStatus(err)
+	})
 	if err != nil {
-		return nil, c.errs.FromStatus(err)
+		return nil, err
 	}
 	list := make([]cib.Attr, 0, len(resp.GetAttrs()))
 	for _, a := range resp.GetAttrs() {
