@@ -15,8 +15,12 @@ import (
 // retryPause is the delay between two attempts to reach the daemon.
 const retryPause = 100 * time.Millisecond
 
+// RestartTime is enough for the daemon to be restarted, and short enough for a monitor with several reads to end in time.
+const RestartTime = 3 * time.Second
+
 // WithReadRetries returns a client that shares c's connection, and repeats each read for up to the given time while the
-// daemon cannot be reached. Writes are not repeated.
+// daemon cannot be reached. If the read is answered with [cib.ErrClosed], the limit is at most [RestartTime]. Writes are
+// not repeated.
 func (c *Client) WithReadRetries(limit time.Duration) *Client {
 	other := *c
 	other.retryLimit = limit
@@ -27,7 +31,14 @@ func (c *Client) WithReadRetries(limit time.Duration) *Client {
 func retryRead[T any](ctx context.Context, c *Client, read func() (T, error)) (T, error) {
 	for began := time.Now(); ; {
 		value, err := read()
-		if !errors.Is(err, ipc.ErrUnavailable) && !errors.Is(err, cib.ErrClosed) || time.Since(began) >= c.retryLimit {
+		var limit time.Duration
+		switch {
+		case errors.Is(err, cib.ErrClosed):
+			limit = min(c.retryLimit, RestartTime)
+		case errors.Is(err, ipc.ErrUnavailable):
+			limit = c.retryLimit
+		}
+		if time.Since(began) >= limit {
 			return value, err
 		}
 		select {

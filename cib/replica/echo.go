@@ -278,7 +278,9 @@ func (c *Core) onEnoughDisks(o *pendingWrite) (bool, error) {
 	}
 	wanted, least := c.disksNeeded()
 	if stored+failed < len(c.members) {
-		return stored >= wanted || stored >= least && o.skipsSlowDisks(), nil
+		// A member that has not even applied the write may be cut off, and may get quorum without this member. Only a member
+		// that answers can merely have a slow disk.
+		return stored >= wanted || stored >= least && o.skipsSlowDisks() && c.appliedByEnough(o), nil
 	}
 	if stored < least {
 		return false, madeButUnsafe(cib.CodeError, tooFewDisks)

@@ -31,15 +31,12 @@ func dial(io *cli.IO, user string) (cib.Store, error) {
 // is slow or keeps failing, so a fault elsewhere in the cluster would cause the recovery of a healthy resource.
 func IsCalledByAgent(io *cli.IO) bool { return io.Env("OCF_RESOURCE_INSTANCE") != "" }
 
-// daemonRestartTime is enough for cibd to be restarted, and short enough for a monitor with several reads to end in time.
-const daemonRestartTime = 3 * time.Second
-
 // monitorRetryLimit returns how long a recurring monitor waits for the CIB before a read fails. Agents take a failed read for
 // a missing value, and then report a failure or overwrite the value. The result is zero for other operations, because a stop
 // must also end in time without the CIB.
 //
-// On a remote node, the read waits until the monitor times out, because another cluster node may have to take over the
-// connection first. The remote daemon repeats such a monitor.
+// On a remote node without a session, the read waits until the monitor times out, because another cluster node may have to
+// take over the connection first. The remote daemon repeats such a monitor.
 func monitorRetryLimit(io *cli.IO) time.Duration {
 	millis := func(name string) time.Duration {
 		n, _ := strconv.ParseUint(io.Env("OCF_RESKEY_CRM_meta_"+name), 10, 32) // A missing value counts as zero.
@@ -51,7 +48,7 @@ func monitorRetryLimit(io *cli.IO) time.Duration {
 	if _, err := os.Stat(io.Paths.RemoteHold()); err == nil {
 		return millis("timeout")
 	}
-	return daemonRestartTime
+	return cibclient.RestartTime
 }
 
 // Controller connects to the node's controller.

@@ -6,11 +6,13 @@ package remote
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/internal/ipc"
 )
 
 // store is the CIB API as it is served to a remote node.
@@ -23,7 +25,25 @@ func (s store) As(acl.User) cib.Store { return s }
 
 func (s store) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	req.User, req.Groups = "", nil
-	return s.Store.Do(ctx, req)
+	res, err := s.Store.Do(ctx, req)
+	if req.Op == cib.OpQuery {
+		err = markClosed(err)
+	}
+	return res, err
+}
+
+func (s store) Attrs(ctx context.Context, name, node string) ([]cib.Attr, error) {
+	list, err := s.Store.Attrs(ctx, name, node)
+	return list, markClosed(err)
+}
+
+// markClosed adds [cib.ErrClosed] to the error of a read that has not reached this node's cibd. The remote client can then
+// tell that the read is worth repeating, and that its connection to this node still works.
+func markClosed(err error) error {
+	if errors.Is(err, ipc.ErrUnavailable) {
+		return fmt.Errorf("%w: %w", cib.ErrClosed, err)
+	}
+	return err
 }
 
 func (s store) SetAttr(ctx context.Context, up cib.AttrUpdate) error {

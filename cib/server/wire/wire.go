@@ -19,8 +19,6 @@ func Errors() ipc.ErrorTable {
 		{Err: cib.ErrClosed, Code: codes.Aborted, Reason: "CLOSED"},
 		{Err: cib.ErrDenied, Code: codes.PermissionDenied, Reason: "DENIED"},
 		{Err: cib.ErrCutOff, Code: codes.DataLoss, Reason: "CUT_OFF"},
-		// A controller that serves the CIB to a remote node returns this error while its own cibd is away.
-		{Err: ipc.ErrUnavailable, Code: codes.Unavailable, Reason: "UNAVAILABLE"},
 	}
 }
 
