@@ -379,7 +379,7 @@ func (b *Bus) runOperation(ctx context.Context, op operation) error {
 			return
 		}
 		b.e.pendingOps[op.Ask] = answer
-		b.e.waiting = append(b.e.waiting, submission{body: b.e.groups.ServiceMessage(body)})
+		b.e.submit(submission{body: b.e.groups.ServiceMessage(body)})
 	})
 	if err == nil {
 		err = failed

@@ -323,7 +323,7 @@ func (e *Engine) queueOperation(op operation) {
 		e.fail(err)
 		return
 	}
-	e.waiting = append(e.waiting, submission{body: e.groups.ServiceMessage(body)})
+	e.submit(submission{body: e.groups.ServiceMessage(body)})
 }
 
 // saveExpectedVotes persists the highest expected votes. It writes in the background, so that a slow disk does not

@@ -396,18 +396,16 @@ func (e *Engine) submitNextWaiting() bool {
 	if len(e.waiting) == 0 {
 		e.waiting = nil
 	}
-	if s.from != nil {
-		if e.waitingByFlow[s.from.flow]--; e.waitingByFlow[s.from.flow] == 0 {
-			delete(e.waitingByFlow, s.from.flow)
-		}
+	if e.waitingByFlow[s.flow()]--; e.waitingByFlow[s.flow()] == 0 {
+		delete(e.waitingByFlow, s.flow())
 	}
 	e.submitToRing(&s)
 	return true
 }
 
-// submit passes a member's message to the ring, or queues it until there is room.
+// submit passes a message to the ring, or queues it until there is room.
 func (e *Engine) submit(s submission) {
-	flow := s.from.flow
+	flow := s.flow()
 	if len(e.waiting) > 0 && e.waitingByFlow[flow] == 0 && !e.groups.Syncing() && e.core.Quick(flow, len(s.body)) {
 		e.submitToRing(&s)
 		return
@@ -420,11 +418,7 @@ func (e *Engine) submitToRing(s *submission) {
 	if s.release != nil {
 		s.release()
 	}
-	ev := &totem.Submit{Body: s.body}
-	if s.from != nil {
-		ev.Flow = s.from.flow
-	}
-	e.todo = append(e.todo, ev)
+	e.todo = append(e.todo, &totem.Submit{Body: s.body, Flow: s.flow()})
 }
 
 // A submission is a message that is waiting for room in the ring's send queue.
@@ -432,6 +426,18 @@ type submission struct {
 	body    []byte
 	from    *member // nil if the engine itself sent the message
 	release func()
+}
+
+// operationFlow is the flow of the engine's own messages. It lets changes to quorum overtake the bulk data of
+// applications. The value is even, so it differs from every result of [flowOf].
+const operationFlow = 2
+
+// flow returns the [totem.Submit] flow of the message.
+func (s *submission) flow() uint64 {
+	if s.from == nil {
+		return operationFlow
+	}
+	return s.from.flow
 }
 
 // fail records a fatal error, which stops the engine.

@@ -5,6 +5,7 @@ package sim
 
 import (
 	"encoding/json"
+	"math"
 	"slices"
 	"time"
 
@@ -99,6 +100,9 @@ func (b *voteState) act(as []quorum.Action) {
 	b.device.notifyLater()
 }
 
+// voteFlow is the flow of vote changes. As in the engine, they have a flow of their own.
+const voteFlow = math.MaxUint64
+
 // queueOperation queues a vote change, which is multicast once the send queue has room.
 func (b *voteState) queueOperation(op operation) {
 	b.waiting = append(b.waiting, op)
@@ -112,13 +116,16 @@ func (b *voteState) pump() {
 	b.pumped = true
 	b.n.host.After(time.Millisecond, func() {
 		b.pumped = false
-		if len(b.waiting) > 0 && !b.g.core.Syncing() && b.n.core.Room(1000) {
+		if len(b.waiting) > 0 && !b.g.core.Syncing() {
 			body, err := json.Marshal(b.waiting[0])
 			if err != nil {
 				panic(err)
 			}
-			b.waiting = b.waiting[1:]
-			b.n.step(b.n.newMessage(&totem.Submit{Body: b.g.core.ServiceMessage(body)}))
+			body = b.g.core.ServiceMessage(body)
+			if b.n.core.Room(1000) || b.n.core.Quick(voteFlow, bodyHead+len(body)) {
+				b.waiting = b.waiting[1:]
+				b.n.step(b.n.newMessage(&totem.Submit{Body: body, Flow: voteFlow}))
+			}
 		}
 		if len(b.waiting) > 0 {
 			b.pump()
