@@ -29,6 +29,7 @@ func newFencer(c *view.Cluster) *fencer {
 	f.coordinator.DevicesOn = f.Devices
 	f.coordinator.IsOutdated = f.LacksFenceConfig
 	f.coordinator.IsMigrating = f.isMigrating
+	f.coordinator.LongestStall = func() time.Duration { return f.Timeouts.Reform() }
 	f.coordinator.LevelsOf = func(target string) ([][]fencing.Device, bool) {
 		return f.levelsFor("off", target), f.Root != nil
 	}

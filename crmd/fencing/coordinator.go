@@ -124,6 +124,8 @@ type Coordinator struct {
 	IsOutdated func() bool
 	// IsMigrating, if set, reports whether a target may still be running a live migration to another node.
 	IsMigrating func(target string) bool
+	// LongestStall, if set, returns how long the ring can delay a message while it waits for a lost node.
+	LongestStall func() time.Duration
 
 	log      *Log
 	ops      map[string]*op
@@ -409,6 +411,15 @@ func (c *Coordinator) answer(m callContext, o *op, a Answer) {
 	c.resumeWaiting(m)
 }
 
+// answerDeadline returns when the result of an operation's current run is overdue. Switching off a member stalls the
+// ring, which delays the very message that reports the success.
+func (c *Coordinator) answerDeadline(o *op) time.Duration {
+	if c.LongestStall == nil {
+		return o.deadline
+	}
+	return o.deadline + c.LongestStall()
+}
+
 // Tick marks a device run as failed if its result is overdue. Tick also closes the expired operations of a former DC.
 func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) Output {
 	var out Output
@@ -417,7 +428,7 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 		switch run := c.currentRun(o); {
 		case run.isInDoubt() && run.doubtUntil <= now:
 			c.answer(m, o, Answer{ID: o.runID, Why: lostWhy(o.node)})
-		case o.runID != "" && o.deadline <= now:
+		case o.runID != "" && c.answerDeadline(o) <= now:
 			c.answer(m, o, Answer{ID: o.runID, Why: "no answer from " + o.node + " in time", Cause: TimedOut})
 		}
 	}
@@ -452,7 +463,7 @@ func (c *Coordinator) Deadline() (at time.Duration, ok bool) {
 	}
 	for _, o := range c.ops {
 		if o.runID != "" {
-			due(o.deadline)
+			due(c.answerDeadline(o))
 		}
 		if run := c.currentRun(o); run.isInDoubt() {
 			due(run.doubtUntil)

@@ -6,6 +6,7 @@ package safety
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -91,4 +92,31 @@ func TestOutageThatEndsDuringLossDisappearsFromStatus(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// This test checks that a fencing is not repeated if its agent succeeds within the default timeout of 60 s. The device
+// takes 45 s to switch off a running node. The ring then waits for that node, which delays the agent's result. The
+// outcome depends on a race, so the test makes two attempts.
+func TestSlowFencingOfRunningNodeIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	for attempt := range 2 {
+		t.Run(fmt.Sprint(attempt), fenceRunningNodeSlowly)
+	}
+}
+
+func fenceRunningNodeSlowly(t *testing.T) {
+	c := newLongTokenCluster(t, 3)
+	c.loadConfig(1, "location runner switch inf: node2")
+	c.awaitIdle(1)
+	c.write("hold-fencing", 0o644, "")
+	c.run(1, "crm_attribute -N node3 -l reboot -n terminate -v true")
+	c.awaitText("fencing.log", "fenced")
+	c.pause(45 * time.Second)
+	c.dropPackets("ip daddr 127.0.0.13")
+	c.powerOff(3)
+	c.check(os.Remove(c.path("hold-fencing")))
+	c.awaitService(1, 2)
+	if n := c.fencings(); n != 1 {
+		t.Errorf("node3 was fenced %d times, want once", n)
+	}
 }

@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"testing"
+	"time"
+)
+
+// This test checks that the coordinator does not give up on a device while a stalled ring may be delaying its result.
+func TestResultIsAwaitedWhileRingMayBeStalled(t *testing.T) {
+	const stall = 100 * time.Second
+	c, runners := NewLog().Coordinator(ids("dc")), []Runner{{Name: "node1"}, {Name: "node2"}}
+	c.LongestStall = func() time.Duration { return stall }
+	req := Request{ID: "off", Target: "far", Action: "reboot", Client: Controller + ".2", Origin: "node2", Timeout: time.Minute}
+	c.Start(0, wall, req, [][]Device{{{ID: "switch"}}}, runners)
+	overdue := req.Timeout + AnswerGrace + stall
+	if at, _ := c.Deadline(); at != overdue {
+		t.Errorf("the deadline is %v, want %v", at, overdue)
+	}
+	if out := c.Tick(overdue-time.Second, wall, runners); len(out.Runs)+len(out.Events) > 0 {
+		t.Errorf("the coordinator gave up during the stall: %+v", out)
+	}
+	if out := c.Tick(overdue, wall, runners); len(out.Runs) != 1 {
+		t.Errorf("got the runs %+v after the deadline, want one on the other node", out.Runs)
+	}
+}
