@@ -28,7 +28,7 @@ type Client struct {
 	user string // the user to act as; "" means the user of this process
 	// anyDisks is the default for [cib.Request.AnyDisks].
 	anyDisks   bool
-	retryLimit time.Duration // see [Client.WithReadRetries]
+	retryLimit time.Duration // see [Client.WithRetries]
 	batcher    *updateBatcher
 	reads      *callStream[cibv1.Store_QueriesClient]
 	writes     *callStream[cibv1.Store_WritesClient]
@@ -96,10 +96,15 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 }
 
 func (c *Client) do(ctx context.Context, req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
-	if cib.Op(req.GetOp()) == cib.OpQuery {
-		return retryRead(ctx, c, func() (*cibv1.DoResponse, error) { return c.send(ctx, req, c.streamQuery) })
+	if cib.Op(req.GetOp()) != cib.OpQuery {
+		return c.send(ctx, req, c.streamWrite)
 	}
-	return c.send(ctx, req, c.streamWrite)
+	var resp *cibv1.DoResponse
+	err := c.retry(ctx, func() (err error) {
+		resp, err = c.send(ctx, req, c.streamQuery)
+		return err
+	})
+	return resp, err
 }
 
 // send sends a request over a stream if possible, and otherwise as a single call.
@@ -125,9 +130,13 @@ func (c *Client) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 			"Value of %d bytes exceeds the limit of %d", len(up.Value), cib.MaxRequest)}
 	}
 	up.User = cmp.Or(up.User, c.user)
-	if up.Permanent || up.Everywhere || up.Flush || up.NoWait {
-		// A batch waits for its slowest update. The first three kinds are slow, and the last must not wait.
-		return c.setAttr(ctx, wire.FromUpdate(up))
+	// A batch waits for its slowest update. The updates below are slow or must not wait, so they are sent alone.
+	send := func() error { return c.setAttr(ctx, wire.FromUpdate(up)) }
+	switch {
+	case up.NoWait && !up.Permanent:
+		return c.retryUpdate(ctx, up, send)
+	case up.Permanent || up.Everywhere || up.Flush:
+		return send()
 	}
 	return c.sendOrQueue(ctx, wire.FromUpdate(up))
 }
@@ -160,9 +169,10 @@ func (c *Client) convertCallError(err error, daemon *peer.Peer) error {
 
 // Attrs implements [cib.Store].
 func (c *Client) Attrs(ctx context.Context, name, node string) ([]cib.Attr, error) {
-	resp, err := retryRead(ctx, c, func() (*cibv1.AttrsResponse, error) {
-		resp, err := c.api.Attrs(ctx, &cibv1.AttrsRequest{Name: name, Node: node, User: c.user})
-		return resp, c.errs.FromStatus(err)
+	var resp *cibv1.AttrsResponse
+	err := c.retry(ctx, func() (err error) {
+		resp, err = c.api.Attrs(ctx, &cibv1.AttrsRequest{Name: name, Node: node, User: c.user})
+		return c.errs.FromStatus(err)
 	})
 	if err != nil {
 		return nil, err

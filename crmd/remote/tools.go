@@ -37,8 +37,8 @@ func (s store) Attrs(ctx context.Context, name, node string) ([]cib.Attr, error)
 	return list, markClosed(err)
 }
 
-// markClosed adds [cib.ErrClosed] to the error of a read that has not reached this node's cibd. The remote client can then
-// tell that the read is worth repeating, and that its connection to this node still works.
+// markClosed adds [cib.ErrClosed] to the error of a call that this node's cibd has not answered. The remote client can then
+// tell that the call is worth repeating, and that its connection to this node still works.
 func markClosed(err error) error {
 	if errors.Is(err, ipc.ErrUnavailable) {
 		return fmt.Errorf("%w: %w", cib.ErrClosed, err)
@@ -48,7 +48,7 @@ func markClosed(err error) error {
 
 func (s store) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	up.User, up.Groups, up.Node = "", nil, cmp.Or(up.Node, s.node)
-	return s.Store.SetAttr(ctx, up)
+	return markClosed(s.Store.SetAttr(ctx, up))
 }
 
 // controller is the controller API as it is served to a remote node.

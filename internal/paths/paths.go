@@ -18,6 +18,10 @@ type Tree struct {
 // flag.
 const RootVariable = "QUORATE_ROOT"
 
+// RepeatsMonitorsVariable is set in the environment of agents by a remote daemon that repeats a monitor which has failed
+// without a connection to the cluster. The daemon of an older release can keep running under upgraded tools, and does not set it.
+const RepeatsMonitorsVariable = "QUORATE_REPEATS_MONITORS"
+
 // Abs returns the given absolute path prefixed with the node's root.
 func (p Tree) Abs(path string) string {
 	if p.Root == "" {

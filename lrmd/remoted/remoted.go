@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/internal/paths"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/classes"
 	"github.com/quorate/quorate/lrmd/link"
@@ -81,7 +82,7 @@ func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
 		Busy:     func() bool { return m.mayRunResources(life) },
 		Log:      env.Log,
 	})
-	programs := classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}
+	programs := classes.Config{Paths: env.Paths, Env: append(os.Environ(), paths.RepeatsMonitorsVariable+"=1"), Clock: env.Clock, Log: env.Log}
 	var err error
 	m.executor, err = runner.New(runner.Config{
 		Classes: classes.New(programs).Wrapped(m.runAttached), Queue: queue.DefaultConfig(runtime.NumCPU()), CloseGrace: closeGrace,
