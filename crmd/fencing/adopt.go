@@ -55,7 +55,7 @@ func (c *Coordinator) Adopt(
 			continue
 		}
 		tries := c.log.attemptsOf(e.ID)
-		if len(tries) == 0 || tries[len(tries)-1].overdue <= now {
+		if len(tries) == 0 || c.answerDeadline(tries[len(tries)-1].overdue) <= now {
 			c.left[e.ID] = inheritedOp{req, now + inheritedOpTimeout}
 			continue
 		}
@@ -100,7 +100,7 @@ func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action,
 // might have been alive afterward. If the device fails, the coordinator tries other devices
 // only if the same fencing has been requested again in the meantime.
 func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels func(action, target string) [][]Device) {
-	if req.Action == "on" || run.Action != req.Action || m.now >= run.overdue {
+	if req.Action == "on" || run.Action != req.Action || m.now >= c.answerDeadline(run.overdue) {
 		return
 	}
 	succeeded := run.answer != nil && run.answer.OK && !run.isOutdated

@@ -411,13 +411,13 @@ func (c *Coordinator) answer(m callContext, o *op, a Answer) {
 	c.resumeWaiting(m)
 }
 
-// answerDeadline returns when the result of an operation's current run is overdue. Switching off a member stalls the
-// ring, which delays the very message that reports the success.
-func (c *Coordinator) answerDeadline(o *op) time.Duration {
+// answerDeadline returns when the result of a run is overdue, given the time by which its node must have sent that result.
+// Switching off a member stalls the ring, which delays the very message that reports the success.
+func (c *Coordinator) answerDeadline(sentBy time.Duration) time.Duration {
 	if c.LongestStall == nil {
-		return o.deadline
+		return sentBy
 	}
-	return o.deadline + c.LongestStall()
+	return sentBy + c.LongestStall()
 }
 
 // Tick marks a device run as failed if its result is overdue. Tick also closes the expired operations of a former DC.
@@ -428,7 +428,7 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 		switch run := c.currentRun(o); {
 		case run.isInDoubt() && run.doubtUntil <= now:
 			c.answer(m, o, Answer{ID: o.runID, Why: lostWhy(o.node)})
-		case o.runID != "" && c.answerDeadline(o) <= now:
+		case o.runID != "" && c.answerDeadline(o.deadline) <= now:
 			c.answer(m, o, Answer{ID: o.runID, Why: "no answer from " + o.node + " in time", Cause: TimedOut})
 		}
 	}
@@ -463,7 +463,7 @@ func (c *Coordinator) Deadline() (at time.Duration, ok bool) {
 	}
 	for _, o := range c.ops {
 		if o.runID != "" {
-			due(c.answerDeadline(o))
+			due(c.answerDeadline(o.deadline))
 		}
 		if run := c.currentRun(o); run.isInDoubt() {
 			due(run.doubtUntil)
