@@ -150,6 +150,8 @@ type Log struct {
 	firstRuns map[string]attempt
 	// epoch is returned by [Log.Epoch].
 	epoch int
+	// gapEpoch is the epoch that began with the latest call of [Log.NoteMissedQuorum], or 0.
+	gapEpoch int
 }
 
 // NewLog returns an empty log.

@@ -17,6 +17,7 @@ import (
 // is therefore the same whether a vote arrives before or after the new quorum view.
 func (l *Log) NoteMissedQuorum() {
 	l.outdateObserved("")
+	l.gapEpoch = l.epoch
 	for i := range l.attempts {
 		l.attempts[i].predatesGap = true
 	}

@@ -26,3 +26,19 @@ func TestResultIsAwaitedWhileRingMayBeStalled(t *testing.T) {
 		t.Errorf("got the runs %+v after the deadline, want one on the other node", out.Runs)
 	}
 }
+
+// This test checks that a DC that was paused does not retry the cluster's request. Its successor may have fenced the target,
+// which may be healthy again. A client's request stays valid.
+func TestOnlyAClientsRequestIsRetriedAfterAMissedQuorum(t *testing.T) {
+	for client, retries := range map[string]int{Controller + ".1": 0, "stonith_admin": 1} {
+		log, runners := NewLog(), []Runner{{Name: "node2"}, {Name: "node1"}}
+		c := log.Coordinator(ids("dc"))
+		req := Request{ID: "off", Target: "far", Action: "reboot", Client: client, Origin: "node1", Timeout: time.Minute}
+		c.Start(0, wall, req, [][]Device{{{ID: "switch"}}}, runners)
+		log.NoteMissedQuorum()
+		log.Lost("node2")
+		if out := c.Lost(time.Second, wall, "node2", runners[1:]); len(out.Runs) != retries {
+			t.Errorf("%s: got the runs %+v, want %d", client, out.Runs, retries)
+		}
+	}
+}

@@ -87,7 +87,7 @@ func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 		return ""
 	}
 	switch n := l.Peers.ByName(run.Target); {
-	case n != nil && run.Ring != 0 && run.Ring < l.RejoinedRing && !n.Online():
+	case run.Ring != 0 && run.Ring < l.RejoinedRing && (n == nil || !n.Online()):
 		return "another partition might have fenced " + run.Target + " since the fencing was requested"
 	case l.Fences.ClientAsks(run.Target, isHere):
 		return ""
