@@ -28,40 +28,29 @@ const (
 type opener = func(ctx context.Context, path string) (net.Conn, error)
 
 // A DialOption configures a client.
-type DialOption func(*dialSettings)
-
-type dialSettings struct {
-	open     opener
-	greeting time.Duration // see [AwaitGreeting]
-}
-
-// AwaitGreeting sets how long a call waits for a daemon that listens on its socket, but does not answer a new connection.
-func AwaitGreeting(limit time.Duration) DialOption {
-	return func(s *dialSettings) { s.greeting = limit }
-}
+type DialOption func(*opener)
 
 // The Through option makes a client use the given function to connect to the socket. The function may let a helper
 // process make the connection. The daemon then sees the credentials of the helper process instead of those of the
 // client.
 func Through(open func(ctx context.Context, path string) (net.Conn, error)) DialOption {
-	return func(s *dialSettings) { s.open = open }
+	return func(o *opener) { *o = open }
 }
 
-func settingsOf(options []DialOption) dialSettings {
-	s := dialSettings{open: dialUnix, greeting: dialTimeout}
+func openerOf(options []DialOption) opener {
+	open := dialUnix
 	for _, o := range options {
-		o(&s)
+		o(&open)
 	}
-	return s
+	return open
 }
 
 // Dial returns a connection to the daemon that listens on a Unix socket. The socket is not opened until the first
 // RPC, and is reopened after the daemon restarts. While the daemon is down, calls fail immediately with
 // Unavailable. The daemon must run as root, as [UserName] or as the same user as the calling process.
 func Dial(path string, options ...DialOption) (*grpc.ClientConn, error) {
-	settings := settingsOf(options)
 	conn, err := grpc.NewClient("passthrough:///"+path,
-		grpc.WithContextDialer(settings.open),
+		grpc.WithContextDialer(openerOf(options)),
 		grpc.WithTransportCredentials(peerTransport{trusted: trustedServer}),
 		grpc.WithAuthority("localhost"),
 		grpc.WithNoProxy(),
@@ -74,7 +63,7 @@ func Dial(path string, options ...DialOption) (*grpc.ClientConn, error) {
 		grpc.WithIdleTimeout(0),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: dialBase, Multiplier: dialFactor, Jitter: dialJitter, MaxDelay: dialMax},
-			MinConnectTimeout: settings.greeting,
+			MinConnectTimeout: dialTimeout,
 		}),
 		grpc.WithDefaultCallOptions(
 			grpc.MaxCallRecvMsgSize(MaxMessage),

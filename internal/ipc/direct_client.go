@@ -26,9 +26,9 @@ const maxDirect = 32
 // A DirectConn is a client connection that gives each bidirectional stream its own
 // socket, which is much cheaper than gRPC's HTTP/2 framing. All other calls use gRPC.
 type DirectConn struct {
-	path    string
-	options []DialOption
-	open    atomic.Int32
+	path string
+	dial opener
+	open atomic.Int32
 
 	mu     sync.Mutex
 	conn   *grpc.ClientConn // guarded by mu; nil until first use
@@ -37,7 +37,7 @@ type DirectConn struct {
 
 // DialDirect is like [Dial], but returns a [DirectConn].
 func DialDirect(path string, options ...DialOption) (*DirectConn, error) {
-	return &DirectConn{path: path, options: options}, nil
+	return &DirectConn{path: path, dial: openerOf(options)}, nil
 }
 
 var errClosing = status.Error(codes.Canceled, "ipc: the client is closed")
@@ -50,7 +50,7 @@ func (c *DirectConn) shared() (conn *grpc.ClientConn, err error) {
 		return nil, errClosing
 	}
 	if c.conn == nil {
-		c.conn, err = Dial(c.path, c.options...)
+		c.conn, err = Dial(c.path, Through(c.dial))
 	}
 	return c.conn, err
 }
@@ -115,7 +115,7 @@ func affectsStream(o grpc.CallOption) bool {
 func (c *DirectConn) openDirect(ctx context.Context, method string) (*DirectStream, error) {
 	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	nc, err := settingsOf(c.options).open(dialing, c.path)
+	nc, err := c.dial(dialing, c.path)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil, status.FromContextError(ctx.Err()).Err()

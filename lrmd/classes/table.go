@@ -26,13 +26,16 @@ type Row struct {
 }
 
 // A Table holds the classes that a node supports, in display order.
-type Table struct{ rows []Row }
+type Table struct {
+	rows     []Row
+	wrappers []Wrapper // from the innermost to the outermost
+}
 
 // Of returns a table with the given rows.
-func Of(rows ...Row) *Table { return &Table{rows} }
+func Of(rows ...Row) *Table { return &Table{rows: rows} }
 
 // Gated returns a copy of the table that calls the gate function before it runs any agent. If that
-// function returns an error, the agent does not run. Use the copy only to run agents.
+// function returns an error, the agent does not run.
 func (t *Table) Gated(gate func(context.Context, agents.Request) error) *Table {
 	return t.Wrapped(func(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result {
 		if err := gate(ctx, req); err != nil {
@@ -46,13 +49,9 @@ func (t *Table) Gated(gate func(context.Context, agents.Request) error) *Table {
 // argument is a function that runs the real agent.
 type Wrapper func(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result
 
-// Wrapped returns a copy of the table that runs all agents through a wrapper. Use the copy only to run agents.
+// Wrapped returns a copy of the table that runs all agents through a wrapper.
 func (t *Table) Wrapped(wrapper Wrapper) *Table {
-	rows := slices.Clone(t.rows)
-	for i, r := range rows {
-		rows[i].Class = wrapped{r.Class, wrapper}
-	}
-	return Of(rows...)
+	return &Table{rows: t.rows, wrappers: append(slices.Clip(t.wrappers), wrapper)}
 }
 
 type wrapped struct {
@@ -70,7 +69,11 @@ func (t *Table) Class(name string) (Class, error) {
 	if i < 0 {
 		return nil, fmt.Errorf("%w: unknown agent class %q", lrmd.ErrNoAgent, name)
 	}
-	return t.rows[i].Class, nil
+	class := t.rows[i].Class
+	for _, w := range t.wrappers {
+		class = wrapped{class, w}
+	}
+	return class, nil
 }
 
 // Names returns the names of the agent classes that are available on this machine.

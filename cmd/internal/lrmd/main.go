@@ -88,8 +88,9 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 }
 
 func config(env *daemon.Env) runner.Config {
+	guard := cibRestartGuard{socket: env.Paths.Socket("cibd"), log: env.Log, ping: pingDaemon}
 	return runner.Config{
-		Classes: classes.New(agentConfig(env)),
+		Classes: classes.New(agentConfig(env)).Wrapped(guard.run),
 		Queue:   queue.DefaultConfig(runtime.NumCPU()),
 		Dir:     filepath.Join(env.Paths.RunDir(), "lrmd"),
 		Clock:   env.Clock, Log: env.Log, Metrics: env.Metrics,
