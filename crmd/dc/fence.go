@@ -84,6 +84,7 @@ func (f *fencer) notePlan(g *graph.Graph) {
 			}
 		}
 	}
+	f.coordinator.NotePlan()
 	f.Fences.KeepFailuresOf(f.planned)
 	f.overtaken.keepOnly(func(target string) bool { return f.planned[target] || f.coordinator.TakesDown(target) })
 	if f.Speakers.Version() >= wire.RecallSince {
@@ -111,7 +112,7 @@ func (f *fencer) describeTarget(target string) fencing.Target {
 	unplanned := !noPlanYet && !planned
 	n := f.Peers.ByName(target)
 	if n == nil {
-		return fencing.Target{Planned: planned, Unplanned: unplanned, NoPlanYet: noPlanYet}
+		return fencing.Target{Planned: planned, Unplanned: unplanned, NoPlanYet: noPlanYet, IsRemote: f.Remote(target) != ""}
 	}
 	r := f.Record(n)
 	return fencing.Target{

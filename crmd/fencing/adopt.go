@@ -39,7 +39,7 @@ func (c *Coordinator) Adopt(
 		if !req.isFromCluster() && req.Origin != "" && !m.hasRunner(req.Origin) {
 			req.dropped = clientLeftWhy
 		}
-		if req.isFromCluster() && !req.isForOutage() && req.Action != "on" {
+		if req.isPlanned() {
 			req.planDeadline = now + maxPlanWait
 		}
 		if e.Joined {

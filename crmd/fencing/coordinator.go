@@ -50,13 +50,16 @@ type Request struct {
 	dropped string
 	// joinedAt is when the request began to share another request's operation, or 0.
 	joinedAt time.Duration
-	// planDeadline is set if the request comes from a transition of a former DC. The request is withdrawn if this
-	// DC has not computed its own first transition by this deadline.
+	// planDeadline is set if the request comes from a transition that may be outdated. The request is withdrawn if this
+	// DC has not computed a new transition by this deadline.
 	planDeadline time.Duration
 }
 
 // isFromCluster reports whether the cluster made the request itself.
 func (r Request) isFromCluster() bool { return strings.HasPrefix(r.Client, Controller) }
+
+// isPlanned reports whether the request is for a fencing that the scheduler has planned.
+func (r Request) isPlanned() bool { return r.isFromCluster() && !r.isForOutage() && r.Action != "on" }
 
 // isClientPowerOff reports whether a client has asked for the machine to be switched off.
 func (r Request) isClientPowerOff() bool { return r.Action == "off" && !r.isFromCluster() }
@@ -133,6 +136,8 @@ type Coordinator struct {
 	begun    int
 	timedOut map[devicePath]bool // the paths on which the latest run has timed out
 	newID    func() string
+	// planEpoch is the value of [Log.Epoch] at the latest call of [Coordinator.NotePlan].
+	planEpoch int
 }
 
 // Coordinator returns a coordinator for a new DC. The coordinator reads the log, which the controller must keep
@@ -217,7 +222,7 @@ func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
 	}
 	req.Epoch = cmp.Or(req.Epoch, c.log.epoch)
 	o := newOp(c.begun, req, levels, m.runners)
-	o.began, o.bootIDSetAt = m.now, m.now
+	o.began, o.bootIDSetAt, o.gapEpoch = m.now, m.now, c.log.gapEpoch
 	c.ops[req.ID] = o
 	if c.TakesDown(req.Target) {
 		c.supersedeUnfencings(req.Target)
@@ -262,6 +267,7 @@ func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 // move to the next level, or finish the operation.
 func (c *Coordinator) advance(m callContext, o *op) {
 	o.waits, o.recheckAt = false, 0
+	c.doubtAfterMissedQuorum(m, o)
 	for len(o.levels) > 0 {
 		if held := c.holdIfOutdated(m, o); held {
 			return

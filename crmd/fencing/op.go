@@ -62,6 +62,8 @@ type op struct {
 	// wasRefused is set if the DC's last command to run a device had become obsolete, and the node therefore refused
 	// it.
 	wasRefused bool
+	// gapEpoch identifies the latest missed quorum that the operation has taken into account.
+	gapEpoch int
 	// delayEnd is the time at which the delay in [Request.Delay] ends. The field is set when the first device run
 	// is ordered.
 	delayEnd time.Duration

@@ -27,18 +27,24 @@ func TestResultIsAwaitedWhileRingMayBeStalled(t *testing.T) {
 	}
 }
 
-// This test checks that a DC that was paused does not retry the cluster's request. Its successor may have fenced the target,
-// which may be healthy again. A client's request stays valid.
-func TestOnlyAClientsRequestIsRetriedAfterAMissedQuorum(t *testing.T) {
-	for client, retries := range map[string]int{Controller + ".1": 0, "stonith_admin": 1} {
+// This test checks that a DC that was paused retries a fencing only if a new plan still needs it. Its successor may have
+// fenced the target, which may be healthy again.
+func TestRetryAfterAMissedQuorumNeedsANewPlan(t *testing.T) {
+	for _, isPlanned := range []bool{false, true} {
 		log, runners := NewLog(), []Runner{{Name: "node2"}, {Name: "node1"}}
-		c := log.Coordinator(ids("dc"))
-		req := Request{ID: "off", Target: "far", Action: "reboot", Client: client, Origin: "node1", Timeout: time.Minute}
+		c, target := log.Coordinator(ids("dc")), Target{Planned: true, IsRemote: true}
+		c.Observe = func(string) Target { return target }
+		req := Request{ID: "off", Target: "far", Action: "reboot", Client: Controller + ".1", Origin: "node1", Timeout: time.Minute}
 		c.Start(0, wall, req, [][]Device{{{ID: "switch"}}}, runners)
 		log.NoteMissedQuorum()
 		log.Lost("node2")
-		if out := c.Lost(time.Second, wall, "node2", runners[1:]); len(out.Runs) != retries {
-			t.Errorf("%s: got the runs %+v, want %d", client, out.Runs, retries)
+		if out := c.Lost(time.Second, wall, "node2", runners[1:]); len(out.Runs)+len(out.Events) > 0 {
+			t.Errorf("the operation did not wait for a new plan: %+v", out)
+		}
+		target.Planned, target.Unplanned = isPlanned, !isPlanned
+		c.NotePlan()
+		if out := c.Tick(time.Second+recheckInterval, wall, runners[1:]); (len(out.Runs) == 1) != isPlanned {
+			t.Errorf("got the runs %+v, although the new plan's need for the fencing is %t", out.Runs, isPlanned)
 		}
 	}
 }

@@ -35,6 +35,8 @@ type Target struct {
 	// NoPlanYet is set until the scheduler has computed its first transition for this DC. Planned and Unplanned are
 	// both false until then.
 	NoPlanYet bool
+	// IsRemote is set if the node is not a cluster node. Its reboots are then not noticed.
+	IsRemote bool
 	// OutOfReach is the reason why the DC of this partition is not allowed to initiate a fencing of the node. It
 	// is "" if there is no such restriction. The restriction does not apply to requests from clients.
 	OutOfReach string
@@ -191,21 +193,14 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
 	case l.hasActed():
 		return "" // Once a device has acted, no other reason cancels the level.
-	case c.mayBeDoneElsewhere(o):
+	case o.wasRefused && o.req.Epoch != c.log.epoch && !slices.ContainsFunc(o.requests(), isFromClient):
 		return "the membership has changed, and another partition may have fenced " + o.req.Target
 	case c.standingFor(m, o) == Minority:
 		return o.minorityWhy(m)
 	case c.isPlanOverdue(m, o):
-		return "the new DC has not yet decided whether " + o.req.Target + " still has to be fenced"
+		return "the DC has not yet decided whether " + o.req.Target + " still has to be fenced"
 	}
 	return o.whyUnneeded(c.target(m, o.req.Target))
-}
-
-// mayBeDoneElsewhere reports whether another partition may have fenced the target since the cluster requested the
-// operation. The target may be healthy again, and only a new plan can tell. A mere change of the epoch does not count unless a
-// node has refused to run a device, because nodes that keep joining would otherwise keep the operation from its later levels.
-func (c *Coordinator) mayBeDoneElsewhere(o *op) bool {
-	return (o.req.Epoch < c.log.gapEpoch || o.wasRefused && o.req.Epoch != c.log.epoch) && !slices.ContainsFunc(o.requests(), isFromClient)
 }
 
 // whyUnneeded returns the reason why the operation is no longer needed. It returns "" if any of the operation's
