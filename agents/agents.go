@@ -110,6 +110,19 @@ type Subreaper struct {
 // Probe reports whether the request is a probe, that is, a non-recurring monitor.
 func (r Request) Probe() bool { return r.Action == "monitor" && r.Interval == 0 }
 
+// Expects reports whether an exit code is the one that the cluster expects for a monitor of the requested role.
+func (r Request) Expects(exit ExitCode) bool {
+	switch exit {
+	case Degraded:
+		exit = OK
+	case DegradedPromoted:
+		exit = RunningPromoted
+	default:
+	}
+	want, _ := strconv.Atoi(r.Params["CRM_meta_op_target_rc"]) // The default is OK.
+	return int(exit) == want
+}
+
 // A Process identifies a running process. The start time distinguishes it from a later
 // process with the same PID.
 type Process struct {

@@ -155,7 +155,7 @@ func (m *machine) runAttached(ctx context.Context, req agents.Request, run func(
 			return agents.Failed(agents.GenericError, agents.StatusCancelled, "%v", err)
 		}
 		res := run()
-		if repeated || res.Exit == agents.OK || res.Exit == agents.RunningPromoted || res.Stuck || ctx.Err() != nil || s.Answers() {
+		if repeated || req.Expects(res.Exit) || res.Stuck || ctx.Err() != nil || s.Answers() {
 			return res
 		}
 	}

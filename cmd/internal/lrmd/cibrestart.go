@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/ipc/ping"
+	"github.com/quorate/quorate/lrmd"
 )
 
 const (
@@ -22,6 +23,8 @@ const (
 	// pingTimeout is how long a daemon may take to answer before it counts as hung.
 	pingTimeout = time.Second
 	pingPause   = 100 * time.Millisecond
+	// watchPause is the delay between the pings during a monitor. A tool gives up only after a longer stall.
+	watchPause = 2 * time.Second
 )
 
 // A cibRestartGuard keeps a crash or hang of the CIB daemon from failing a healthy resource. Many OCF agents use the CIB
@@ -33,23 +36,46 @@ type cibRestartGuard struct {
 	ping func(ctx context.Context, socket string) error
 }
 
-// run runs an operation. If a recurring monitor of an OCF agent fails while the CIB daemon is being restarted, run
-// repeats the monitor once after the restart. The first result stands if the daemon does not return.
+// run runs an operation. If a recurring monitor of an OCF agent fails after the CIB daemon has hung or
+// crashed, run repeats the monitor once when the daemon answers again. The first result stands if the daemon does not return.
 func (g cibRestartGuard) run(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result {
-	if req.Interval == 0 || req.Provider == "" {
+	agent := lrmd.Agent{Class: "ocf", Provider: req.Provider, Type: req.Type}
+	if req.Interval == 0 || req.Provider == "" || agent.IsConnection() {
 		return run()
 	}
 	before := g.socketTime()
-	res := run()
-	if res.Exit == agents.OK || res.Exit == agents.RunningPromoted || res.Stuck || ctx.Err() != nil {
+	res, hasHung := g.runWatched(ctx, run)
+	if req.Expects(res.Exit) || res.Stuck || ctx.Err() != nil {
 		return res
 	}
 	isBack, wasAway := g.awaitDaemon(ctx, before)
-	if !isBack || !wasAway {
+	if !isBack || !wasAway && !hasHung {
 		return res
 	}
 	g.log.Warn("running a failed monitor again because cibd was not answering", "resource", req.Instance, "exit", res.Exit)
 	return run()
+}
+
+// runWatched runs a monitor and reports whether the daemon hung meanwhile. A quick monitor causes no ping.
+func (g cibRestartGuard) runWatched(ctx context.Context, run func() agents.Result) (res agents.Result, hasHung bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	hung := make(chan bool, 1)
+	watch := time.AfterFunc(watchPause, func() { hung <- g.watchForHang(ctx) })
+	res = run()
+	cancel()
+	return res, !watch.Stop() && <-hung
+}
+
+// watchForHang pings the daemon until it hangs or ctx ends, and reports whether it hung.
+func (g cibRestartGuard) watchForHang(ctx context.Context) bool {
+	for !errors.Is(g.ping(ctx, g.socket), context.DeadlineExceeded) {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(watchPause):
+		}
+	}
+	return true
 }
 
 // socketTime returns when the daemon's socket was created, or the zero time if there is none. Each start of the daemon

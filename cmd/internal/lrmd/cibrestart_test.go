@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,11 +19,18 @@ import (
 )
 
 func TestFailedMonitorIsRepeatedOnlyAfterAnOutageOfTheCIBDaemon(t *testing.T) {
-	monitor := agents.Request{Provider: "heartbeat", Action: "monitor", Interval: time.Minute}
+	// The agent always exits with OK, so a monitor that expects another code fails.
+	inRole := func(want agents.ExitCode) agents.Request {
+		params := map[string]string{"CRM_meta_op_target_rc": strconv.Itoa(int(want))}
+		return agents.Request{Provider: "heartbeat", Action: "monitor", Interval: time.Minute, Params: params}
+	}
+	monitor, probe := inRole(agents.NotRunning), inRole(agents.NotRunning)
+	probe.Interval = 0
 	for name, test := range map[string]struct {
 		req          agents.Request
 		isRestarted  bool          // the daemon is replaced during the first run
-		hang, absent time.Duration // the daemon's states after the first run, in this order
+		hang, absent time.Duration // the daemon's states from the start, in this order
+		takes        time.Duration // the duration of the first run
 		runs         int
 		maxWait      time.Duration
 	}{
@@ -32,7 +40,11 @@ func TestFailedMonitorIsRepeatedOnlyAfterAnOutageOfTheCIBDaemon(t *testing.T) {
 		"it hangs until it is killed":  {req: monitor, hang: 15 * time.Second, absent: time.Second, runs: 2, maxWait: hangLimit},
 		"it stays away":                {req: monitor, absent: time.Hour, runs: 1, maxWait: restartLimit},
 		"it keeps hanging":             {req: monitor, hang: time.Hour, runs: 1, maxWait: hangLimit + pingTimeout},
-		"the operation does not recur": {req: agents.Request{Provider: "heartbeat", Action: "stop"}, isRestarted: true, runs: 1},
+		"it stalls during the run":     {req: monitor, hang: 7 * time.Second, takes: 8 * time.Second, runs: 2, maxWait: 8 * time.Second},
+		"the monitor is merely slow":   {req: monitor, takes: 8 * time.Second, runs: 1, maxWait: 8 * time.Second},
+		"the role is as expected":      {req: inRole(agents.OK), isRestarted: true, runs: 1},
+		"the role is wrong":            {req: inRole(agents.RunningPromoted), isRestarted: true, runs: 2},
+		"the operation does not recur": {req: probe, isRestarted: true, runs: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -57,7 +69,8 @@ func TestFailedMonitorIsRepeatedOnlyAfterAnOutageOfTheCIBDaemon(t *testing.T) {
 							t.Error(err)
 						}
 					}
-					return agents.Result{Exit: agents.GenericError}
+					<-time.After(time.Until(began.Add(test.takes)))
+					return agents.Result{Exit: agents.OK}
 				})
 				if waited := time.Since(began); runs != test.runs || waited > test.maxWait {
 					t.Errorf("got %d runs after %v, want %d within %v", runs, waited, test.runs, test.maxWait)
