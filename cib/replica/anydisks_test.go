@@ -58,20 +58,66 @@ func TestWriteWithAnyDisksSkipsOnlyHungDisksThatItCanDoWithout(t *testing.T) {
 			w.quiet, w.anyDisks = true, true
 			first := w.nodes[0]
 			w.createResource(first)
-			for range 2 * slowDiskTicks {
-				for range 20 {
-					for i, n := range w.nodes {
-						w.run(n, -1)
-						w.deliverNext(n)
-						if !slices.Contains(c.hung, i) {
-							w.save(n)
-						}
-					}
-				}
-				w.handle(first, &Tick{})
+			var hung []*node
+			for _, i := range c.hung {
+				hung = append(hung, w.nodes[i])
 			}
+			w.tickWithHungDisks(2*slowDiskTicks, hung...)
 			if got := w.acked[first.asked[first.next]]; got != c.acknowledged {
 				t.Errorf("the write was acknowledged: %t, want %t", got, c.acknowledged)
+			}
+		})
+	}
+}
+
+// tickWithHungDisks lets time pass while the disks of the given nodes do not answer.
+func (w *simCluster) tickWithHungDisks(ticks int, hung ...*node) {
+	for range ticks {
+		for range 20 {
+			for _, n := range w.nodes {
+				if n.core == nil {
+					continue
+				}
+				w.run(n, -1)
+				w.deliverNext(n)
+				if !slices.Contains(hung, n) {
+					w.save(n)
+				}
+			}
+		}
+		for _, n := range w.nodes {
+			if n.core != nil {
+				w.handle(n, &Tick{})
+			}
+		}
+	}
+}
+
+// After the loss of one node of four, the others need a new term. Two disks are enough for that term and for an agent's
+// write. An administrator's write keeps waiting for the slow disk, and succeeds when that disk answers.
+func TestNewTermDoesNotWaitLongForADiskThatItCanDoWithout(t *testing.T) {
+	for name, c := range map[string]struct {
+		hung                   int
+		anyDisks, acknowledged bool
+	}{
+		"an agent's write":         {1, true, true},
+		"too few disks":            {2, true, false},
+		"an administrator's write": {1, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRunningCluster(t, 4, nil)
+			w.quiet, w.anyDisks = true, c.anyDisks
+			first := w.nodes[0]
+			w.crash(w.nodes[3])
+			w.tickWithHungDisks(1, w.nodes[1:1+c.hung]...)
+			w.createResource(first)
+			id := first.asked[first.next]
+			w.tickWithHungDisks(2*slowDiskTicks, w.nodes[1:1+c.hung]...)
+			if w.acked[id] != c.acknowledged {
+				t.Errorf("the write was acknowledged: %t, want %t", w.acked[id], c.acknowledged)
+			}
+			if w.drain(); !w.acked[id] {
+				t.Error("the write was not acknowledged after the disks had answered")
 			}
 		})
 	}
