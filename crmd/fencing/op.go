@@ -64,6 +64,8 @@ type op struct {
 	wasRefused bool
 	// gapEpoch identifies the latest missed quorum that the operation has taken into account.
 	gapEpoch int
+	// hasStartedOver is set if a missed quorum has restarted a level.
+	hasStartedOver bool
 	// delayEnd is the time at which the delay in [Request.Delay] ends. The field is set when the first device run
 	// is ordered.
 	delayEnd time.Duration
