@@ -92,33 +92,3 @@ func (w *simCluster) tickWithHungDisks(ticks int, hung ...*node) {
 		}
 	}
 }
-
-// After the loss of one node of four, the others need a new term. Two disks are enough for that term and for an agent's
-// write. An administrator's write keeps waiting for the slow disk, and succeeds when that disk answers.
-func TestNewTermDoesNotWaitLongForADiskThatItCanDoWithout(t *testing.T) {
-	for name, c := range map[string]struct {
-		hung                   int
-		anyDisks, acknowledged bool
-	}{
-		"an agent's write":         {1, true, true},
-		"too few disks":            {2, true, false},
-		"an administrator's write": {1, false, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 4, nil)
-			w.quiet, w.anyDisks = true, c.anyDisks
-			first := w.nodes[0]
-			w.crash(w.nodes[3])
-			w.tickWithHungDisks(1, w.nodes[1:1+c.hung]...)
-			w.createResource(first)
-			id := first.asked[first.next]
-			w.tickWithHungDisks(2*slowDiskTicks, w.nodes[1:1+c.hung]...)
-			if w.acked[id] != c.acknowledged {
-				t.Errorf("the write was acknowledged: %t, want %t", w.acked[id], c.acknowledged)
-			}
-			if w.drain(); !w.acked[id] {
-				t.Error("the write was not acknowledged after the disks had answered")
-			}
-		})
-	}
-}

@@ -124,8 +124,6 @@ type storage struct {
 	diskTicks  int    // ticks spent waiting for the disk since the latest Stored event
 	overdue    uint64 // index of the latest Persist that timed out
 	promiseAt  uint64 // index of the Persist action for the proposed term; 0 once success is reported
-	// promiseTicks counts the ticks since the term was proposed.
-	promiseTicks int
 
 	resume *savedStatus // snapshot of the previous process; nil after the first synchronization
 	// The saved field holds the snapshot until the first synchronization ends. Unlike resume, it is kept even if the
@@ -206,7 +204,6 @@ func (c *Core) tick() {
 		return
 	}
 	c.checkOutdatedTimeout()
-	c.checkSlowPromise()
 	c.checkSlowDisks()
 	c.compareWhenQuiet()
 	if len(c.waits) > 0 && !c.waits[0].enough {

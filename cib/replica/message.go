@@ -69,13 +69,12 @@ type message struct {
 	OutAttrs []ownAttrs `codec:"xa,omitempty"`
 
 	Ring    *ringReport `codec:"rg,omitempty"`
-	Term    *term       `codec:"tm,omitempty"`   // kindPromise: the proposed term
-	Durable uint64      `codec:"du,omitempty"`   // kindAck: position of the last stored write
-	Failed  bool        `codec:"f,omitempty"`    // kindAck, kindPromise: the sender's disk has failed
-	Slow    bool        `codec:"slow,omitempty"` // kindPromise with Failed: the disk is merely slow so far
-	Sum     uint64      `codec:"u,omitempty"`    // kindAck: checksum of the outcomes up to Pos
-	Stamp   bool        `codec:"sp,omitempty"`   // kindConfirm: a waiting write changed the configuration
-	Repeat  bool        `codec:"rp,omitempty"`   // kindConfirm: a waiting configuration write changed nothing
+	Term    *term       `codec:"tm,omitempty"` // kindPromise: the proposed term
+	Durable uint64      `codec:"du,omitempty"` // kindAck: position of the last stored write
+	Failed  bool        `codec:"f,omitempty"`  // kindAck, kindPromise: the sender's disk has failed
+	Sum     uint64      `codec:"u,omitempty"`  // kindAck: checksum of the outcomes up to Pos
+	Stamp   bool        `codec:"sp,omitempty"` // kindConfirm: a waiting write changed the configuration
+	Repeat  bool        `codec:"rp,omitempty"` // kindConfirm: a waiting configuration write changed nothing
 
 	UpToDate bool `codec:"ud,omitempty"` // kindConfirm: the sender has all acknowledged writes; see [freshness]
 }

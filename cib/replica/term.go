@@ -22,9 +22,7 @@ type quorumState struct {
 	term     term               // the proposed term, for standingQuorum and standingMajority
 	// The promises map holds each member's answer to the proposed election [term]. The value is
 	// true if the member has stored the term.
-	promises map[messaging.MemberID]bool
-	// The answered map holds the members that are in promises, or have reported that their disks are slow to store the term.
-	answered    map[messaging.MemberID]bool
+	promises    map[messaging.MemberID]bool
 	established bool
 	// The minor field holds the [term] that the group established while it had quorum without a majority of the
 	// replicas. That term stays valid even if the ring gains a node whose replica is not running. This happens
@@ -121,9 +119,9 @@ func (c *Core) proposeTerm(t term, seed string) {
 			c.record.Series = shortHash(c.group, c.members)
 		}
 	}
-	c.auth.term, c.auth.promises, c.auth.answered = t, map[messaging.MemberID]bool{}, map[messaging.MemberID]bool{}
+	c.auth.term, c.auth.promises = t, map[messaging.MemberID]bool{}
 	c.persist()
-	c.promiseAt, c.promiseTicks = c.persisted, 0
+	c.promiseAt = c.persisted
 }
 
 // proposeVoters saves the configured node list in record.NextVoters if the list is new or has changed. The list goes to
@@ -154,17 +152,6 @@ func (c *Core) answerProposal(ev *Stored) {
 	c.send(message{Kind: kindPromise, Tag: c.tag, Term: new(c.auth.term), Failed: ev.Err != nil})
 }
 
-// checkSlowPromise tells the group if this member's disk is slow to store the proposed term. The group can then do without that
-// disk, as if it had failed, so that the writes of agents are not held up. Unlike a failure, the report fails no write.
-func (c *Core) checkSlowPromise() {
-	if c.promiseAt == 0 {
-		return
-	}
-	if c.promiseTicks++; c.promiseTicks == slowDiskTicks {
-		c.send(message{Kind: kindPromise, Tag: c.tag, Term: new(c.auth.term), Failed: true, Slow: true})
-	}
-}
-
 // onPromise handles a member's answer to a proposed [term]. The term takes
 // effect once enough members have stored it.
 func (c *Core) onPromise(from messaging.MemberID, m message) {
@@ -172,9 +159,7 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 	if a.promises == nil || a.established || *m.Term != a.term {
 		return
 	}
-	if a.answered[from] = true; !m.Slow {
-		a.promises[from] = !m.Failed
-	}
+	a.promises[from] = !m.Failed
 	var stored []messaging.NodeID
 	for _, member := range c.members {
 		if a.promises[member] {
@@ -183,7 +168,7 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 	}
 	wanted, least := c.disksNeeded()
 	enough := len(stored) >= wanted && (a.standing == standingQuorum || c.isMajority(stored, a.nodes))
-	othersHaveFailed := len(a.answered) == len(c.members) && len(stored) >= least
+	othersHaveFailed := len(a.promises) == len(c.members) && len(stored) >= least
 	if (enough || othersHaveFailed) && c.informsFormerVoters(stored) {
 		c.establishTerm()
 	}
