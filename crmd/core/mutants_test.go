@@ -34,7 +34,7 @@ var mutants = []struct{ name, file, old, planted string }{
 		"a failed action is confirmed as done", "crmd/dc/change.go",
 		"t.confirm(id, e.failed(), canFail, false)\n\tt.noteFailure(e, canFail)", "t.confirm(id, false, canFail, false)",
 	},
-	{"a failed monitor is ignored", "crmd/dc/change.go", "t.abort(what + e.opKey)", ""},
+	{"a failed monitor is ignored", "crmd/dc/change.go", "t.invalidateIfAffordable(what + e.opKey)", ""},
 	{"a failure counts twice", "crmd/dc/fire.go", "value := \"value++\"", "value := \"value+=2\""},
 	{"a joining node's history is not compared", "crmd/dc/join.go", "if !msg.Written && !j.hasHistory(n, msg.LRM) {", "if false {"},
 	{"the DC plans before the CIB shows its writes", "crmd/dc/compute.go", "case t.writer.isWriting() || t.writer.isCIBBehind():", "case false:"},

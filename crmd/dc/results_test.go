@@ -62,3 +62,14 @@ func TestFailedRoleChangeLeavesRoleUncertain(t *testing.T) {
 		}
 	}
 }
+
+// Any change in the result of a recurring monitor needs a new plan, even a return to success.
+func TestChangedMonitorResultRequestsAPlan(t *testing.T) {
+	for _, rc := range []int{0, 7} {
+		d := controllerWith(t, "")
+		d.transitions.onUnexpectedResult("", event{uuid: "2", rsc: "web", op: "monitor", interval: "10000", rc: rc})
+		if !d.transitions.pending {
+			t.Errorf("the exit code %d did not request a scheduler run", rc)
+		}
+	}
+}
