@@ -86,45 +86,41 @@ func TestPausedPeerDoesNotSupplyStatusAfterStalledDiskAndReset(t *testing.T) {
 	})
 }
 
-// Node 1 receives a write during the stall, and never acknowledges it. Both nodes lose power. Node 2 boots alone and
-// acknowledges a write, which must survive the return of node 1.
+// checkWriteAfterStall sends node 1 a write while the disk of the first survivor may be stalled. After a power failure, only
+// the survivors boot and acknowledge a write. That write must survive the return of the other nodes.
+func checkWriteAfterStall(t *testing.T, w *simCluster, stalls bool, survivors ...*node) {
+	t.Helper()
+	first := w.nodes[0]
+	w.createResource(first)
+	w.stallDisks(stalls, survivors[0])
+	if stalls && w.acked[first.asked[first.next]] {
+		t.Fatal("the write during the stall was acknowledged")
+	}
+	w.powerOff()
+	for _, n := range survivors {
+		w.start(n)
+	}
+	w.drain()
+	id := w.commitOne(survivors[0])
+	w.healAndDrain()
+	w.wantKeptIfAcknowledged(id)
+}
+
+// The disk of node 2 stalls while node 1 rejoins. Node 2 later gets the device's vote alone.
 func TestWriteOfOneOfTwoNodesSurvivesStalledDiskAndPowerLoss(t *testing.T) {
 	withControl(t, "the disk stalls", func(t *testing.T, stalls bool) {
-		w, first, second := newPairAfterStalledJoin(t, stalls)
-		w.createResource(first)
-		w.stallDisks(stalls, second)
-		if stalls && w.acked[first.asked[first.next]] {
-			t.Fatal("the write during the stall was acknowledged")
-		}
-		w.powerOff()
-		w.start(second)
-		w.drain()
-		id := w.commitOne(second)
-		w.healAndDrain()
-		w.wantKeptIfAcknowledged(id)
+		w, _, second := newPairAfterStalledJoin(t, stalls)
+		checkWriteAfterStall(t, w, stalls, second)
 	})
 }
 
-// Node 4 of four nodes fails, and the disk of node 3 stalls. Node 1 receives a write and never acknowledges it. After a
-// power failure, nodes 3 and 4 get the device's vote and acknowledge a write, which must survive the return of the others.
+// Node 4 of four nodes fails, and the disk of node 3 stalls. Nodes 3 and 4 later get the device's vote.
 func TestWriteOfTwoOfFourNodesSurvivesStalledDiskAndPowerLoss(t *testing.T) {
 	withControl(t, "the disk stalls", func(t *testing.T, stalls bool) {
 		w := newRunningCluster(t, 4, nil)
 		w.quiet, w.deviceVotes = true, 1
 		w.voteFor(0)
-		first, third, fourth := w.nodes[0], w.nodes[2], w.nodes[3]
-		w.crash(fourth)
-		w.createResource(first)
-		w.stallDisks(stalls, third)
-		if stalls && w.acked[first.asked[first.next]] {
-			t.Fatal("the write during the stall was acknowledged")
-		}
-		w.powerOff()
-		w.start(third)
-		w.start(fourth)
-		w.drain()
-		id := w.commitOne(third)
-		w.healAndDrain()
-		w.wantKeptIfAcknowledged(id)
+		w.crash(w.nodes[3])
+		checkWriteAfterStall(t, w, stalls, w.nodes[2], w.nodes[3])
 	})
 }

@@ -5,6 +5,7 @@ package safety
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,6 +17,22 @@ import (
 // newHolderCluster starts three cluster nodes and the remote node node4. Node1 is the DC, and node2 holds the
 // connection, which has the monitor that the guide to remote nodes recommends.
 func newHolderCluster(t *testing.T, totem ...string) *cluster {
+	c := startWithRemoteDaemon(t, (*cluster).startRemotedOnNode4, totem...)
+	c.loadConfig(1, fenceDevice+explicitConnection+"reconnect_interval=10s op monitor interval=30s timeout=10s\n"+
+		"location holder node4 100: node2")
+	c.awaitIdle(1)
+	return c
+}
+
+// remoteDaemonIn returns a function that starts the remote daemon of the given directory on node4.
+func remoteDaemonIn(bin string) func(*cluster) {
+	return func(c *cluster) {
+		c.spawn(4, filepath.Join(bin, "remoted"), "-root", c.path("node4"), "-address", "127.0.0.14")
+	}
+}
+
+// startWithRemoteDaemon starts three cluster nodes with node1 as the DC, and a remote daemon that has no connection yet.
+func startWithRemoteDaemon(t *testing.T, startRemote func(*cluster), totem ...string) *cluster {
 	c := newCluster(t, 3, totem...)
 	key := string(lab.NewKey())
 	for n := 1; n <= 4; n++ {
@@ -23,13 +40,10 @@ func newHolderCluster(t *testing.T, totem ...string) *cluster {
 		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
 	}
 	c.start(1)
-	c.startRemotedOnNode4()
+	startRemote(c)
 	c.awaitFirstDC()
 	c.start(2, 3)
 	c.awaitOnline(1, 2, 3)
-	c.loadConfig(1, fenceDevice+explicitConnection+"reconnect_interval=10s op monitor interval=30s timeout=10s\n"+
-		"location holder node4 100: node2")
-	c.awaitIdle(1)
 	return c
 }
 

@@ -10,8 +10,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 // This test checks that the loss of a connection's holder does not restart a healthy service on a remote node whose package
@@ -27,21 +25,11 @@ func TestLossOfHolderDoesNotTimeOutAMonitorUnderOlderRemoteDaemon(t *testing.T) 
 		"newer tools":                {old, present},
 	} {
 		t.Run(title, func(t *testing.T) {
-			c := newCluster(t, 3, "token: 30000")
-			key := string(lab.NewKey())
-			for n := 1; n <= 4; n++ {
-				c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(targetRecorder, "@DIR@", c.dir))
-				c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
-			}
+			c := startWithRemoteDaemon(t, remoteDaemonIn(bins.daemon), "token: 30000")
 			c.addToServiceAgent(`if [ $1 = monitor ] && [ -e "$file" ]; then
 	while [ -e hold-node4 ]; do touch held-node4; sleep 0.02; done
 	` + filepath.Join(bins.tools, "quorate") + ` crm_attribute -N node4 -l reboot -n hint -G -q >/dev/null 2>>tools.log || true
 fi`)
-			c.start(1)
-			c.spawn(4, filepath.Join(bins.daemon, "remoted"), "-root", c.path("node4"), "-address", "127.0.0.14")
-			c.awaitFirstDC()
-			c.start(2, 3)
-			c.awaitOnline(1, 2, 3)
 			c.loadConfig(1, fenceDevice+explicitConnection+"op monitor interval=30s timeout=60s\nlocation holder node4 100: node2\n"+
 				service+" op monitor interval=10s timeout=20s\nlocation far svc inf: node4")
 			c.awaitService(4)

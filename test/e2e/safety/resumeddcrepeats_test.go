@@ -67,3 +67,18 @@ fencing_topology node4: b,far-bmc`)
 		})
 	}
 }
+
+// This test checks that a DC that resumes after a pause does not repeat a fencing that its successor has completed.
+// The DC's machine is paused while node2 reboots a lost remote node. The remote node boots and is connected again.
+// The former DC resumes during the delay of its own fencing. The control case pauses a node that is not the DC.
+func TestResumedDCDoesNotFenceRecoveredRemoteNode(t *testing.T) {
+	t.Parallel()
+	for title, paused := range map[string]int{"control": 3, "paused DC": 1} {
+		t.Run(title, func(t *testing.T) {
+			c := clusterWithFencedRemote(t, "")
+			c.powerOff(4)
+			c.awaitText("calls.log", "far reboot node4")
+			c.checkRemoteIsSparedAfterPause(paused, "far reboot node4")
+		})
+	}
+}
