@@ -51,12 +51,8 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 		api:     api,
 		errs:    wire.Errors(),
 		batcher: &updateBatcher{},
-		reads:   newCallStream(api.Queries),
-		// Pass a call option so that the write stream uses the regular gRPC connection. It does not matter which option
-		// is passed. For a stream without options, the ipc package uses its faster "direct" transport. That transport
-		// is unsuitable for writes: while a write is waiting, the daemon would not notice that the client has closed
-		// the stream.
-		writes: newCallStream(api.Writes, grpc.WaitForReady(false)),
+		reads:   newCallStream(func(ctx context.Context) (cibv1.Store_QueriesClient, error) { return api.Queries(ctx) }),
+		writes:  newCallStream(func(ctx context.Context) (cibv1.Store_WritesClient, error) { return openWrites(ctx, api) }),
 	}, nil
 }
 

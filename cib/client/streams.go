@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -26,8 +24,7 @@ var errNotStreamed = errors.New("client: the request was not executed over a str
 
 // A callStream carries the requests of a busy client, one at a time, over a stream of type S.
 type callStream[S any] struct {
-	open     func(context.Context, ...grpc.CallOption) (S, error)
-	options  []grpc.CallOption
+	open     func(context.Context) (S, error)
 	lifetime context.Context //nolint:containedctx // ends when the client is closed
 	close    context.CancelFunc
 
@@ -37,9 +34,9 @@ type callStream[S any] struct {
 	end    context.CancelFunc // guarded by mu; nil if no stream is open
 }
 
-func newCallStream[S any](open func(context.Context, ...grpc.CallOption) (S, error), options ...grpc.CallOption) *callStream[S] {
+func newCallStream[S any](open func(context.Context) (S, error)) *callStream[S] {
 	lifetime, end := context.WithCancel(context.Background())
-	return &callStream[S]{open: open, options: options, lifetime: lifetime, close: end}
+	return &callStream[S]{open: open, lifetime: lifetime, close: end}
 }
 
 // The use method runs one request on the stream by calling the function exchange. It closes the stream if that
@@ -71,7 +68,7 @@ func (s *callStream[S]) maybeOpen(ctx context.Context) bool {
 	s.calls = 0
 	lifetime, end := context.WithCancel(s.lifetime)
 	defer context.AfterFunc(ctx, end)()
-	stream, err := s.open(lifetime, s.options...)
+	stream, err := s.open(lifetime)
 	if err != nil {
 		end()
 		return false
@@ -95,6 +92,20 @@ func (c *Client) streamQuery(ctx context.Context, query *cibv1.DoRequest) (*cibv
 	})
 }
 
+// openWrites opens a write stream and tests it with an empty request. A daemon that is too old or too busy for the stream
+// refuses it only after the first request, and the outcome of a real write would then be unknown.
+func openWrites(ctx context.Context, api cibv1.StoreClient) (cibv1.Store_WritesClient, error) {
+	stream, err := api.Writes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := stream.Send(&cibv1.WritesRequest{}); err != nil {
+		return nil, err
+	}
+	_, err = stream.Recv()
+	return stream, err
+}
+
 // streamWrite sends a write request over the write stream. If it returns errNotStreamed, the caller sends the
 // request again as an ordinary call. streamWrite therefore returns that error only if it is certain that the
 // daemon has not executed the request.
@@ -111,8 +122,6 @@ func (c *Client) streamWrite(ctx context.Context, write *cibv1.DoRequest) (*cibv
 		switch {
 		case err == nil:
 			return resp.GetAnswer(), nil
-		case status.Code(err) == codes.PermissionDenied: // an older daemon's answer to an unknown method
-			return nil, errNotStreamed
 		case ctx.Err() != nil:
 			err = status.FromContextError(ctx.Err()).Err()
 		}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -41,13 +42,31 @@ func (s *fakeStore) Do(ctx context.Context, req cib.Request) (cib.Result, error)
 func dialBusy(t *testing.T, srv *ipc.Server) *Client {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "cibd.sock")
+	serveAt(t, path, srv)
+	return dialBusyAt(t, path)
+}
+
+// serveAt starts a server, and returns a function that stops it and waits until it has ended.
+func serveAt(t *testing.T, path string, srv *ipc.Server) (stop func()) {
+	t.Helper()
 	lis, err := ipc.Listen(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	served := make(chan error, 1)
-	go func() { served <- ipc.Serve(t.Context(), srv, lis) }()
-	t.Cleanup(func() { <-served })
+	ctx, cancel := context.WithCancel(t.Context())
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = ipc.Serve(ctx, srv, lis) })
+	stop = func() {
+		cancel()
+		serving.Wait()
+	}
+	t.Cleanup(stop)
+	return stop
+}
+
+// dialBusyAt is like dialBusy for a server that is already running.
+func dialBusyAt(t *testing.T, path string) *Client {
+	t.Helper()
 	c, err := Dial(path)
 	if err != nil {
 		t.Fatal(err)
@@ -123,5 +142,24 @@ func TestClientFallsBackToOrdinaryCalls(t *testing.T) {
 	dialBusy(t, srv)
 	if got := older.calls.Load(); got != busyWrites {
 		t.Errorf("the daemon executed %d writes, want %d", got, busyWrites)
+	}
+}
+
+// A write must not get an unknown outcome merely because the daemon has restarted since the previous one.
+func TestWriteAfterDaemonRestartSucceeds(t *testing.T) {
+	store := &fakeStore{}
+	path := filepath.Join(t.TempDir(), "cibd.sock")
+	stop := serveAt(t, path, server.New(store, slog.New(slog.DiscardHandler)))
+	c := dialBusyAt(t, path)
+	if c.writes.end == nil {
+		t.Fatal("the writes use no stream")
+	}
+	stop()
+	serveAt(t, path, server.New(store, slog.New(slog.DiscardHandler)))
+	if _, err := c.Do(t.Context(), cib.Request{Op: cib.OpBump}); err != nil {
+		t.Errorf("the write after the restart: %v", err)
+	}
+	if got := store.calls.Load(); got != busyWrites+1 {
+		t.Errorf("the daemons executed %d writes, want %d", got, busyWrites+1)
 	}
 }

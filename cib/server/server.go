@@ -93,36 +93,6 @@ func (s *service) Queries(stream cibv1.Store_QueriesServer) error {
 	}
 }
 
-func (s *service) Writes(stream cibv1.Store_WritesServer) error {
-	for {
-		in, err := stream.Recv()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		answer, err := s.doWithTimeout(stream.Context(), in)
-		if err != nil {
-			return err
-		}
-		if err := stream.Send(&cibv1.WritesResponse{Answer: answer}); err != nil {
-			return err
-		}
-	}
-}
-
-// doWithTimeout executes one write request that has arrived on a gRPC stream. Each request carries its own
-// timeout, because gRPC has only one deadline for the whole stream.
-func (s *service) doWithTimeout(ctx context.Context, in *cibv1.WritesRequest) (*cibv1.DoResponse, error) {
-	if timeout := in.GetTimeout(); timeout != nil {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, timeout.AsDuration())
-		defer cancel()
-	}
-	return s.Do(ctx, in.GetWrite())
-}
-
 func (s *service) Watch(in *cibv1.WatchRequest, stream grpc.ServerStreamingServer[cibv1.WatchResponse]) error {
 	ctx := stream.Context()
 	last := cib.Change{Version: wire.ToVersion(in.GetVersion()), Line: in.GetLine()}

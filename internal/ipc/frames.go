@@ -382,7 +382,7 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 	w.last = now
 	if alone {
 		w.mu.Unlock()
-		w.try()
+		err = w.try()
 		w.mu.Lock()
 		// Take the timestamp after the write rather than before it. The next message is batched only if it follows this
 		// timestamp closely. The write can wake a high-priority reader that preempts this thread. A timestamp from
@@ -395,14 +395,15 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 	if w.writing {
 		signal(w.work)
 	}
-	return nil
+	return err
 }
 
-// try writes as much as the socket accepts without blocking, and queues the rest.
-func (w *frameWriter) try() {
+// try writes as much as the socket accepts without blocking, and queues the rest. It returns an error only if
+// the socket has accepted nothing, so that the peer cannot have received the sender's frame.
+func (w *frameWriter) try() error {
 	b, done := w.take()
 	if b == nil {
-		return
+		return nil
 	}
 	n, err := w.conn.write(b[done:], false)
 	done += n
@@ -410,7 +411,11 @@ func (w *frameWriter) try() {
 		w.mu.Lock()
 		w.partial = &partial{b, done}
 		w.mu.Unlock()
-		return
+		return nil
 	}
 	w.written(b, err)
+	if done > 0 {
+		return nil
+	}
+	return err
 }

@@ -448,7 +448,8 @@ func (x *QueriesResponse) GetAnswer() *DoResponse {
 // WritesRequest is one write.
 type WritesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Write *DoRequest             `protobuf:"bytes,1,opt,name=write,proto3" json:"write,omitempty"`
+	// If this is absent, the daemon sends an empty answer. A client can thus test the stream.
+	Write *DoRequest `protobuf:"bytes,1,opt,name=write,proto3" json:"write,omitempty"`
 	// How long the client waits for the answer. Without it, the daemon's default applies.
 	Timeout       *durationpb.Duration `protobuf:"bytes,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
