@@ -231,10 +231,10 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 }
 
 // hasRebooted reports whether a remote node has lost its state. It examines the first snapshot that the remote node
-// sends after a start or migration of the connection resource. After a start, an empty snapshot is sufficient evidence.
-// After a migration, an empty snapshot counts only if the CIB has operation records for the remote node.
+// sends after a start or migration of the connection resource. After a start, a snapshot without results or running
+// operations is sufficient evidence. After a migration, it counts only if the CIB has operation records for the node.
 func (l *Node) hasRebooted(r *remote, snap lrmd.Snapshot) bool {
-	if len(r.held) == 0 || len(snap.Results)+len(snap.Strays) > 0 {
+	if len(r.held) == 0 || len(snap.Results)+len(snap.Strays)+len(snap.InFlight) > 0 {
 		return false
 	}
 	action := r.held[0].Op.Action
