@@ -24,9 +24,8 @@ const maxPlanWait = time.Minute
 func (c *Coordinator) NotePlan() { c.planEpoch = c.log.epoch }
 
 // doubtAfterMissedQuorum makes an operation wait for a new plan if a quorum was missed since the operation last advanced.
-// A level that is switching off a remote node also starts over, because the other nodes may have restored its outlets.
-// For a cluster node, a new boot ID would reveal that. The level starts over only once, so that a node that keeps
-// rejoining cannot keep the operation from its last outlet.
+// For a remote node, it also distrusts the outlets that have been switched off. For a cluster node, a new boot ID
+// would reveal that the other nodes have restored them.
 func (c *Coordinator) doubtAfterMissedQuorum(m callContext, o *op) {
 	if o.gapEpoch == c.log.gapEpoch || o.req.Action == "on" || len(o.levels) == 0 {
 		return
@@ -37,10 +36,8 @@ func (c *Coordinator) doubtAfterMissedQuorum(m callContext, o *op) {
 			r.planDeadline = m.now + maxPlanWait
 		}
 	}
-	l := o.levels[0]
-	isPartlyOff := l.hasActed() && l.currentStep() != nil && !l.isPastPowerOff()
-	if isPartlyOff && !o.hasStartedOver && c.target(m, o.req.Target).IsRemote {
-		l.undone, o.hasStartedOver = true, true
+	if c.target(m, o.req.Target).IsRemote {
+		o.distrustOutlets()
 	}
 }
 

@@ -36,12 +36,14 @@ type level struct {
 	tried  map[string]bool // the nodes that have tried the current step
 	worked bool            // a step has succeeded
 	// The flag incomplete is set if the success of the listed steps is not enough to fence the target. The
-	// configured level might have additional steps, or the level might have been replaced in the configuration. If
-	// the flag is set, the operation continues even after all of the listed steps have succeeded.
+	// configured level might have additional steps or have been replaced, or another partition might have restored an
+	// outlet. If the flag is set, the operation continues even after all of the listed steps have succeeded.
 	incomplete bool
 	// undone is set if an outlet that this level has switched off might have been switched on again. The level
 	// must then restart from its first step.
 	undone bool
+	// hasStartedOver is set if a missed quorum has restarted the level.
+	hasStartedOver bool
 }
 
 func newLevel(steps []step) *level { return &level{steps: steps, tried: map[string]bool{}} }
@@ -64,8 +66,6 @@ type op struct {
 	wasRefused bool
 	// gapEpoch identifies the latest missed quorum that the operation has taken into account.
 	gapEpoch int
-	// hasStartedOver is set if a missed quorum has restarted a level.
-	hasStartedOver bool
 	// delayEnd is the time at which the delay in [Request.Delay] ends. The field is set when the first device run
 	// is ordered.
 	delayEnd time.Duration

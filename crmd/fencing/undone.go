@@ -59,3 +59,30 @@ func (o *op) notePowerOn(device string) {
 		l.undone = l.undone || slices.ContainsFunc(ordered, func(s step) bool { return s.device.ID == device && s.action == "off" })
 	}
 }
+
+// distrustOutlets is called if another partition might have restored the outlets that the operation has switched
+// off. A level with outlets left starts over, but only once, so that a node that keeps rejoining cannot keep it from its
+// last outlet. Otherwise the level runs to its end, which restores the power after a reboot, and counts as failed.
+func (o *op) distrustOutlets() {
+	for _, l := range o.levels {
+		switch {
+		case l.undone || !l.hasActed() || l.isRestoringPower() || !l.hasSeveralOutlets():
+		case !l.isPastPowerOff() && !l.hasStartedOver:
+			l.undone, l.hasStartedOver = true, true
+		default:
+			l.incomplete = true
+			o.lastWhy, o.cause = "another partition may have switched an outlet of "+o.req.Target+" on again", Withdrawn
+		}
+	}
+}
+
+// hasSeveralOutlets reports whether the level needs more than one device to switch its target off.
+func (l *level) hasSeveralOutlets() bool {
+	n := 0
+	for _, st := range l.steps {
+		if st.action == "off" && !st.device.IsHeuristic() {
+			n++
+		}
+	}
+	return n > 1
+}
