@@ -105,6 +105,7 @@ func runStages(
 		s.freezePlacement,
 		s.pinWithheldResources,
 		s.avoidEndingGuests,
+		s.avoidBootingGuests,
 		s.avoidUnconnectableNodes,
 		s.internalConstraints,
 		s.banFutureContainers,

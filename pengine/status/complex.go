@@ -111,6 +111,11 @@ func (c *Cluster) linkLauncher(r *Resource) {
 	}
 	r.Launcher = l
 	l.Launched = append(l.Launched, r)
+	// A connection's failures count against its container, so they have to expire like the container's own. In
+	// Pacemaker they expire only if rsc_defaults has a failure-timeout.
+	if r.Is(IsConnection) && r.FailureTimeoutMS == 0 && c.IsRunByQuorate() {
+		r.FailureTimeoutMS = l.FailureTimeoutMS
+	}
 }
 
 // linkConnection links a connection resource to its remote node.
