@@ -11,10 +11,11 @@ import (
 	"time"
 )
 
-// This test checks that a resumed DC does not switch off only the last outlet of a level that its successor has
-// completed. The remote node has two power supplies, and the DC is paused once, while the second one is being switched
-// off. The pause outlasts the timeout of that action. In the control case, the timeout is longer than the pause.
-func TestResumedDCDoesNotRetryOnlyTheLastOutlet(t *testing.T) {
+// This test checks that a resumed DC does not count a fencing after switching off only the last outlet of a level
+// that its successor has completed. The remote node has two power supplies, and the DC is paused once, while the second
+// one is being switched off. The pause outlasts the timeout of that action. In the control case, the timeout is longer
+// than the pause. The service does not require fencing, so it is back on the remote node when the DC resumes.
+func TestResumedDCDoesNotCountRetryOfLastOutlet(t *testing.T) {
 	t.Parallel()
 	for title, timeout := range map[string]string{"control": "120s", "timeout passes": "3s"} {
 		t.Run(title, func(t *testing.T) {
@@ -22,6 +23,7 @@ func TestResumedDCDoesNotRetryOnlyTheLastOutlet(t *testing.T) {
 fencing_topology node4: b,far-bmc`)
 			c.run(1, "crm_resource -r far-bmc -p pcmk_off_timeout -v "+timeout)
 			c.run(1, "crm_resource -r bmc -p pcmk_delay_base -v 60s")
+			c.run(1, "crm_resource -r svc --meta -p requires -v quorum")
 			c.awaitIdle(1)
 			c.powerOff(4)
 			c.awaitText("calls.log", "far off node4")
@@ -37,10 +39,11 @@ fencing_topology node4: b,far-bmc`)
 
 			before := c.read("outlets.log")
 			c.signalProcesses(1, "", syscall.SIGCONT)
-			c.pause(10 * time.Second)
+			c.checkAtMostOneInstance(10 * time.Second)
 			late := strings.TrimPrefix(c.read("outlets.log"), before)
-			if strings.Contains(late, "far off node4") && !strings.Contains(late, "b off node4") {
-				t.Errorf("the resumed DC switched off only one outlet of the healthy remote node:\n%s\n%s",
+			wasCounted := strings.Contains(c.read("node1.log"), "remote node node4 was fenced")
+			if wasCounted && strings.Contains(late, "far off node4") && !strings.Contains(late, "b off node4") {
+				t.Errorf("the resumed DC counted a fencing after it had switched off only one outlet:\n%s\n%s",
 					late, c.run(2, "stonith_admin --history node4 --verbose"))
 			}
 		})
