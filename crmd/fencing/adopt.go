@@ -155,6 +155,9 @@ func (o *op) resume(tries []attempt) {
 			// because the repetition may have failed.
 			o.notePowerOn(t.Device)
 		}
+		if t.predatesGap {
+			o.gapEpoch = unknownEpoch // The operation has yet to take the missed quorum into account.
+		}
 	}
 	o.waits = o.runID == ""
 }

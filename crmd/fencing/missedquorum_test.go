@@ -67,3 +67,23 @@ func TestLevelFailsIfQuorumIsAlwaysMissedBetweenOutlets(t *testing.T) {
 		}
 	}
 }
+
+// This test checks that a DC also starts over if it adopts a level whose first outlet was switched off before a missed quorum.
+func TestAdoptedLevelStartsOverAfterMissedQuorum(t *testing.T) {
+	for isMissed, want := range map[bool]string{false: "b", true: "a"} {
+		log := NewLog()
+		log.Record(0, Event{ID: "op", Target: "far", Action: "off", Client: "stonith_admin", Origin: "node1", State: StatePending})
+		log.Began(0, Attempt{ID: "run", Op: "op", Node: "node1", Device: "a", Target: "far", Action: "off", Timeout: time.Minute})
+		log.Ended(Answer{ID: "run", Op: "op", OK: true})
+		if isMissed {
+			log.NoteMissedQuorum()
+		}
+		c := log.Coordinator(ids("dc"))
+		c.Observe = func(string) Target { return Target{IsRemote: true} }
+		levels := func(_, _ string) [][]Device { return [][]Device{{{ID: "a"}, {ID: "b"}}} }
+		out := c.Adopt(time.Second, wall, levels, time.Minute, []Runner{{Name: "node1"}})
+		if len(out.Runs) != 1 || out.Runs[0].Device.ID != want {
+			t.Errorf("missed quorum: %t; got the runs %+v, want one of device %s", isMissed, out.Runs, want)
+		}
+	}
+}
