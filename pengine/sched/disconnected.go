@@ -108,36 +108,6 @@ func (s *scheduler) avoidEndingGuests() {
 	}
 }
 
-// avoidBootingGuests postpones the voluntary move of a primitive or group to a guest node until that node is connected.
-// Pacemaker plans the move at once, which stops the resource's dependents for as long as the guest takes to boot.
-func (s *scheduler) avoidBootingGuests() {
-	for _, n := range s.nodes {
-		if !s.c.IsRunByQuorate() || !n.IsGuest() || len(n.Connection.ActiveOn) > 0 && !n.Connection.Is(status.StartPending) {
-			continue
-		}
-		why := s.cause(CauseHistory, "a running resource moves to a guest node only after that node is connected", nil)
-		for _, top := range s.rscs {
-			if top.Variant < status.Clone && top.canAvoid(n) && top.canStay() {
-				top.adjustScore(n, -infinity, why)
-			}
-		}
-	}
-}
-
-// canStay reports whether a primitive or group is active and healthy, and may keep running where it is.
-func (r *rsc) canStay() bool {
-	isActive := false
-	for _, p := range r.primitives() {
-		for _, n := range p.ActiveOn {
-			if p.Is(status.Failed) || !p.allowed.get(n).isUsable() {
-				return false
-			}
-			isActive = true
-		}
-	}
-	return isActive
-}
-
 // joinsUnmanagedOn reports whether the action starts or promotes a resource on node n alongside an unmanaged
 // resource. The unmanaged resource must be active on n, and the action's resource must have a mandatory colocation
 // with it.

@@ -105,7 +105,6 @@ func runStages(
 		s.freezePlacement,
 		s.pinWithheldResources,
 		s.avoidEndingGuests,
-		s.avoidBootingGuests,
 		s.avoidUnconnectableNodes,
 		s.internalConstraints,
 		s.banFutureContainers,
@@ -149,6 +148,7 @@ func runStages(
 		s.keepFormerOrders,
 		s.skipUnreachableDependents,
 		s.expediteGuestFencings,
+		s.keepDependentsUntilConnected,
 		s.makeGraph,
 		s.recheckAfterHolds,
 	} {
