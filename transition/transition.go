@@ -20,7 +20,7 @@ type Engine interface {
 
 // Options holds the settings for executing one graph.
 type Options struct {
-	BatchLimit int // maximum number of actions in flight; 0 means no limit
+	BatchLimit int // number of actions in flight at which resource actions wait; 0 means no limit
 	// NodeLimit is the maximum number of actions in flight on one node. Zero means no limit.
 	NodeLimit int
 	// NodeLimits overrides NodeLimit for individual nodes, by node name.

@@ -338,9 +338,6 @@ func (m *Machine) advance(now time.Duration, out *Output) {
 func (m *Machine) fireReady(now time.Duration, out *Output) bool {
 	again := false
 	for syn := range m.ready.fireable(m.canFire) {
-		if m.isBatchFull() {
-			return false
-		}
 		m.ready.remove(syn)
 		m.fire(now, syn, out)
 		again = again || syn.state == synDone
@@ -355,12 +352,14 @@ func (m *Machine) isBatchFull() bool {
 	return m.opts.BatchLimit > 0 && m.pending-m.load.connecting >= m.opts.BatchLimit
 }
 
+// canFire reports whether the limits allow a synapse to fire. They hold back only resource actions. A fencing that
+// waited for a free slot would delay recovery, and could make this node lose a fencing race that it should win.
 func (m *Machine) canFire(syn *synapse) bool {
 	for _, a := range syn.src.Actions {
 		if a.Kind == graph.PseudoEvent {
 			continue
 		}
-		if syn.src.Priority < m.abortPriority || !m.load.canStart(a) {
+		if syn.src.Priority < m.abortPriority || !m.load.canStart(a) || a.Kind == graph.RscOp && m.isBatchFull() {
 			return false
 		}
 	}

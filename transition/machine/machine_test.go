@@ -194,9 +194,9 @@ func (w *watcher) checkOutput(out Output) {
 		}
 		w.fired[a.ID] = true
 		w.flight = append(w.flight, a)
-	}
-	if w.opts.BatchLimit > 0 && len(w.flight) > w.opts.BatchLimit {
-		w.t.Fatalf("%d actions are in flight, but the limit is %d", len(w.flight), w.opts.BatchLimit)
+		if a.Kind == graph.RscOp && w.opts.BatchLimit > 0 && len(w.flight) > w.opts.BatchLimit {
+			w.t.Fatalf("resource action %d fired as one of %d in flight, but the limit is %d", a.ID, len(w.flight), w.opts.BatchLimit)
+		}
 	}
 	perNode := map[string]int{}
 	for _, a := range w.flight {
