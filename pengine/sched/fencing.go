@@ -124,13 +124,16 @@ func (s *scheduler) nodePriority(n *node) int {
 }
 
 // unprobedPriority returns the total priority of a node's unprobed resources. It counts the resources that were active
-// when a refresh erased their history. A promoted instance normally counts one extra point, but not here, because the
-// role is unknown until the resource has been probed again.
+// when a refresh erased their history. As usual, a promoted instance counts one extra point.
 func (s *scheduler) unprobedPriority(n *node) (priority int) {
 	for _, id := range n.Unprobed {
 		r := cmp.Or(s.c.FindResource(id, status.MatchExact), s.c.FindResource(id+":0", status.MatchExact))
-		if r != nil && !slices.ContainsFunc(n.Running, func(o *status.Resource) bool { return o.PrintableID() == id }) {
-			priority += int(r.Priority)
+		if r == nil || r.Priority == 0 || slices.ContainsFunc(n.Running, func(o *status.Resource) bool { return o.PrintableID() == id }) {
+			continue
+		}
+		priority += int(r.Priority)
+		if slices.Contains(n.UnprobedPromoted, id) {
+			priority++
 		}
 	}
 	return priority

@@ -26,6 +26,9 @@ func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 		case c.hasResult(n, e.ID):
 		case c.isProbedOn(e.ID, n):
 			n.Unprobed = append(n.Unprobed, e.ID)
+			if e.Role == activelist.Promoted {
+				n.UnprobedPromoted = append(n.UnprobedPromoted, e.ID)
+			}
 		case e.Type != "": // a resource cannot be stopped if its agent is unknown
 			n.removedUnprobed = append(n.removedUnprobed, e)
 		}

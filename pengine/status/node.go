@@ -59,6 +59,8 @@ type Node struct {
 	// Unprobed lists the history IDs of the resources that may be active on the node even if they
 	// have no history there. See [UnprobedAttr] and [activelist.Attr].
 	Unprobed []string
+	// UnprobedPromoted lists those resources of Unprobed that the node last knew to be promoted.
+	UnprobedPromoted []string
 	// removedUnprobed lists the resources that may be active on the node, but have no history there and are no longer
 	// configured.
 	removedUnprobed []activelist.Entry
