@@ -80,6 +80,7 @@ func TestFailCountStaysClearedIfOneNodeMissesTheCleanup(t *testing.T) {
 				c.signalProcesses(3, "messagingd", syscall.SIGKILL)
 			}
 			c.pause(2 * time.Second)
+			c.awaitOutput(1, "crmadmin -S node3", "S_NOT_DC") // On a busy machine, the node takes longer to rejoin.
 			// The cleanup command clears the fail count. It then reports an error, because node3 cannot erase the
 			// failed operation from its history.
 			if out, _ := c.try(1, "crm_resource --cleanup -r svc -N node3"); !strings.Contains(out, "unusable on node3") {

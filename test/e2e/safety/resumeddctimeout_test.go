@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// This test checks that a resumed DC does not count a fencing after switching off only the last outlet of a level
+// This test checks that a resumed DC does not report a fencing after switching off only the last outlet of a level
 // that its successor has completed. The remote node has two power supplies, and the DC is paused once, while the second
 // one is being switched off. The pause outlasts the timeout of that action. In the control case, the timeout is longer
 // than the pause. The service does not require fencing, so it is back on the remote node when the DC resumes.
