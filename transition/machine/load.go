@@ -23,13 +23,13 @@ func newLoad(opts transition.Options) nodeLoad {
 	}
 }
 
-// canStart reports whether an action can start without exceeding a node's limits. A migration counts against the limits
-// of both its source node and its target node. The limits apply only to resource actions. Other actions, such as
-// fencing, therefore never have to wait for a free slot on a node.
+// isLimited reports whether an action has to wait for a free slot. That applies to all resource actions except the stop
+// that fences a guest. A fencing that waited would delay recovery, and could lose a race that this node should win.
+func isLimited(a *graph.Action) bool { return a.Kind == graph.RscOp && !a.FencesGuest() }
+
+// canStart reports whether a resource action can start without exceeding a node's limits. A migration counts against
+// the limits of both its source node and its target node.
 func (l *nodeLoad) canStart(a *graph.Action) bool {
-	if a.Kind != graph.RscOp {
-		return true
-	}
 	migration := isMigration(a)
 	for _, n := range nodesOf(a) {
 		limit, own := l.limits[n]

@@ -352,14 +352,12 @@ func (m *Machine) isBatchFull() bool {
 	return m.opts.BatchLimit > 0 && m.pending-m.load.connecting >= m.opts.BatchLimit
 }
 
-// canFire reports whether the limits allow a synapse to fire. They hold back only resource actions. A fencing that
-// waited for a free slot would delay recovery, and could make this node lose a fencing race that it should win.
 func (m *Machine) canFire(syn *synapse) bool {
 	for _, a := range syn.src.Actions {
 		if a.Kind == graph.PseudoEvent {
 			continue
 		}
-		if syn.src.Priority < m.abortPriority || !m.load.canStart(a) || a.Kind == graph.RscOp && m.isBatchFull() {
+		if syn.src.Priority < m.abortPriority || isLimited(a) && (m.isBatchFull() || !m.load.canStart(a)) {
 			return false
 		}
 	}

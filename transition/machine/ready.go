@@ -25,7 +25,7 @@ func limitGroupOf(s *graph.Synapse, order int) limitGroup {
 		switch a := s.Actions[0]; {
 		case a.Kind != graph.RscOp || a.OfConnection():
 			return limitGroup{kind: a.Kind, priority: s.Priority}
-		case !isMigration(a):
+		case isLimited(a) && !isMigration(a):
 			return limitGroup{kind: a.Kind, node: a.OnNode, priority: s.Priority}
 		}
 	}
