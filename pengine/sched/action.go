@@ -31,6 +31,7 @@ const (
 	deduplicated
 	onDC
 	beforeReconnect // a probe that runs before its remote or guest node is reconnected
+	hasOwnCause     // see [scheduler.markOwnCauses]
 )
 
 // Task names of actions.

@@ -120,6 +120,7 @@ func runStages(
 		s.awaitDemotionsOnPendingNodes,
 		s.withholdActions,
 		s.relaxOrdersBeforeTicketLoss,
+		s.markOwnCauses,
 		s.applyOrderings,
 		s.awaitStopsAfterFailedDemotions,
 		s.awaitFencingOfPromotedReplicas,

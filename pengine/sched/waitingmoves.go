@@ -9,12 +9,22 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// keepDependentsUntilConnected delays the restart of dependents while a resource waits to move to a remote or guest node.
-// The moving resource keeps running until the node is connected; see [scheduler.orderRemoteConnections]. Pacemaker stops its
-// dependents at once, so they stay down for as long as a guest takes to boot.
-//
-// A stop is not delayed if that would hold up an action that does not wait for the connection anyway. Nothing is
-// delayed while a node is unclean, because a dependent may have lost another prerequisite there.
+// A resource that moves to a remote or guest node keeps running until that node is connected; see
+// [scheduler.orderRemoteConnections]. Pacemaker stops the resource's dependents at once, so they stay down for as long
+// as a guest takes to boot. This file makes them wait too. Any other reason for a stop may be urgent, so a stop waits
+// only if such a move is its sole cause.
+
+// markOwnCauses marks the actions that are required before the orderings have implied any others.
+func (s *scheduler) markOwnCauses() {
+	for _, a := range s.actions {
+		if !a.is(optional) {
+			a.set(hasOwnCause)
+		}
+	}
+}
+
+// keepDependentsUntilConnected orders the restarts that a waiting move implies after the start of the connection. It
+// does nothing while a node is unclean, because a dependent may have lost another prerequisite there.
 func (s *scheduler) keepDependentsUntilConnected() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() || slices.ContainsFunc(s.nodes, func(n *node) bool { return n.Unclean }) {
 		return
@@ -28,15 +38,9 @@ func (s *scheduler) keepDependentsUntilConnected() {
 		if inputs == nil {
 			inputs, outputs = s.requiredLinks()
 		}
-		waiting := outputs.reachableFrom(connect)
-		isRestart := func(a *action) bool {
-			return a.isOrderlyStop() && slices.ContainsFunc(a.rsc.actions, func(b *action) bool {
-				return slices.Contains(waiting, b) && (b.task == taskStart || b.task == taskPromote)
-			})
-		}
-		cannotWait := func(a *action) bool { return !a.is(pseudo) && !slices.Contains(waiting, a) && !isRestart(a) }
+		m := waitingMove{connect, outputs.reachableFrom(connect), inputs, outputs}
 		for _, a := range inputs.reachableFrom(stop) {
-			if isRestart(a) && !slices.Contains(waiting, a) && !slices.ContainsFunc(outputs.reachableFrom(a), cannotWait) {
+			if !slices.Contains(m.waiting, a) && m.mayDelay(a) {
 				order(connect, a, relOrdered)
 				inputs[a], outputs[connect] = append(inputs[a], connect), append(outputs[connect], a)
 			}
@@ -44,15 +48,10 @@ func (s *scheduler) keepDependentsUntilConnected() {
 	}
 }
 
-// isOrderlyStop reports whether an action stops or demotes a resource that is running and has not failed.
-func (a *action) isOrderlyStop() bool {
-	return (a.task == taskStop || a.task == taskDemote) && a.rsc != nil && !a.is(pseudo) && !a.rsc.Is(status.Failed) &&
-		a.belongsInGraph()
-}
-
-// awaitedConnection returns the start of the connection for which the stop of a moving resource waits, or nil.
+// awaitedConnection returns the start of the connection for which the stop of a healthy, moving resource waits, or nil.
 func (a *action) awaitedConnection() *action {
-	if a.task != taskStop || !a.isOrderlyStop() || a.rsc.assigned == nil {
+	if a.task != taskStop || a.rsc == nil || a.is(pseudo) || !a.belongsInGraph() ||
+		a.rsc.assigned == nil || a.rsc.Is(status.Failed) || len(a.rsc.ActiveOn) != 1 {
 		return nil
 	}
 	for _, in := range a.before {
@@ -63,6 +62,51 @@ func (a *action) awaitedConnection() *action {
 		}
 	}
 	return nil
+}
+
+// A waitingMove describes the part of a transition that waits for the start of one connection.
+type waitingMove struct {
+	connect         *action
+	waiting         []*action // the actions that are ordered after connect
+	inputs, outputs actionLinks
+}
+
+// mayDelay reports whether a stop or demotion may wait for the connection. The moves must be its only cause, and it
+// must hold up nothing that could otherwise run earlier.
+func (m waitingMove) mayDelay(stop *action) bool {
+	start := m.startAfter(stop)
+	if start == nil {
+		return false
+	}
+	followers := m.outputs.reachableFrom(stop)
+	couldRunEarlier := func(a *action) bool { return !a.is(pseudo) && !slices.Contains(m.waiting, a) && m.startAfter(a) == nil }
+	return !slices.ContainsFunc(followers, couldRunEarlier) &&
+		!slices.ContainsFunc(slices.Concat(followers, m.inputs.reachableFrom(start)), m.isOtherCause)
+}
+
+// startAfter returns the waiting start or promotion that undoes a stop or demotion which only orderings require. It
+// returns nil for any other action.
+func (m waitingMove) startAfter(stop *action) *action {
+	if stop.task != taskStop && stop.task != taskDemote || stop.rsc == nil || stop.is(pseudo) || stop.is(hasOwnCause) {
+		return nil
+	}
+	for _, a := range stop.rsc.actions {
+		if (a.task == taskStart || a.task == taskPromote) && slices.Contains(m.waiting, a) {
+			return a
+		}
+	}
+	return nil
+}
+
+// isOtherCause reports whether an action changes the state of a primitive for a reason that has nothing to do with the
+// connection or the moves that wait for it.
+func (m waitingMove) isOtherCause(a *action) bool {
+	changesState := slices.Contains([]string{taskStart, taskStop, taskPromote, taskDemote}, a.task)
+	if !changesState || !a.is(hasOwnCause) || !a.rsc.isVariant(status.Primitive) || a.rsc == m.connect.rsc || a.rsc == m.connect.rsc.launcher {
+		return false
+	}
+	return a.task == taskDemote ||
+		!slices.ContainsFunc(a.rsc.actions, func(stop *action) bool { return stop.awaitedConnection() == m.connect })
 }
 
 // An actionLinks map holds the direct predecessors, or the direct successors, of each action.
