@@ -141,6 +141,7 @@ func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	c.requestAgentMetadata()
 	c.announceFenceConfig()
 	c.node.Configured()
+	c.node.NoteTickets()
 	c.updateRollbackTimer(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
 	c.reconcile(true)
@@ -165,6 +166,7 @@ func (c *Core) onCIBChanged(ev step.CIBChanged) {
 	if !scope.Routine {
 		c.reconcile(false)
 		c.node.DetachFencedRemotes()
+		c.node.NoteTickets()
 	}
 	c.noteIdleNodes()
 	c.confirmIdleTargets()

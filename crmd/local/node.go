@@ -42,6 +42,7 @@ type Node struct {
 
 	unmanaged   unmanagedState
 	firstProbes firstProbes
+	tickets     []string // the tickets that are granted and not in standby
 
 	cibCheck       cibCheck
 	showOutdatedAt time.Duration // when the node may next update its attribute for an outdated CIB

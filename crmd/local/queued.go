@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -21,6 +23,22 @@ func (l *Node) OnMemberJoined() {
 		return
 	}
 	l.cancelAllQueuedActivations()
+}
+
+// NoteTickets handles a possible change of the tickets. If one has been revoked or put in standby, another site may be
+// about to start its resources. The method then cancels all starts, promotions and migrations that have not begun, and
+// the DC orders again those that are still wanted.
+func (l *Node) NoteTickets() {
+	var usable []string
+	for t := range document.Children(document.At(l.Root, "status", "tickets"), "ticket_state") {
+		if value.True(document.Get(t, "granted")) && !value.True(document.Get(t, "standby")) {
+			usable = append(usable, document.ID(t))
+		}
+	}
+	if slices.ContainsFunc(l.tickets, func(id string) bool { return !slices.Contains(usable, id) }) {
+		l.cancelAllQueuedActivations()
+	}
+	l.tickets = usable
 }
 
 // cancelAllQueuedActivations calls [machine.cancelQueuedActivations] for this node and for its remote nodes.

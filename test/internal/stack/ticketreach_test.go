@@ -140,3 +140,17 @@ func TestMissingTicketDoesNotOverrideStopOrder(t *testing.T) {
 		}
 	}
 }
+
+// This test revokes a ticket while two starts wait for their start-delay. The start that needs the ticket must not
+// begin, and the other one must still run.
+func TestRevokedTicketCancelsWaitingStart(t *testing.T) {
+	const delay = " start-delay=15s start-delay-of=start\n"
+	const text = "cluster nodes=3\nresource name=db ticket=stop" + delay + "resource name=web" + delay +
+		"disable resource=web for=60s\nticket after=58s\nticket revoke=1 after=5s\n"
+	trace, failure := variant{text: text}.play(t, 1)
+	_, later, _ := strings.Cut(trace, "STEP ticket revoke")
+	later, _, _ = strings.Cut(later, "STEP")
+	if failure != nil || strings.Contains(later, "start of db begins") || !strings.Contains(later, "start of web begins") {
+		t.Errorf("checker: %v, actions:\n%s", failure, stepsAndActions(trace))
+	}
+}
