@@ -149,6 +149,7 @@ func runStages(
 		s.keepFormerOrders,
 		s.skipUnreachableDependents,
 		s.expediteGuestFencings,
+		s.releaseUrgentStops,
 		s.keepDependentsUntilConnected,
 		s.makeGraph,
 		s.recheckAfterHolds,

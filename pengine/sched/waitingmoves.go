@@ -11,8 +11,8 @@ import (
 
 // A resource that moves to a remote or guest node keeps running until that node is connected; see
 // [scheduler.orderRemoteConnections]. Pacemaker stops the resource's dependents at once, so they stay down for as long
-// as a guest takes to boot. This file makes them wait too. Any other reason for a stop may be urgent, so a stop waits
-// only if such a move is its sole cause.
+// as a guest takes to boot. This file makes them wait too if such a move is the sole cause of their stop, and ends
+// the wait if another stop is urgent.
 
 // markOwnCauses marks the actions that are required before the orderings have implied any others.
 func (s *scheduler) markOwnCauses() {
@@ -48,18 +48,61 @@ func (s *scheduler) keepDependentsUntilConnected() {
 	}
 }
 
-// awaitedConnection returns the start of the connection for which the stop of a healthy, moving resource waits, or nil.
-func (a *action) awaitedConnection() *action {
-	if a.task != taskStop || a.rsc == nil || a.is(pseudo) || !a.belongsInGraph() ||
-		a.rsc.assigned == nil || a.rsc.Is(status.Failed) || len(a.rsc.ActiveOn) != 1 {
+// releaseUrgentStops lets a moving resource stop without waiting for the connection if it cannot start afterward, or if
+// its stop is urgent or holds up an urgent one. In Pacemaker, a resource that has lost its ticket can keep running
+// until a dependent's guest has booted.
+func (s *scheduler) releaseUrgentStops() {
+	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
+		return
+	}
+	var outputs actionLinks
+	for _, stop := range s.actions {
+		wait := stop.waitForConnection()
+		if wait == nil {
+			continue
+		}
+		if outputs == nil {
+			_, outputs = s.requiredLinks()
+		}
+		if stop.isUrgent() || slices.ContainsFunc(outputs.reachableFrom(stop), (*action).isUrgent) {
+			wait.rel = 0
+		}
+	}
+}
+
+// isUrgent reports whether an action stops or demotes a resource that has failed, runs twice, or will not regain its role.
+func (a *action) isUrgent() bool {
+	if a.task != taskStop && a.task != taskDemote || a.rsc == nil || a.is(pseudo) {
+		return false
+	}
+	return a.rsc.Is(status.Failed) || len(a.rsc.ActiveOn) > 1 ||
+		!slices.ContainsFunc(a.rsc.actions, func(b *action) bool { return b.undoes(a) && b.belongsInGraph() })
+}
+
+// undoes reports whether an action is the start that follows a stop, or the promotion that follows a demotion.
+func (a *action) undoes(earlier *action) bool {
+	return earlier.task == taskStop && a.task == taskStart || earlier.task == taskDemote && a.task == taskPromote
+}
+
+// waitForConnection returns the ordering that makes the stop of a moving resource wait for its target's connection, or nil.
+func (a *action) waitForConnection() *orderingEdge {
+	if a.task != taskStop || a.rsc == nil || a.is(pseudo) || !a.belongsInGraph() || a.rsc.assigned == nil {
 		return nil
 	}
 	for _, in := range a.before {
 		start := in.action
 		if in.rel == relOrdered && start.task == taskStart && start.rsc != nil && start.belongsInGraph() &&
 			start.rsc.Resource == a.rsc.assigned.node.Connection {
-			return start
+			return in
 		}
+	}
+	return nil
+}
+
+// awaitedConnection returns the start of the connection for which the stop of a moving resource waits, or nil.
+func (a *action) awaitedConnection() *action {
+	if wait := a.waitForConnection(); wait != nil {
+		return wait.action
 	}
 	return nil
 }
@@ -87,11 +130,11 @@ func (m waitingMove) mayDelay(stop *action) bool {
 // startAfter returns the waiting start or promotion that undoes a stop or demotion which only orderings require. It
 // returns nil for any other action.
 func (m waitingMove) startAfter(stop *action) *action {
-	if stop.task != taskStop && stop.task != taskDemote || stop.rsc == nil || stop.is(pseudo) || stop.is(hasOwnCause) {
+	if stop.rsc == nil || stop.is(pseudo) || stop.is(hasOwnCause) {
 		return nil
 	}
 	for _, a := range stop.rsc.actions {
-		if (a.task == taskStart || a.task == taskPromote) && slices.Contains(m.waiting, a) {
+		if a.undoes(stop) && slices.Contains(m.waiting, a) {
 			return a
 		}
 	}

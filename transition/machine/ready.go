@@ -23,9 +23,10 @@ type limitGroup struct {
 func limitGroupOf(s *graph.Synapse, order int) limitGroup {
 	if len(s.Actions) == 1 {
 		switch a := s.Actions[0]; {
+		case a.FencesGuest():
 		case a.Kind != graph.RscOp || a.OfConnection():
 			return limitGroup{kind: a.Kind, priority: s.Priority}
-		case isLimited(a) && !isMigration(a):
+		case !isMigration(a):
 			return limitGroup{kind: a.Kind, node: a.OnNode, priority: s.Priority}
 		}
 	}
