@@ -89,6 +89,8 @@ func (c *cluster) runSizedStep(line string) string {
 		c.loadConfig(1, strings.ReplaceAll(rest, " | ", "\n"))
 	case "write":
 		c.write(first, 0o644, second)
+	case "remove":
+		c.check(os.Remove(c.path(first)))
 	case "pause":
 		c.pause(time.Duration(n) * time.Second)
 	case "kill", "term":

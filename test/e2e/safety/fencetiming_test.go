@@ -175,9 +175,10 @@ func TestFencingDelayProtectsNodeDespiteSlowListAction(t *testing.T) {
 		c.dropPackets("ip saddr 127.0.0.11 ip daddr 127.0.0.12")
 		c.dropPackets("ip saddr 127.0.0.12 ip daddr 127.0.0.11")
 		c.awaitText("outlets.log", "reset")
-		c.pause(time.Second)
-		if log := c.read("outlets.log"); strings.Contains(log, "node1") {
-			t.Errorf("the node that should survive was reset:\n%s", log)
+		// The fake device does not stop its target, so node2 goes on to reset node1. Only the first reset counts.
+		log := c.read("outlets.log")
+		if first, _, _ := strings.Cut(log, "\n"); !strings.Contains(first, "reset node2") {
+			t.Errorf("the node that should survive was reset first:\n%s", log)
 		}
 	})
 }

@@ -167,7 +167,8 @@ func TestColdStartDoesNotPromoteTwiceIfRemoteConnectionDependsOnTheClone(t *test
 // This test checks that a resource is recovered if its monitor fails while a reload is waiting in the executor's
 // queue.
 func TestFailureIsRecoveredWhileReloadIsQueued(t *testing.T) {
-	const slow = "PLAIN; write slow-monitor &; pause 2 &; write exit-monitor 1 &;"
+	// The failure has to last, because the reload cancels the running monitor and discards its result.
+	const slow = "PLAIN; write slow-monitor &; pause 2 &; remove state-db-node3 &;"
 	runSizedScenarios(t, map[string]string{
 		"control": slow + "pause 6; want 1 stop",
 		"queued":  slow + "SET size -v 2; pause 6; crm_mon -1f; want 1 stop",
