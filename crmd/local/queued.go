@@ -22,12 +22,16 @@ func (l *Node) OnMemberJoined() {
 	if l.Root == nil || l.Options.Bool("stonith-enabled") {
 		return
 	}
-	l.cancelAllQueuedActivations()
+	l.cancelAllQueued(activations...)
 }
 
+// activations lists the actions that can make a resource active or promoted on a node. It omits migrate_from, which must
+// not be canceled, because the resource has left its source by then.
+var activations = []string{"start", "promote", "migrate_to"}
+
 // NoteTickets handles a possible change of the tickets. If one has been revoked or put in standby, another site may be
-// about to start its resources. The method then cancels all starts, promotions and migrations that have not begun, and
-// the DC orders again those that are still wanted.
+// about to start its resources. The method then cancels all starts and promotions that have not begun, and the DC orders
+// again those that are still wanted. A migration adds no copy, and repeating that of a guest would delay the stops in it.
 func (l *Node) NoteTickets() {
 	var usable []string
 	for t := range document.Children(document.At(l.Root, "status", "tickets"), "ticket_state") {
@@ -36,28 +40,26 @@ func (l *Node) NoteTickets() {
 		}
 	}
 	if slices.ContainsFunc(l.tickets, func(id string) bool { return !slices.Contains(usable, id) }) {
-		l.cancelAllQueuedActivations()
+		l.cancelAllQueued("start", "promote")
 	}
 	l.tickets = usable
 }
 
-// cancelAllQueuedActivations calls [machine.cancelQueuedActivations] for this node and for its remote nodes.
-func (l *Node) cancelAllQueuedActivations() {
-	l.cancelQueuedActivations()
+// cancelAllQueued calls [machine.cancelQueued] for this node and for its remote nodes.
+func (l *Node) cancelAllQueued(actions ...string) {
+	l.cancelQueued(actions)
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
 		if r := l.remotes[name]; !r.leaving {
-			r.cancelQueuedActivations()
+			r.cancelQueued(actions)
 		}
 	}
 }
 
-// cancelQueuedActivations cancels the starts, promotions and migrations that have not begun. The
-// executor ignores the request if the agent is already running. A migrate_from is not canceled,
-// because the resource has left its source by then.
-func (l *machine) cancelQueuedActivations() {
+// cancelQueued cancels the operations with the given actions that have not begun. The executor ignores the request if
+// the agent is already running.
+func (l *machine) cancelQueued(actions []string) {
 	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
-		op := l.unfinishedOps[key]
-		if slices.Contains([]string{"start", "promote", "migrate_to"}, op.Action) && isOrderedByDC(key) {
+		if op := l.unfinishedOps[key]; slices.Contains(actions, op.Action) && isOrderedByDC(key) {
 			l.cancelOp(op.Resource, op.Action, 0, func(error, int) {})
 		}
 	}

@@ -60,7 +60,7 @@ type runningStep struct {
 // stopAll begins to stop this node's resources. It first cancels the starts, promotions and migrations that have not
 // begun, because another node may take over their resources.
 func (l *Node) stopAll() {
-	l.cancelAllQueuedActivations()
+	l.cancelAllQueued(activations...)
 	l.dropUntracked()
 	l.findExemptions()
 	s := &l.selfStop
