@@ -64,19 +64,23 @@ func (s *scheduler) releaseUrgentStops() {
 		if outputs == nil {
 			_, outputs = s.requiredLinks()
 		}
-		if stop.isUrgent() || slices.ContainsFunc(outputs.reachableFrom(stop), (*action).isUrgent) {
+		canStart := slices.ContainsFunc(stop.rsc.actions, func(a *action) bool { return a.undoes(stop) && a.belongsInGraph() })
+		if !canStart || stop.isUrgent() || slices.ContainsFunc(outputs.reachableFrom(stop), (*action).isUrgent) {
 			wait.rel = 0
 		}
 	}
 }
 
-// isUrgent reports whether an action stops or demotes a resource that has failed, runs twice, or will not regain its role.
+// isUrgent reports whether an action stops or demotes a primitive that has lost its ticket, has failed, runs twice, or
+// has to be replaced after the loss of its node.
 func (a *action) isUrgent() bool {
-	if a.task != taskStop && a.task != taskDemote || a.rsc == nil || a.is(pseudo) {
+	if !endsRole(a.task) || !a.rsc.isVariant(status.Primitive) {
 		return false
 	}
-	return a.rsc.Is(status.Failed) || len(a.rsc.ActiveOn) > 1 ||
-		!slices.ContainsFunc(a.rsc.actions, func(b *action) bool { return b.undoes(a) && b.belongsInGraph() })
+	if a.is(pseudo) {
+		return a.node != nil && a.node.Unclean && (a.task == taskDemote || a.rsc.Top(false).Variant < status.Clone)
+	}
+	return a.followsTicketLoss() || a.rsc.Is(status.Failed) || len(a.rsc.ActiveOn) > 1
 }
 
 // undoes reports whether an action is the start that follows a stop, or the promotion that follows a demotion.
