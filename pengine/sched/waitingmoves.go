@@ -71,16 +71,11 @@ func (s *scheduler) releaseUrgentStops() {
 	}
 }
 
-// isUrgent reports whether an action stops or demotes a primitive that has lost its ticket, has failed, runs twice, or
-// has to be replaced after the loss of its node.
+// isUrgent reports whether an action stops or demotes a primitive that has lost its ticket or runs twice. The recovery
+// from a failure is not urgent enough, because it would keep a healthy resource down until the guest has booted.
 func (a *action) isUrgent() bool {
-	if !endsRole(a.task) || !a.rsc.isVariant(status.Primitive) {
-		return false
-	}
-	if a.is(pseudo) {
-		return a.node != nil && a.node.Unclean && (a.task == taskDemote || a.rsc.Top(false).Variant < status.Clone)
-	}
-	return a.followsTicketLoss() || a.rsc.Is(status.Failed) || len(a.rsc.ActiveOn) > 1
+	return endsRole(a.task) && !a.is(pseudo) && a.rsc.isVariant(status.Primitive) &&
+		(a.followsTicketLoss() || len(a.rsc.ActiveOn) > 1 && a.rsc.MigrationTarget == nil)
 }
 
 // undoes reports whether an action is the start that follows a stop, or the promotion that follows a demotion.
@@ -103,9 +98,9 @@ func (a *action) waitForConnection() *orderingEdge {
 	return nil
 }
 
-// awaitedConnection returns the start of the connection for which the stop of a moving resource waits, or nil.
+// awaitedConnection returns the start of the connection for which the stop of a healthy, moving resource waits, or nil.
 func (a *action) awaitedConnection() *action {
-	if wait := a.waitForConnection(); wait != nil {
+	if wait := a.waitForConnection(); wait != nil && !a.rsc.Is(status.Failed) {
 		return wait.action
 	}
 	return nil

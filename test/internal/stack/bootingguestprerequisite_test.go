@@ -34,19 +34,6 @@ fence node=node3 after=`
 		checkEndsWithin("STEP fence", "agent: demote of app", 15))
 }
 
-// The resource web needs db, and db crashes while web waits for the guest. The next monitor finds the failure within
-// 10 s, and db should be restarted then. In the control, the guest is already connected.
-func TestRecoveryOfPrerequisiteDoesNotWaitForBootingGuest(t *testing.T) {
-	const text = `cluster nodes=3
-resource name=box kind=vm guest=far prefer=node1 start=45s
-resource name=db prefer=node3
-resource name=web prefer=far after=db
-disable resource=box for=60s
-crash-service resource=db after=`
-	keepsGuarantees(t, variant{text: text + "150s"}, variant{text: text + "63s"},
-		followsWithin("STEP crash-service", "agent: start of db", 15))
-}
-
 // The resource web needs db, and db loses its ticket while web waits for the guest. Another site may start db now, so
 // its stop must not wait for the guest. In the control, the guest is already connected.
 func TestStopOfPrerequisiteAfterTicketLossDoesNotWaitForBootingGuest(t *testing.T) {

@@ -47,15 +47,3 @@ standby node=node3 for=200s after=`
 	edit := withLocations([3]string{"db-clone", "far", "-INFINITY"}, [3]string{"app", "node3", "-INFINITY"})
 	keepsGuarantees(t, variant{text: text + "150s", edit: edit}, variant{text: text + "63s", edit: edit}, checkAppWaitsForGuest)
 }
-
-// The resource web needs db, and the node of db loses power while web waits for the guest. The failover of db must
-// follow the fencing at once. In the control, the guest is already connected.
-func TestFailoverOfPrerequisiteDoesNotWaitForBootingGuest(t *testing.T) {
-	const text = guestOnNode1 + `resource name=db prefer=node3
-resource name=web prefer=far after=db
-disable resource=box for=60s
-power-off node=node3 for=300s after=`
-	edit := withLocations([3]string{"db", "far", "-INFINITY"}, [3]string{"web", "node3", "-INFINITY"})
-	keepsGuarantees(t, variant{text: text + "150s", edit: edit}, variant{text: text + "63s", edit: edit},
-		followsWithin("STEP power-off", "agent: start of db", 15))
-}
