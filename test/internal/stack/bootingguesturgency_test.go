@@ -38,7 +38,8 @@ func TestPromotedInstanceAndDependentKeepRunningWhilePreferredGuestBoots(t *test
 }
 
 // The resource app is ordered after a clone, and waits to move to a guest. An administrator puts node3 in standby,
-// which stops only one instance of the clone. That is no reason to stop app. In the control, the guest is already connected.
+// which stops only one instance of the clone. The cluster must not stop app for that.
+// In the control, the guest is already connected.
 func TestStandbyOfOtherNodeDoesNotStopResourceThatAwaitsGuest(t *testing.T) {
 	const text = guestOnNode1 + `resource name=db kind=clone
 resource name=app after=db prefer=far
