@@ -71,7 +71,9 @@ func (o *op) distrustOutlets() {
 			l.undone, l.hasStartedOver = true, true
 		default:
 			l.incomplete = true
-			o.lastWhy, o.cause = "another partition may have switched an outlet of "+o.req.Target+" on again", Withdrawn
+			o.cause = Withdrawn
+			o.lastWhy = "another partition may have switched an outlet of " + o.req.Target + " on again; " +
+				"repeat the fencing if it is still needed"
 		}
 	}
 }
