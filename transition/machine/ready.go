@@ -23,7 +23,7 @@ type limitGroup struct {
 func limitGroupOf(s *graph.Synapse, order int) limitGroup {
 	if len(s.Actions) == 1 {
 		switch a := s.Actions[0]; {
-		case a.FencesGuest():
+		case a.FencesGuest(): // No limit applies, so the action must not queue behind others.
 		case a.Kind != graph.RscOp || a.OfConnection():
 			return limitGroup{kind: a.Kind, priority: s.Priority}
 		case !isMigration(a):
