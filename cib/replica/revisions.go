@@ -97,7 +97,7 @@ func (r *revisions) set(node, name string, rev revision) {
 
 // countUpdate records an update of one attribute that the table has accepted.
 func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
-	if !c.hasTerms() || up.DampenOnly || up.Private || isSetByCluster(up.Name) {
+	if !c.hasTerms() || up.DampenOnly || isSetByCluster(up.Name) {
 		return
 	}
 	rev, known := c.revisions[up.NodeID][up.Name]
@@ -158,15 +158,16 @@ func (c *Core) missedUpdates(node messaging.NodeID, own map[string]revision, pre
 	return missed
 }
 
-// presentAttrs reports, by name, which attributes a node will have once its dampened values have been written. The
-// arguments are the node's node_state element, which may be nil, and the entries of the attribute table.
+// presentAttrs reports, by name, which attributes a node will have once its dampened values have been written. That
+// includes private attributes. The arguments are the node's node_state element, which may be nil, and the entries of the
+// attribute table.
 func presentAttrs(node messaging.NodeID, state *etree.Element, entries []attrs.Entry) map[string]bool {
 	present, id := map[string]bool{}, fmt.Sprint(node)
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
 		present[document.Get(nv, "name")] = true
 	}
 	for _, e := range entries {
-		if e.Pending && e.NodeID == id {
+		if (e.Pending || e.Private) && e.NodeID == id {
 			present[e.Name] = !e.Deleted
 		}
 	}
