@@ -18,6 +18,7 @@ type Standing struct {
 	Detached bool
 }
 
-// WrongSlot is returned in place of the SBD watcher's name if the watcher monitors a slot other than [Standing.Slot].
-// SBD cannot fence the node in that case. The controller must nevertheless keep sending health reports to the watcher.
+// WrongSlot is returned in place of the SBD watcher's name if the watcher monitors a slot other than [Standing.Slot],
+// or has not armed the watchdog yet. SBD cannot fence the node in either case. The controller must nevertheless keep
+// sending health reports to the watcher.
 const WrongSlot = "wrong-slot"

@@ -70,6 +70,9 @@ type Guard struct {
 	End      func(sbd.Message) error
 	// Close is normally [Watchdog.Close], and may be nil.
 	Close func(left time.Duration) error
+	// InService reports whether the node's controller has worked with an earlier executor, so that resources may be
+	// running. It may be nil.
+	InService func() bool
 
 	mu           sync.Mutex
 	claims       claims        // guarded by mu
@@ -80,6 +83,7 @@ type Guard struct {
 	watcher      *sbd.Watcher  // guarded by mu; nil unless disks are being monitored
 	settings     sbd.Settings  // guarded by mu
 	reliedOn     bool          // guarded by mu; stateFile exists
+	hasArmed     bool          // guarded by mu; the SBD watcher has fed the watchdog
 	unchecked    []string      // guarded by mu; the unchecked disks that stateFile lists
 	loggedFaults string        // guarded by mu; the faults that were last logged
 	loggedSlot   string        // guarded by mu; the slot name in the last logged mismatch
@@ -117,7 +121,7 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 		err = errors.New("the sbd daemon is using the watchdog: unset stonith-watchdog-timeout, " +
 			"or move SBD_DEVICE from sbd's configuration file to /etc/default/quorate")
 	}
-	if g.watcher != nil && g.claims[controllerUser].timeout != was.timeout {
+	if g.watcher != nil && g.hasArmed && g.claims[controllerUser].timeout != was.timeout {
 		err = errors.Join(err, g.saveLocked())
 	}
 	return g.name, err
@@ -205,6 +209,9 @@ func (g *Guard) applyReport(s lrmd.Standing) (watcher string, err error) {
 		return "", nil
 	case s.Left:
 		err = g.leaveLocked(s.Detached)
+	case !g.hasArmed:
+		_ = g.applyLocked(arrived, s.Sound) // [Guard.step] logs the error.
+		return unreadyAnswer(s), nil
 	case !g.reliedOn:
 		// The file exists only if the node last left the cluster with active resources.
 		_ = os.Remove(g.Paths.Abs(detachedFile))
@@ -273,7 +280,8 @@ func (g *Guard) saveLocked() error {
 
 // Watch starts monitoring the SBD disks that are configured in v, if there are any. It blocks until the node is
 // allowed to run resources. In the meantime, it periodically calls the waiting function with a description of what
-// the node is waiting for.
+// the node is waiting for. If the node is already in service, Watch neither fails nor blocks for long because of new
+// settings.
 //
 // Watch also enforces the watchdog deadline of the previous executor, even if there are no disks.
 //
@@ -294,7 +302,12 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 }
 
 func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(string)) (stop func(), err error) {
-	s, err := g.createWatcher(v)
+	isAdding := len(v.Devices()) > 0 && g.isAddingSBD()
+	s, err := g.createWatcher(v, isAdding)
+	if err != nil && isAdding {
+		g.logUnwatched(err)
+		return func() {}, nil
+	}
 	if err != nil || len(s.Devices) == 0 {
 		return func() {}, err
 	}
@@ -315,6 +328,10 @@ func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(st
 		if err = g.step(ctx, turns, tick); err == nil {
 			ready, err = g.checkStartup(began, waiting)
 		}
+		if isAdding && !ready && ctx.Err() == nil && (err != nil || g.mustServeNow(began)) {
+			g.logUnwatched(err)
+			break
+		}
 		if err != nil {
 			stop()
 			return nil, fmt.Errorf("watch SBD_DEVICE: %w", err)
@@ -331,8 +348,8 @@ func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(st
 
 // createWatcher creates the SBD watcher from the variables in v. There is one exception. After a restart of the
 // executor, the cluster may still rely on the previous watcher. The new watcher then uses the previous watcher's saved
-// settings instead of v.
-func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
+// settings instead of v. If isAdding is true, SBD_DELAY_START is ignored, because the node is not starting.
+func (g *Guard) createWatcher(v sbd.Variables, isAdding bool) (sbd.Settings, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var d savedState
@@ -349,7 +366,9 @@ func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 		return d.Settings, nil
 	default:
 		host, _ := os.Hostname() // the Settings function rejects an empty name
-		d.Settings, err = v.Settings(host)
+		if d.Settings, err = v.Settings(host); isAdding {
+			d.Settings.Delay = 0
+		}
 	}
 	if err != nil {
 		return d.Settings, fmt.Errorf("SBD settings: %w", err)
@@ -359,6 +378,7 @@ func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 	}
 	g.settings, g.watcher = d.Settings, sbd.NewWatcher(d.Settings, g.Clock.Now())
 	if g.reliedOn {
+		g.hasArmed = true
 		g.watcher.Resume(d.Timeouts)
 		g.watcher.SetUnchecked(d.Unchecked)
 		g.unchecked = d.Unchecked
@@ -433,7 +453,9 @@ func (g *Guard) applyLocked(now time.Duration, healthy bool) error {
 		}
 		return g.End(o.End)
 	case o.Feed > 0:
-		return g.feedLocked(sbdUser, o.Feed, now)
+		err := g.feedLocked(sbdUser, o.Feed, now)
+		g.hasArmed = g.hasArmed || err == nil
+		return err
 	}
 	return nil
 }

@@ -32,6 +32,7 @@ type machine struct {
 	ended atomic.Value
 	// moreDisks is appended to SBD_DEVICE.
 	moreDisks string
+	inService bool
 }
 
 func onMachine(t *testing.T, test func(m *machine)) {
@@ -68,6 +69,7 @@ func (m *machine) startWith(v sbd.Variables) error {
 			}
 			return "timer", nil
 		},
+		InService: func() bool { return m.inService },
 		End: func(pill sbd.Message) error {
 			m.ended.CompareAndSwap(nil, pill.String())
 			return nil

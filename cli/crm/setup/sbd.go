@@ -19,8 +19,8 @@ const (
 	// checkSBD checks that a node can use SBD. $1 is the watchdog device and $2 lists the disks. Either may be empty.
 	//
 	// Setting up SBD restarts lrmd. If a watchdog is already armed, the restarted lrmd must resume feeding the
-	// watchdog before the watchdog expires. The script fails if the new settings would prevent lrmd from feeding
-	// the watchdog in time. The script finds the watchdog's state in the files that package lrmd/reset writes to
+	// watchdog before the watchdog expires. The script fails if the new settings could prevent that, as new disks do
+	// with an older release of lrmd. The script finds the watchdog's state in the files that package lrmd/reset writes to
 	// /run.
 	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
 setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
@@ -49,6 +49,10 @@ printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\
 if [ -e "$QUORATE_ROOT/run/quorate-sbd.json" ] && ! grep -qs ^SBD_DEVICE= "$f"; then
 	echo "lrmd still watches the SBD disks: run systemctl restart pacemaker before you remove them" >&2; exit 1
 fi`
+	// checkWatched is a script that waits until lrmd watches the SBD disks. A restart of lrmd does not prove that,
+	// because lrmd continues without the disks or the watchdog if its node is in service.
+	checkWatched = `for i in $(seq 30); do [ ! -e "$QUORATE_ROOT/run/quorate-sbd.json" ] || exit 0; sleep 1; done
+echo "lrmd does not watch the SBD disks: see journalctl -u quorate-lrmd" >&2; exit 1`
 	restartLRM = "\nsystemctl daemon-reload\nsystemctl restart quorate-lrmd.service"
 )
 
@@ -101,6 +105,8 @@ func (c Cluster) SetSBD(ctx context.Context, devices []string, watchdog string) 
 		}), nil
 	}
 	return append(plan, Step{
+		what: "check that lrmd watches the disks", nodes: r.hosts, do: c.command(remote.Script(checkWatched)...),
+	}, Step{
 		what:  "check that the node answers an SBD test message from " + via,
 		nodes: r.hosts,
 		do: func(ctx context.Context, node string) error {
