@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/sbd"
@@ -64,7 +65,8 @@ func (c *Call) runSBDChild(ctx context.Context) (v sbdResult, err error) {
 		task = "crashdump"
 	}
 	child := exec.CommandContext(ctx, self, "ocf", c.name, "child")
-	child.Stdin = strings.NewReader(fmt.Sprintf("plug=%s\ntask=%s\n", c.fenceTarget(), task))
+	child.Stdin = strings.NewReader(fmt.Sprintf("plug=%s\ntask=%s\nfencing_timeout=%s\n",
+		c.fenceTarget(), task, c.param("fencing_timeout", "")))
 	out, err := child.StdoutPipe()
 	if err == nil {
 		err = child.Start()
@@ -94,7 +96,10 @@ func (c *Call) sbdTask(ctx context.Context, task string) (nodes []string, err er
 	}
 	messages := map[string]sbd.Message{"on": sbd.Clear, "off": sbd.Off, "reboot": sbd.Reset, "crashdump": sbd.Crashdump, "status": sbd.Test}
 	if m, ok := messages[task]; ok {
-		return nil, disks.Send(ctx, clock.Runtime(), s, c.fenceTarget(), m)
+		if err = disks.Send(ctx, clock.Runtime(), s, c.fenceTarget(), m); err == nil && m == sbd.Test {
+			err = c.checkMsgWait(ctx, s.Devices)
+		}
+		return nil, err
 	}
 	tables, faults := disks.MajorityOfTables(ctx, clock.Runtime(), s.Devices)
 	usable := 0
@@ -113,4 +118,21 @@ func (c *Call) sbdTask(ctx context.Context, task string) (nodes []string, err er
 		return nil, sbd.Describe(s.Devices, faults)
 	}
 	return nodes, nil
+}
+
+// checkMsgWait returns an error if every fencing would time out before its poison pill counts as delivered. The
+// controller's readiness check passes the timeout in the parameter fencing_timeout.
+func (c *Call) checkMsgWait(ctx context.Context, devices []string) error {
+	timeout, _ := c.durationParam("fencing_timeout", 0)
+	if timeout <= 0 {
+		return nil
+	}
+	tables, faults := disks.MajorityOfTables(ctx, clock.Runtime(), devices)
+	for i, t := range tables {
+		if faults[i] == nil && t.Header.MsgWait >= timeout {
+			return fmt.Errorf("a fencing would time out after %v, but msgwait is %v: raise stonith-timeout, or the device's own "+
+				"timeout, to at least %v", timeout, t.Header.MsgWait, (t.Header.MsgWait * 6 / 5).Round(time.Second))
+		}
+	}
+	return nil
 }

@@ -6,6 +6,7 @@ package local
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -64,6 +65,7 @@ func (l *Node) startDeviceChecks() {
 	var round []step.CheckFence
 	var subject strings.Builder
 	for _, d := range l.Devices(l.name) {
+		d.Params = l.paramsForCheck(d)
 		for _, target := range targets {
 			if can, _ := d.Targets(target); can && !d.Banned[l.name] && d.Agent != fencing.WatchdogAgent {
 				round = append(round, step.CheckFence{Device: d, Target: target})
@@ -76,6 +78,18 @@ func (l *Node) startDeviceChecks() {
 		p.next = l.Now.Mono + l.Options.Duration("fencing-check-interval")
 		l.checkNext()
 	}
+}
+
+// paramsForCheck returns the parameters with which a device is checked. Quorate's SBD agent also gets the timeout of a
+// fencing, because only the agent can compare it with the msgwait that is stored on the disks.
+func (l *Node) paramsForCheck(d fencing.Device) map[string]string {
+	if d.Agent != "fence_quorate_sbd" {
+		return d.Params
+	}
+	timeout := d.Options.Timeout(l.Options.Text("stonith-action"), l.Options.Duration("stonith-timeout"))
+	params := map[string]string{"fencing_timeout": fmt.Sprintf("%dms", timeout.Milliseconds())}
+	maps.Copy(params, d.Params)
+	return params
 }
 
 func (l *Node) isGuest(name string) bool {
