@@ -142,6 +142,9 @@ func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	c.announceFenceConfig()
 	c.node.Configured()
 	c.node.NoteTickets()
+	if first {
+		c.node.CancelStartsWithoutTicket()
+	}
 	c.updateRollbackTimer(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
 	c.reconcile(true)

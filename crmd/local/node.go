@@ -102,7 +102,9 @@ func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 	for _, r := range l.history.Resources() {
 		l.ensureAttached(r.ID)
 	}
-	if !first {
+	if first {
+		l.cancelAdoptedStarts(l.machine)
+	} else {
 		l.recheckSBD()
 	}
 	if first && l.isShuttingDown() {

@@ -33,16 +33,36 @@ var activations = []string{"start", "promote", "migrate_to"}
 // about to start its resources. The method then cancels all starts and promotions that have not begun, and the DC orders
 // again those that are still wanted. A migration adds no copy, and repeating that of a guest would delay the stops in it.
 func (l *Node) NoteTickets() {
-	var usable []string
+	usable := l.usableTickets()
+	if slices.ContainsFunc(l.tickets, func(id string) bool { return !slices.Contains(usable, id) }) {
+		l.cancelAllQueued("start", "promote")
+	}
+	l.tickets = usable
+}
+
+// CancelStartsWithoutTicket cancels the starts and promotions that an earlier controller has queued in this node's
+// executor, if a ticket may have been lost since. Call it when the first copy of the CIB arrives.
+func (l *Node) CancelStartsWithoutTicket() { l.cancelAdoptedStarts(l.machine) }
+
+// cancelAdoptedStarts does the same for any executor. Call it when the executor's first snapshot arrives.
+func (l *Node) cancelAdoptedStarts(m *machine) {
+	usable := l.usableTickets()
+	for c := range document.All(document.Section(l.Root, "constraints"), "rsc_ticket") {
+		if !slices.Contains(usable, document.Get(c, "ticket")) {
+			m.cancelQueued([]string{"start", "promote"})
+			return
+		}
+	}
+}
+
+// usableTickets returns the tickets that are granted and not in standby.
+func (l *Node) usableTickets() (usable []string) {
 	for t := range document.Children(document.At(l.Root, "status", "tickets"), "ticket_state") {
 		if value.True(document.Get(t, "granted")) && !value.True(document.Get(t, "standby")) {
 			usable = append(usable, document.ID(t))
 		}
 	}
-	if slices.ContainsFunc(l.tickets, func(id string) bool { return !slices.Contains(usable, id) }) {
-		l.cancelAllQueued("start", "promote")
-	}
-	l.tickets = usable
+	return usable
 }
 
 // cancelAllQueued calls [machine.cancelQueued] for this node and for its remote nodes.

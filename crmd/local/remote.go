@@ -211,6 +211,7 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	r.strays = l.dropUntrackedOn(r.machine, snap.Strays)
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
+		l.cancelAdoptedStarts(r.machine)
 		if l.hasRebooted(r, snap) {
 			r.ownWrite(l.attributeErasure(r.name), nil)
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))

@@ -142,15 +142,25 @@ func TestMissingTicketDoesNotOverrideStopOrder(t *testing.T) {
 }
 
 // This test revokes a ticket while two starts wait for their start-delay. The start that needs the ticket must not
-// begin, and the other one must still run.
+// begin, and the other one must still run. That also holds if the controller that ordered the starts misses the revocation.
 func TestRevokedTicketCancelsWaitingStart(t *testing.T) {
-	const delay = " start-delay=15s start-delay-of=start\n"
-	const text = "cluster nodes=3\nresource name=db ticket=stop" + delay + "resource name=web" + delay +
-		"disable resource=web for=60s\nticket after=58s\nticket revoke=1 after=5s\n"
-	trace, failure := variant{text: text}.play(t, 1)
-	_, later, _ := strings.Cut(trace, "STEP ticket revoke")
-	later, _, _ = strings.Cut(later, "STEP")
-	if failure != nil || strings.Contains(later, "start of db begins") || !strings.Contains(later, "start of web begins") {
-		t.Errorf("checker: %v, actions:\n%s", failure, stepsAndActions(trace))
+	const outage = " daemon=crmd for=2s after=4s\nticket revoke=1 via=node3 after=1s\n"
+	for name, c := range map[string]struct{ remote, host, steps string }{
+		"running controller":    {"", "node2", "ticket revoke=1 after=5s\n"},
+		"restarting controller": {"", "node2", "kill node=node2" + outage},
+		"restarting holder":     {"remote\n", "far", "kill node=host:far" + outage},
+	} {
+		t.Run(name, func(t *testing.T) {
+			options := " prefer=" + c.host + " start-delay=15s start-delay-of=start\n"
+			trace, failure := variant{
+				text: "cluster nodes=3\n" + c.remote + "resource name=db ticket=stop" + options + "resource name=web" + options +
+					"disable resource=web for=60s\nticket after=58s\n" + c.steps,
+			}.play(t, 1)
+			_, later, _ := strings.Cut(trace, "STEP ticket revoke")
+			later, _, _ = strings.Cut(later, "STEP")
+			if failure != nil || strings.Contains(later, "start of db begins") || !strings.Contains(later, "start of web begins") {
+				t.Errorf("checker: %v, actions:\n%s", failure, stepsAndActions(trace))
+			}
+		})
 	}
 }
