@@ -144,6 +144,7 @@ func runStages(
 		s.monitorKeptRoles,
 		s.retryFailedPromotions,
 		s.replanAfterStopOfFailed,
+		s.replanAfterBlockedGuestRestarts,
 		s.routeActions,
 		s.skipUndeliverableNotifications,
 		s.keepFormerOrders,

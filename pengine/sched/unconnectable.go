@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file keeps further resources away from a remote node that still runs resources but cannot be connected, for
-// example because a prerequisite of its connection cannot start. Such a node counts as online, so that its resources
-// stay assigned to it. Whether the connection can start is known only when the graph is finished.
+// This file keeps further resources away from a remote or guest node that cannot be connected, for example because a
+// prerequisite of its connection or container cannot start. A guest counts as online once its container has been placed.
+// So does a remote node that still runs resources, so that they stay assigned to it. Whether the connection can start is
+// known only when the graph is finished.
 
 func unconnectableWarning(n *node) string {
 	return "the connection to " + n.Name + " cannot start, so no further resources are placed on that node"
@@ -35,28 +36,55 @@ func (s *scheduler) withholdStartsOnUnconnectableNodes() bool {
 	return len(s.withheld) > before
 }
 
-// isUnconnectable reports whether n is a disconnected remote node with resources whose connection should start, but
-// does not start in the finished graph.
+// isUnconnectable reports whether the connection of n should start, but does not start in the finished graph. The node
+// must be a guest, or a disconnected remote node with resources.
 func (s *scheduler) isUnconnectable(n *node) bool {
-	if n == nil || !n.IsRemote() || n.Connection == nil || len(n.Connection.ActiveOn) > 0 || len(n.Running) == 0 {
+	if n == nil || n.Connection == nil {
 		return false
 	}
 	start := s.of[n.Connection].latestAction("", taskStart, nil)
-	return start != nil && !start.is(inGraph)
+	if start == nil || start.is(inGraph) {
+		return false
+	}
+	if n.IsGuest() {
+		return !start.is(optional) && !n.Connection.InBundle()
+	}
+	return len(n.Connection.ActiveOn) == 0 && len(n.Running) > 0
+}
+
+// replanAfterBlockedGuestRestarts requests another plan after the stop of a guest that cannot start again. This plan has
+// assigned the guest's resources to it, and the next one can move them elsewhere.
+func (s *scheduler) replanAfterBlockedGuestRestarts() {
+	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
+		return
+	}
+	for _, n := range s.nodes {
+		if !n.IsGuest() || n.Connection == nil || n.Connection.InBundle() || len(n.Running) == 0 {
+			continue
+		}
+		conn := s.of[n.Connection]
+		if start := conn.latestAction("", taskStart, nil); start != nil && !start.is(optional) && !start.belongsInGraph() {
+			for _, stop := range conn.launcher.findTask(taskStop, nil, false) {
+				stop.meta.set("replan", "true")
+			}
+		}
+	}
 }
 
 // canAvoid reports whether a top-level resource may be banned from a disconnected node. A resource that is partly active
-// there could not move away. The parts of a bundle are placed by their own rules.
+// there could not move away. One that may be active there must not be banned either, because the ban would count as
+// evidence that it is stopped. The parts of a bundle are placed by their own rules.
 func (r *rsc) canAvoid(n *node) bool {
+	isEmpty := n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0
 	return r.Variant != status.BundleVariant &&
-		!slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.activeOn(n) || p.mayBeActiveOn(n) })
+		!slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.activeOn(n) || !isEmpty && p.mayBeActiveOn(n) })
 }
 
 // avoidUnconnectableNodes bans the resources that [scheduler.withholdStartsOnUnconnectableNodes] has recorded in an
 // earlier round from their nodes, so that they can run elsewhere.
 func (s *scheduler) avoidUnconnectableNodes() {
 	for _, n := range s.nodes {
-		if len(s.withheld) == 0 || !n.IsRemote() {
+		if len(s.withheld) == 0 || !n.Remote {
 			continue
 		}
 		warning := unconnectableWarning(n)
