@@ -130,8 +130,8 @@ func (c *Call) checkMsgWait(ctx context.Context, devices []string) error {
 	tables, faults := disks.MajorityOfTables(ctx, clock.Runtime(), devices)
 	for i, t := range tables {
 		if faults[i] == nil && t.Header.MsgWait >= timeout {
-			return fmt.Errorf("a fencing would time out after %v, but msgwait is %v: raise stonith-timeout, or the device's own "+
-				"timeout, to at least %v", timeout, t.Header.MsgWait, (t.Header.MsgWait * 6 / 5).Round(time.Second))
+			return fmt.Errorf("a fencing would time out after %v, but msgwait is %v: raise stonith-timeout, and any pcmk_reboot_timeout "+
+				"or pcmk_off_timeout, to at least %v", timeout, t.Header.MsgWait, (t.Header.MsgWait * 6 / 5).Round(time.Second))
 		}
 	}
 	return nil

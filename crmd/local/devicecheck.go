@@ -65,8 +65,8 @@ func (l *Node) startDeviceChecks() {
 	var round []step.CheckFence
 	var subject strings.Builder
 	for _, d := range l.Devices(l.name) {
-		d.Params = l.paramsForCheck(d)
 		for _, target := range targets {
+			d := l.deviceForCheck(d, target)
 			if can, _ := d.Targets(target); can && !d.Banned[l.name] && d.Agent != fencing.WatchdogAgent {
 				round = append(round, step.CheckFence{Device: d, Target: target})
 				fmt.Fprintln(&subject, d.ID, d.Agent, d.Params, target, l.checkKey(d, target))
@@ -80,16 +80,23 @@ func (l *Node) startDeviceChecks() {
 	}
 }
 
-// paramsForCheck returns the parameters with which a device is checked. Quorate's SBD agent also gets the timeout of a
+// deviceForCheck returns a device with the parameters for its check. Quorate's SBD agent also gets the timeout of a
 // fencing, because only the agent can compare it with the msgwait that is stored on the disks.
-func (l *Node) paramsForCheck(d fencing.Device) map[string]string {
+func (l *Node) deviceForCheck(d fencing.Device, target string) fencing.Device {
 	if d.Agent != "fence_quorate_sbd" {
-		return d.Params
+		return d
 	}
-	timeout := d.Options.Timeout(l.Options.Text("stonith-action"), l.Options.Duration("stonith-timeout"))
+	action := l.Options.Text("stonith-action")
+	for _, level := range fencing.Levels(l.Root, l.Devices(l.name), target) {
+		if len(level) > 1 && slices.ContainsFunc(level, func(o fencing.Device) bool { return o.ID == d.ID }) {
+			action = "off" // Such a level switches each device off, and later on again.
+		}
+	}
+	timeout := d.Options.Timeout(action, l.Options.Duration("stonith-timeout"))
 	params := map[string]string{"fencing_timeout": fmt.Sprintf("%dms", timeout.Milliseconds())}
 	maps.Copy(params, d.Params)
-	return params
+	d.Params = params
+	return d
 }
 
 func (l *Node) isGuest(name string) bool {

@@ -280,7 +280,7 @@ func (g *Guard) saveLocked() error {
 
 // Watch starts monitoring the SBD disks that are configured in v, if there are any. It blocks until the node is
 // allowed to run resources. In the meantime, it periodically calls the waiting function with a description of what
-// the node is waiting for. If the node is already in service, Watch neither fails nor blocks for long because of new
+// the node is waiting for. If the node is already in service, Watch neither fails nor blocks because of new
 // settings.
 //
 // Watch also enforces the watchdog deadline of the previous executor, even if there are no disks.
@@ -305,7 +305,7 @@ func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(st
 	isAdding := len(v.Devices()) > 0 && g.isAddingSBD()
 	s, err := g.createWatcher(v, isAdding)
 	if err != nil && isAdding {
-		g.logUnwatched(err)
+		g.Log.Error("SBD cannot fence this node; correct the settings and restart lrmd", "error", err.Error())
 		return func() {}, nil
 	}
 	if err != nil || len(s.Devices) == 0 {
@@ -324,13 +324,12 @@ func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(st
 		g.release()
 		g.vacateIfDetached(context.WithoutCancel(ctx), s)
 	}
-	for began, ready := g.Clock.Now(), false; !ready; {
+	for began, ready := g.Clock.Now(), isAdding; !ready; {
 		if err = g.step(ctx, turns, tick); err == nil {
 			ready, err = g.checkStartup(began, waiting)
 		}
-		if isAdding && !ready && ctx.Err() == nil && (err != nil || g.mustServeNow(began)) {
-			g.logUnwatched(err)
-			break
+		if !ready && ctx.Err() == nil && g.isAddingSBD() {
+			break // The controller was too slow to answer at first.
 		}
 		if err != nil {
 			stop()

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"time"
 
 	"github.com/quorate/quorate/lrmd"
 )
@@ -18,31 +17,10 @@ import (
 // node would be fenced or its resources started a second time. Such an executor therefore starts anyway, and reports
 // that SBD cannot fence the node until it has armed the watchdog for the disks.
 
-// inServiceWait is how long an executor waits for its disks if its node is in service. It is long enough to claim a
-// slot, and well below the time after which the controller gives up on an executor.
-const inServiceWait = 5 * time.Second
-
 // isAddingSBD reports whether the node is in service and the cluster does not rely on its SBD watcher yet.
 func (g *Guard) isAddingSBD() bool {
 	_, err := os.Stat(g.Paths.Abs(stateFile))
 	return errors.Is(err, fs.ErrNotExist) && g.InService != nil && g.InService()
-}
-
-// mustServeNow reports whether an executor whose node is in service has to stop waiting for its disks. It cannot wait
-// at all while the controller uses the watchdog, because the controller feeds it through the executor.
-func (g *Guard) mustServeNow(began time.Duration) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.claims[controllerUser].timeout > 0 || g.Clock.Now() >= began+inServiceWait
-}
-
-func (g *Guard) logUnwatched(err error) {
-	const msg = "SBD cannot fence this node yet; lrmd continues because the node may be running resources"
-	if err != nil {
-		g.Log.Error(msg, "error", err.Error())
-		return
-	}
-	g.Log.Warn(msg)
 }
 
 // unreadyAnswer returns the answer to a health report while the SBD watcher has not armed the watchdog. The answer

@@ -15,7 +15,7 @@ import (
 )
 
 // addSBD restarts the executor of a node in service with a newly formatted disk and further settings. It checks that the
-// executor starts promptly.
+// executor starts at once.
 func (m *machine) addSBD(more sbd.Variables) {
 	m.t.Helper()
 	m.stop()
@@ -25,7 +25,7 @@ func (m *machine) addSBD(more sbd.Variables) {
 	m.must(disks.Create(m.disk(), sbd.DefaultTimeouts(), true))
 	began := time.Now()
 	m.must(m.startWith(v))
-	if took := time.Since(began); took > inServiceWait+time.Second {
+	if took := time.Since(began); took > 0 {
 		m.t.Errorf("the executor took %v to start", took)
 	}
 }
@@ -40,6 +40,7 @@ func (m *machine) wantWatcher(slot, want string) {
 func TestNodeInServiceIgnoresStartDelay(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.addSBD(sbd.Variables{"SBD_DELAY_START": "60"})
+		m.advance(5*time.Second, nil)
 		m.wantWatcher("one", "lrmd")
 	})
 }

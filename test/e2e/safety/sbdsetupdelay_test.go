@@ -4,32 +4,17 @@
 package safety
 
 import (
-	"strings"
 	"syscall"
 	"testing"
 	"time"
 )
 
-// beginWatchingDiskOnNode3 starts a cluster without SBD, in which node3 runs the service. It then follows the manual
-// setup of docs/operations/sbd.md on node3: it formats a disk with a msgwait of 40 s, and restarts lrmd with that disk
-// and the given value of SBD_DELAY_START.
+// beginWatchingDiskOnNode3 follows the manual setup of docs/operations/sbd.md on node3, which runs the service. It
+// restarts lrmd with a new disk and the given value of SBD_DELAY_START.
 func beginWatchingDiskOnNode3(t *testing.T, bin, fencing, delay string) *cluster {
-	c := newCluster(t, 3)
-	c.bin = bin
-	c.start(1, 2)
-	c.awaitOnline(1, 2)
-	c.startWithSeparateDaemon(3, "lrmd")
-	c.awaitOnline(1, 2, 3)
-	c.loadConfig(1, fencing+service+preferNode3)
-	c.awaitService(3)
-	c.awaitIdle(1)
-
-	c.write("disk", 0o600, strings.Repeat("\x00", 1<<20))
-	c.run(1, "sbd -d "+c.path("disk")+" create -1 20")
+	c := clusterBeforeSBDSetup(t, bin, fencing)
 	c.signal(3, "lrmd", syscall.SIGTERM)
-	c.running[supervisor{3, "lrmd"}] = c.spawn(3, "env",
-		"SBD_DEVICE="+c.path("disk"), "SBD_OPTS=-nnode3", "SBD_DELAY_START="+delay,
-		"quorate", "run", "--root", c.path("node3"), "--only", "lrmd")
+	c.startExecutorOfNode3("SBD_DEVICE="+c.path("disk"), "SBD_DELAY_START="+delay)
 	return c
 }
 
