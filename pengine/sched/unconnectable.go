@@ -25,8 +25,13 @@ func (s *scheduler) withholdStartsOnUnconnectableNodes() bool {
 		return false
 	}
 	before := len(s.withheld)
+	unconnectable := slices.DeleteFunc(slices.Clone(s.nodes), func(n *node) bool { return !s.isUnconnectable(n) })
 	for _, a := range s.actions {
-		if a.task != taskStart || a.is(optional) || a.is(inGraph) || !a.rsc.isVariant(status.Primitive) || !s.isUnconnectable(a.node) {
+		if a.task != taskStart || a.is(optional) || !a.rsc.isVariant(status.Primitive) || !slices.Contains(unconnectable, a.node) {
+			continue
+		}
+		// The start of a migrating resource is a pseudo action, which stays in the graph even if the migration cannot begin.
+		if a.is(inGraph) && (!a.is(pseudo) || a.rsc.MigrationTarget != nil) {
 			continue
 		}
 		if _, known := s.withheld[a.placedKey()]; !known && a.rsc.top().canAvoid(a.node) {
@@ -39,7 +44,7 @@ func (s *scheduler) withholdStartsOnUnconnectableNodes() bool {
 // isUnconnectable reports whether the connection of n should start, but does not start in the finished graph. The node
 // must be a guest, or a disconnected remote node with resources.
 func (s *scheduler) isUnconnectable(n *node) bool {
-	if n == nil || n.Connection == nil {
+	if n.Connection == nil {
 		return false
 	}
 	start := s.of[n.Connection].latestAction("", taskStart, nil)
@@ -47,25 +52,39 @@ func (s *scheduler) isUnconnectable(n *node) bool {
 		return false
 	}
 	if n.IsGuest() {
-		return !start.is(optional) && !n.Connection.InBundle()
+		return !start.is(optional) && !n.Connection.InBundle() && len(s.startsBeforePromotion(n)) == 0
 	}
 	return len(n.Connection.ActiveOn) == 0 && len(n.Running) > 0
 }
 
-// replanAfterBlockedGuestRestarts requests another plan after the stop of a guest that cannot start again. This plan has
-// assigned the guest's resources to it, and the next one can move them elsewhere.
-func (s *scheduler) replanAfterBlockedGuestRestarts() {
+// startsBeforePromotion returns the planned starts of promotable instances that a guest needs. Agents usually set their
+// promotion score when they start, so the guest may be blocked only until the next plan.
+func (s *scheduler) startsBeforePromotion(guest *node) (starts []*action) {
+	for _, r := range s.startRequirements().of(s.of[guest.Connection]) {
+		if r.isVariant(status.Primitive) && r.top().Is(status.Promotable) && r.node() != nil {
+			if start := r.plannedAction(taskStart, r.node()); start != nil {
+				starts = append(starts, start)
+			}
+		}
+	}
+	return starts
+}
+
+// replanForBlockedGuests requests another plan for each guest that cannot start, because this plan may have assigned
+// resources to it. The next plan can place them elsewhere once the guest has stopped, or once it is clear that its
+// prerequisites cannot be promoted.
+func (s *scheduler) replanForBlockedGuests() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return
 	}
 	for _, n := range s.nodes {
-		if !n.IsGuest() || n.Connection == nil || n.Connection.InBundle() || len(n.Running) == 0 {
+		if !n.IsGuest() || n.Connection == nil || n.Connection.InBundle() {
 			continue
 		}
 		conn := s.of[n.Connection]
 		if start := conn.latestAction("", taskStart, nil); start != nil && !start.is(optional) && !start.belongsInGraph() {
-			for _, stop := range conn.launcher.findTask(taskStop, nil, false) {
-				stop.meta.set("replan", "true")
+			for _, a := range slices.Concat(conn.launcher.findTask(taskStop, nil, false), s.startsBeforePromotion(n)) {
+				a.meta.set("replan", "true")
 			}
 		}
 	}
