@@ -264,7 +264,7 @@ func (e *Engine) executeAction(a step.Action) {
 	case step.Execute:
 		e.enqueueJob(x.On, x.Op.Resource, func(m *executorConn) { e.execute(m, x) })
 	case step.CancelOp:
-		e.enqueueJob(x.On, x.Resource, func(m *executorConn) { e.cancelOp(m, x) })
+		e.enqueueCancellation(x)
 	case step.ForgetRsc:
 		e.enqueueJob(x.On, x.Resource, func(m *executorConn) { e.forget(m, x) })
 	case step.ExpectArrival:

@@ -37,10 +37,18 @@ type executorConn struct {
 	mu sync.Mutex
 	// unsent holds, for each resource, the cancellations that the executor has never answered. It is guarded by mu.
 	unsent map[string][]step.CancelOp
+	// recalled counts the queued cancellations of starts and promotions. It is guarded by mu.
+	recalled map[activation]int
 }
 
+// An activation identifies the start or the promotion of a resource.
+type activation struct{ resource, action string }
+
 func newExecutorConn(ctx context.Context, x lrmd.Executor, end context.CancelFunc) *executorConn {
-	return &executorConn{Executor: x, ctx: ctx, end: end, turn: make(chan struct{}, 1), unsent: map[string][]step.CancelOp{}}
+	return &executorConn{
+		Executor: x, ctx: ctx, end: end, turn: make(chan struct{}, 1),
+		unsent: map[string][]step.CancelOp{}, recalled: map[activation]int{},
+	}
 }
 
 // takeTurn locks m.turn, and returns the function that unlocks it.
@@ -58,7 +66,9 @@ func (e *Engine) enqueueJob(on step.Machine, resource string, job func(*executor
 
 func (e *Engine) execute(m *executorConn, x step.Execute) {
 	var call int
-	err := e.withRetries(m, func() (err error) {
+	// Give up on an operation whose cancellation is queued behind it. An executor that returns from an outage would
+	// otherwise begin the operation before it learns of the cancellation.
+	err := e.retryUnless(m, func() bool { return m.isRecalled(x.Op) }, func() (err error) {
 		if err := m.repeatCancellations(x.Op); err != nil {
 			return err
 		}
@@ -67,6 +77,35 @@ func (e *Engine) execute(m *executorConn, x step.Execute) {
 	})
 	defer m.takeTurn()()
 	e.post(step.Accepted{Token: x.Token, CallID: call, Err: err})
+}
+
+// enqueueCancellation queues a cancellation, and makes it known to the earlier jobs.
+func (e *Engine) enqueueCancellation(x step.CancelOp) {
+	if m := e.machines[x.On]; m != nil {
+		m.countRecall(x, 1)
+	}
+	e.enqueueJob(x.On, x.Resource, func(m *executorConn) {
+		m.countRecall(x, -1)
+		e.cancelOp(m, x)
+	})
+}
+
+func (m *executorConn) countRecall(x step.CancelOp, n int) {
+	if x.Action != "start" && x.Action != "promote" {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	a := activation{x.Resource, x.Action}
+	if m.recalled[a] += n; m.recalled[a] == 0 {
+		delete(m.recalled, a)
+	}
+}
+
+func (m *executorConn) isRecalled(op lrmd.Op) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.recalled[activation{op.Resource, op.Action}] > 0
 }
 
 func (e *Engine) cancelOp(m *executorConn, x step.CancelOp) {
@@ -128,9 +167,14 @@ func (e *Engine) inform(m *executorConn, subject string, send func() error) {
 // withRetries calls f again for as long as the executor does not answer, up to execAttempts times. It does not wait
 // after the last attempt, because the state machine must learn of the error before it gets the executor's next snapshot.
 func (e *Engine) withRetries(m *executorConn, f func() error) error {
+	return e.retryUnless(m, func() bool { return false }, f)
+}
+
+// retryUnless is like [Engine.withRetries], but also gives up if isObsolete returns true after a failed attempt.
+func (e *Engine) retryUnless(m *executorConn, isObsolete func() bool, f func() error) error {
 	var err error
 	for attempt := range execAttempts {
-		if err = f(); !isTransient(err) || attempt == execAttempts-1 || !e.sleepBackoff(m.ctx, attempt) {
+		if err = f(); !isTransient(err) || attempt == execAttempts-1 || isObsolete() || !e.sleepBackoff(m.ctx, attempt) {
 			break
 		}
 	}

@@ -163,6 +163,7 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 		running := l.runningOps(rsc)
 		if !slices.ContainsFunc(running, func(op lrmd.Op) bool { return op.UserData == l.lastRequested[rsc] }) {
 			delete(l.lastRequested, rsc)
+			delete(l.recalled, rsc)
 		}
 		req := cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}
 		// Erasing the history does not stop an agent that is still running. The pending record of the agent's

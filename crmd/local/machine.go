@@ -34,6 +34,7 @@ type machine struct {
 	unacknowledged map[string]bool
 	lastRequested  map[string]string                   // the key of each resource's last one-shot op other than notify
 	repeated       map[string]repeatedOp               // repeated operations, by their new transition key
+	recalled       map[string]string                   // the key of each resource's last promotion that was to be canceled
 	unfinishedOps  map[string]lrmd.Op                  // one-shot operations without a result, sent or not, by transition key
 	lastResults    map[string]map[string]resultSummary // the last results, by resource and operation
 	erasedKeys     map[string]string                   // each resource's erased transition key, until the DC is told
@@ -91,6 +92,7 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 		unacknowledged: map[string]bool{},
 		lastRequested:  map[string]string{},
 		repeated:       map[string]repeatedOp{},
+		recalled:       map[string]string{},
 		rollbacks:      map[string]int{},
 		unfinishedOps:  map[string]lrmd.Op{}, unanswered: map[string]bool{}, refusals: map[string]error{},
 		erasedKeys:  map[string]string{},

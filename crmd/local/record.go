@@ -88,7 +88,7 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	if l.repeatIfLost(res) {
 		return
 	}
-	res = l.cancelIfUnprobed(l.withOriginalKey(res))
+	res = l.cancelIfUnprobed(l.withOriginalKey(l.asLostIfRepeated(res)))
 	if res.Status == lrmd.StatusCancelled {
 		l.dropCanceled(res.Op)
 		if waited { // a canceled operation leaves no record, so the DC needs an acknowledgment

@@ -89,6 +89,7 @@ func (l *machine) isCoveredByLaterStop(op lrmd.Op) bool {
 //     node might have taken over the resource.
 //   - A promotion is repeated only if the resource is still managed. Otherwise an administrator might have promoted
 //     another instance by hand.
+//   - A promotion is not repeated after an attempt to cancel it, as when a ticket is lost.
 func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.lastRequested[op.Resource]; {
 	case last == "":
@@ -97,11 +98,21 @@ func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 		return false
 	case op.Action == "promote":
 		_, r := l.findManaged(op.Resource)
-		return r != nil
+		return r != nil && l.recalled[op.Resource] != key
 	case op.Agent.IsConnection() && op.Action == "reload-agent":
 		return true // This operation changes nothing, and its failure would get the remote node fenced.
 	}
 	return slices.Contains([]string{"start", "stop", "monitor", "demote"}, op.Action)
+}
+
+// asLostIfRepeated returns a lost result for a repeated promotion that [machine.cancelQueued] has canceled. A canceled
+// operation counts as if it had never run, but the first attempt may have promoted the instance.
+func (l *machine) asLostIfRepeated(res lrmd.Result) lrmd.Result {
+	r, isRepetition := l.repeated[res.Op.UserData]
+	if !isRepetition || res.Status != lrmd.StatusCancelled || l.recalled[res.Op.Resource] != r.key {
+		return res
+	}
+	return lostResult(res.Op, l.Now.Wall, "the executor restarted during the promotion, and its repetition was canceled")
 }
 
 // withOriginalKey restores the original transition key in the result of a repeated
