@@ -33,7 +33,7 @@ func (m *machine) addSBD(more sbd.Variables) {
 func (m *machine) wantWatcher(slot, want string) {
 	m.t.Helper()
 	if got, err := m.Vouch(lrmd.Standing{Sound: true, Slot: slot}); got != want || err != nil {
-		m.t.Errorf("Vouch with slot %q = %q, %v, want %q", slot, got, err, want)
+		m.t.Errorf("the watcher for slot %q is %q (error %v), want %q", slot, got, err, want)
 	}
 }
 

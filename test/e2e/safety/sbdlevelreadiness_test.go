@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// This test checks that the readiness check does not vouch for an SBD device that must time out in its fencing level.
+// This test checks that the readiness check fails for an SBD device that must time out in its fencing level.
 // A level with two devices switches the node off instead of rebooting it, so pcmk_reboot_timeout does not apply. The
 // remaining stonith-timeout does not exceed msgwait, which is 10 s. In the control case, pcmk_off_timeout is raised too.
 func TestSBDInSharedLevelIsNotReportedAsReadyIfOffTimesOut(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// This test checks that the readiness check does not vouch for an SBD device whose every fencing must time out. That is
+// This test checks that the readiness check fails for an SBD device whose every fencing must time out. That is
 // the case if stonith-timeout does not exceed msgwait, which is 10 s here. In the control case, the check passes, and the service
 // is recovered after its node has lost power.
 func TestSBDIsNotReportedAsReadyIfMsgwaitOutlastsTheTimeout(t *testing.T) {
