@@ -5,7 +5,9 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -23,13 +25,14 @@ import (
 type silentRemote struct {
 	lrmd.Executor
 	back time.Time
+	err  error // the error of a request during the outage
 	mu   sync.Mutex
 	got  []string // guarded by mu
 }
 
 func (r *silentRemote) take(request string) error {
 	if time.Now().Before(r.back) {
-		return ipc.ErrUnavailable
+		return r.err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -68,8 +71,16 @@ func (quietWatch) Next(ctx context.Context) (lrmd.Result, error) {
 // and the events for the state machine.
 func duringOutage(t *testing.T, length time.Duration, requests ...step.Action) (got []string, events []step.Event) {
 	t.Helper()
+	return duringOutageWith(t, ipc.ErrUnavailable, length, 0, requests...)
+}
+
+// duringOutageWith is like [duringOutage], but lets requests fail with err, and pauses for gap after each of them.
+func duringOutageWith(
+	t *testing.T, err error, length, gap time.Duration, requests ...step.Action,
+) (got []string, events []step.Event) {
+	t.Helper()
 	synctest.Test(t, func(*testing.T) {
-		r := &silentRemote{back: time.Now().Add(length)}
+		r := &silentRemote{back: time.Now().Add(length), err: err}
 		e := New(Config{
 			Core:    view.DefaultConfig(1, "node1", func() string { return "id" }),
 			Remotes: func(string, map[string]string) (Remote, error) { return r, nil },
@@ -78,6 +89,7 @@ func duringOutage(t *testing.T, length time.Duration, requests ...step.Action) (
 		e.executeAction(step.Attach{On: 1, Node: "far"})
 		for _, x := range requests {
 			e.executeAction(x)
+			time.Sleep(gap)
 		}
 		time.Sleep(length + time.Minute)
 		for len(e.events) > 0 {
@@ -111,6 +123,31 @@ func TestMonitorIsCanceledBeforeTheStopAfterALongOutage(t *testing.T) {
 			step.Execute{On: 1, Token: 2, Op: lrmd.Op{Resource: "db", Action: "stop"}})
 		if len(got) > 0 && got[0] != "cancel" {
 			t.Errorf("after an outage of %v, the remote node got only %v", length, got)
+		}
+	}
+}
+
+// A start is canceled during an outage. It may be reported as not sent only if no attempt has had a connection. In that
+// case it must not arrive, however soon the outage ends.
+func TestCanceledStartIsReportedAsNotSentOnlyIfThatIsCertain(t *testing.T) {
+	const gap = 20 * time.Second
+	for _, tt := range []struct {
+		err         error
+		length      time.Duration
+		wantNotSent bool
+	}{
+		{errors.Join(ipc.ErrUnavailable, ipc.ErrNotConnected), gap + time.Millisecond, true},
+		{ipc.ErrUnavailable, 2 * gap, false},
+	} {
+		got, events := duringOutageWith(t, tt.err, tt.length, gap,
+			step.Execute{On: 1, Token: 1, Op: lrmd.Op{Resource: "db", Action: "start"}},
+			step.CancelOp{On: 1, Token: 2, Resource: "db", Action: "start"})
+		isNotSent := slices.ContainsFunc(events, func(e step.Event) bool {
+			answer, ok := e.(step.Accepted)
+			return ok && errors.Is(answer.Err, step.ErrNotSent)
+		})
+		if isNotSent != tt.wantNotSent || slices.Contains(got, "start") {
+			t.Errorf("after %q, the remote node got %v, and the events are %+v", tt.err, got, events)
 		}
 	}
 }

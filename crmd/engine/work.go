@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencer"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/transition"
@@ -67,12 +68,18 @@ func (e *Engine) enqueueJob(on step.Machine, resource string, job func(*executor
 func (e *Engine) execute(m *executorConn, x step.Execute) {
 	var call int
 	// Give up on an operation whose cancellation is queued behind it. An executor that returns from an outage would
-	// otherwise begin the operation before it learns of the cancellation.
-	err := e.retryUnless(m, func() bool { return m.isRecalled(x.Op) }, func() (err error) {
+	// otherwise begin the operation before it learns of the cancellation. If an attempt may have arrived, its error is
+	// reported, and the operation can count as lost.
+	mayHaveArrived := false
+	err := e.retryUnless(m, func() bool { return mayHaveArrived && m.isRecalled(x.Op) }, func() (err error) {
 		if err := m.repeatCancellations(x.Op); err != nil {
 			return err
 		}
+		if !mayHaveArrived && m.isRecalled(x.Op) {
+			return step.ErrNotSent
+		}
 		call, err = m.Execute(m.ctx, x.Op)
+		mayHaveArrived = mayHaveArrived || !errors.Is(err, ipc.ErrNotConnected)
 		return err
 	})
 	defer m.takeTurn()()

@@ -231,7 +231,7 @@ func (l *machine) recordThenExecute(op lrmd.Op) {
 			l.dropCanceled(op)
 			l.ack(op.UserData, "a later operation of the same resource has superseded this one", cib.Version{})
 		case err != nil:
-			l.onAnswer(run.Token, 0, fmt.Errorf("%w: %w", errNotSent, err))
+			l.onAnswer(run.Token, 0, fmt.Errorf("%w: %w", step.ErrNotSent, err))
 		default:
 			l.Emit(run)
 		}

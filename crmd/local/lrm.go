@@ -123,7 +123,7 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	kept.Results = append(kept.Results, failures...)
 	known := keysIn(snap)
 	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
-		if !known[key] {
+		if !known[key] && l.refusals[key] == nil {
 			lost = append(lost, lostResult(l.accepted[key], l.Now.Wall, "the executor restarted during the operation"))
 		}
 	}

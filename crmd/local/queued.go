@@ -30,12 +30,14 @@ func (l *Node) OnMemberJoined() {
 // not be canceled, because the resource has left its source by then.
 var activations = []string{"start", "promote", "migrate_to"}
 
-// NoteTickets handles a possible change of the tickets. If one has been revoked or put in standby, another site may be
-// about to start its resources. The method then cancels all starts and promotions that have not begun, and the DC orders
-// again those that are still wanted. A migration adds no copy, and repeating that of a guest would delay the stops in it.
+// NoteTickets handles a possible change of the tickets. If one that a constraint needs has been revoked or put in standby,
+// another site may be about to start its resources. The method then cancels all starts and promotions that have not begun,
+// and the DC orders again those that are still wanted. A migration adds no copy, and repeating that of a guest would delay
+// the stops in it.
 func (l *Node) NoteTickets() {
 	usable := l.usableTickets()
-	if slices.ContainsFunc(l.tickets, func(id string) bool { return !slices.Contains(usable, id) }) {
+	isLost := func(id string) bool { return !slices.Contains(usable, id) && slices.Contains(l.neededTickets(), id) }
+	if slices.ContainsFunc(l.tickets, isLost) {
 		l.cancelAllQueued("start", "promote")
 	}
 	l.tickets = usable
@@ -48,12 +50,17 @@ func (l *Node) CancelStartsWithoutTicket() { l.cancelAdoptedStarts(l.machine) }
 // cancelAdoptedStarts does the same for any executor. Call it when the executor's first snapshot arrives.
 func (l *Node) cancelAdoptedStarts(m *machine) {
 	usable := l.usableTickets()
-	for c := range document.All(document.Section(l.Root, "constraints"), "rsc_ticket") {
-		if !slices.Contains(usable, document.Get(c, "ticket")) {
-			m.cancelQueued([]string{"start", "promote"})
-			return
-		}
+	if slices.ContainsFunc(l.neededTickets(), func(id string) bool { return !slices.Contains(usable, id) }) {
+		m.cancelQueued([]string{"start", "promote"})
 	}
+}
+
+// neededTickets returns the tickets that the constraints name.
+func (l *Node) neededTickets() (needed []string) {
+	for c := range document.All(document.Section(l.Root, "constraints"), "rsc_ticket") {
+		needed = append(needed, document.Get(c, "ticket"))
+	}
+	return needed
 }
 
 // usableTickets returns the tickets that are granted and not in standby.
@@ -81,8 +88,7 @@ func (l *Node) cancelAllQueued(actions ...string) {
 func (l *machine) cancelQueued(actions []string) {
 	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
 		op := l.unfinishedOps[key]
-		_, isRepetition := l.repeated[key]
-		if !slices.Contains(actions, op.Action) || !isOrderedByDC(key) && !(isRepetition && op.Action == "promote") {
+		if !slices.Contains(actions, op.Action) || !isOrderedByDC(key) && !isRepeatedPromotion(op) {
 			continue
 		}
 		if op.Action == "promote" {

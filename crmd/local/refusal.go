@@ -25,8 +25,6 @@ const (
 	timerRefused = "refused " // followed by the name of the machine
 )
 
-var errNotSent = errors.New("the operation was not sent to the executor")
-
 // onSubmitError handles an error from submitting an operation to the executor. The argument
 // finished is true if the operation's result has arrived despite the error.
 func (l *machine) onSubmitError(op lrmd.Op, err error, finished bool) {
@@ -36,7 +34,7 @@ func (l *machine) onSubmitError(op lrmd.Op, err error, finished bool) {
 		l.LRMResult(refusedResult(op, err, l.Now.Wall))
 	case errors.Is(err, errNotConnected):
 		l.accepted[op.UserData] = op // [Node.detach] will end this operation like an acknowledged one.
-	case errors.Is(err, lrmd.ErrBusy), errors.Is(err, errNotSent):
+	case errors.Is(err, lrmd.ErrBusy), errors.Is(err, step.ErrNotSent):
 		if len(l.refusals) == 0 {
 			l.Emit(step.SetTimer{Name: timerRefused + l.name, At: l.Now.Mono + refusalDelay})
 		}
@@ -72,7 +70,7 @@ func (l *machine) withdrawUnsent(snap lrmd.Snapshot) {
 	for _, key := range slices.Sorted(maps.Keys(l.unanswered)) {
 		op, open := l.accepted[key]
 		if open && !known[key] && (snap.Boot == l.boot || op.Interval > 0) {
-			l.withdraw(op, errNotSent)
+			l.withdraw(op, step.ErrNotSent)
 		}
 	}
 	clear(l.unanswered)

@@ -108,12 +108,16 @@ func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 // asLostIfRepeated returns a lost result for a repeated promotion that [machine.cancelQueued] has canceled. A canceled
 // operation counts as if it had never run, but the first attempt may have promoted the instance.
 func (l *machine) asLostIfRepeated(res lrmd.Result) lrmd.Result {
-	r, isRepetition := l.repeated[res.Op.UserData]
-	if !isRepetition || res.Status != lrmd.StatusCancelled || l.recalled[res.Op.Resource] != r.key {
+	key := cmp.Or(l.repeated[res.Op.UserData].key, res.Op.UserData)
+	if res.Status != lrmd.StatusCancelled || !isRepeatedPromotion(res.Op) || l.recalled[res.Op.Resource] != key {
 		return res
 	}
 	return lostResult(res.Op, l.Now.Wall, "the executor restarted during the promotion, and its repetition was canceled")
 }
+
+// isRepeatedPromotion reports whether op repeats a promotion. A node promotes on its own for no other reason, so the key
+// also identifies a repetition that an earlier controller has submitted.
+func isRepeatedPromotion(op lrmd.Op) bool { return op.Action == "promote" && !isOrderedByDC(op.UserData) }
 
 // withOriginalKey restores the original transition key in the result of a repeated
 // operation.

@@ -4,6 +4,7 @@
 package step
 
 import (
+	"errors"
 	"time"
 
 	"github.com/beevik/etree"
@@ -290,3 +291,6 @@ func (c NodeStatus) Caller() Token { return c.Token }
 
 // Caller implements [Call].
 func (c Shutdown) Caller() Token { return c.Token }
+
+// ErrNotSent is the error of an [Accepted] event if no executor can have received the operation.
+var ErrNotSent = errors.New("the operation was not sent to the executor")

@@ -16,6 +16,8 @@ import (
 var (
 	// ErrUnavailable means that the daemon is not running or does not respond.
 	ErrUnavailable = errors.New("ipc: daemon does not answer")
+	// ErrNotConnected accompanies another error if a call had no connection, so that the daemon cannot have received it.
+	ErrNotConnected = errors.New("no connection")
 	// ErrDenied means that the caller is not allowed to use the method.
 	ErrDenied = errors.New("ipc: permission denied")
 )

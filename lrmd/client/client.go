@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/quorate/quorate/internal/ipc"
@@ -42,7 +43,11 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 
 // Execute implements [lrmd.Executor].
 func (c *Client) Execute(ctx context.Context, op lrmd.Op) (int, error) {
-	resp, err := c.api.Execute(ctx, &lrmdv1.ExecuteRequest{Op: wire.FromOp(op)})
+	var daemon peer.Peer // gRPC fills this in as soon as the call has a stream.
+	resp, err := c.api.Execute(ctx, &lrmdv1.ExecuteRequest{Op: wire.FromOp(op)}, grpc.Peer(&daemon))
+	if err != nil && daemon.Addr == nil {
+		return 0, fmt.Errorf("%w (%w)", c.errs.FromStatus(err), ipc.ErrNotConnected)
+	}
 	return int(resp.GetCallId()), c.errs.FromStatus(err)
 }
 

@@ -7,11 +7,15 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"path/filepath"
 	"testing"
 
+	"google.golang.org/grpc"
+
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/classes"
 	"github.com/quorate/quorate/lrmd/conformance"
 	"github.com/quorate/quorate/lrmd/queue"
@@ -69,5 +73,33 @@ func TestWatchEndsWhenDaemonStops(t *testing.T) {
 	}
 	if _, err := c.Classes(t.Context()); !errors.Is(err, ipc.ErrUnavailable) {
 		t.Errorf("a call returned %v after the daemon stopped", err)
+	}
+}
+
+func TestExecuteTellsWhetherTheRequestCanHaveArrived(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "lrmd.sock")
+	lis, err := new(net.ListenConfig).Listen(t.Context(), "unix", path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// This daemon exits when it receives a request, without an answer.
+	var srv *grpc.Server
+	srv = grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
+		go srv.Stop()
+		<-stream.Context().Done()
+		return stream.Context().Err()
+	}))
+	go func() { _ = srv.Serve(lis) }()
+	t.Cleanup(srv.Stop)
+	for _, wantNotConnected := range []bool{false, true} {
+		c, err := Dial(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = c.Close() })
+		_, err = c.Execute(t.Context(), lrmd.Op{Resource: "db", Action: "start"})
+		if !errors.Is(err, ipc.ErrUnavailable) || errors.Is(err, ipc.ErrNotConnected) != wantNotConnected {
+			t.Errorf("Execute returned %v; a missing connection should be reported: %t", err, wantNotConnected)
+		}
 	}
 }
