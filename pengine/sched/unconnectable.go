@@ -34,6 +34,10 @@ func (s *scheduler) withholdStartsOnUnconnectableNodes() bool {
 		if a.is(inGraph) && (!a.is(pseudo) || a.rsc.MigrationTarget != nil) {
 			continue
 		}
+		// A stopped resource waits for the next plan, so that it does not start twice. An active one is not stopped for that.
+		if len(a.rsc.ActiveOn) == 0 && a.node.IsGuest() && len(s.startsBeforePromotion(a.node)) > 0 {
+			continue
+		}
 		if _, known := s.withheld[a.placedKey()]; !known && a.rsc.top().canAvoid(a.node) {
 			s.withheld[a.placedKey()] = unconnectableWarning(a.node)
 		}
@@ -52,19 +56,22 @@ func (s *scheduler) isUnconnectable(n *node) bool {
 		return false
 	}
 	if n.IsGuest() {
-		return !start.is(optional) && !n.Connection.InBundle() && len(s.startsBeforePromotion(n)) == 0
+		return !start.is(optional) && !n.Connection.InBundle()
 	}
 	return len(n.Connection.ActiveOn) == 0 && len(n.Running) > 0
 }
 
 // startsBeforePromotion returns the planned starts of promotable instances that a guest needs. Agents usually set their
-// promotion score when they start, so the guest may be blocked only until the next plan.
+// promotion score when they start, so the guest may be blocked only until the next plan. That is not expected if an instance
+// is promoted already, or from one that has failed on its node.
 func (s *scheduler) startsBeforePromotion(guest *node) (starts []*action) {
 	for _, r := range s.startRequirements().of(s.of[guest.Connection]) {
-		if r.isVariant(status.Primitive) && r.top().Is(status.Promotable) && r.node() != nil {
-			if start := r.plannedAction(taskStart, r.node()); start != nil {
-				starts = append(starts, start)
-			}
+		if !r.isVariant(status.Primitive) || !r.top().Is(status.Promotable) || r.node() == nil || r.promotedInstances() > 0 {
+			continue
+		}
+		failures, _ := s.c.FailCount(r.node(), r.Resource, status.FailEffective, nil)
+		if start := r.plannedAction(taskStart, r.node()); start != nil && failures == 0 {
+			starts = append(starts, start)
 		}
 	}
 	return starts
