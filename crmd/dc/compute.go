@@ -81,7 +81,7 @@ func (t *transitions) maybeRunScheduler() {
 	if members := t.membersToEvacuate(); len(members) > 0 {
 		root, t.notBefore = withStandby(root, members), t.Now.Mono+evacuationInterval
 	}
-	root = t.starts.show(t.withProbeArrivals(t.withoutEndangered(root)))
+	root = t.starts.show(t.withProbeArrivals(t.withEndangered(root)))
 	if t.DistrustsCIB() {
 		root = frozen(root)
 	}

@@ -8,36 +8,29 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // A node can reboot and rejoin while its fence agent is still running. The DC then starts nothing on it (see
 // [transitions.mustAwaitFencing]), so the scheduler must not stop a resource elsewhere in order to move it there.
 
-// withoutEndangered returns the CIB to pass to the scheduler. The result shows such nodes in standby, in which they are
-// still probed. A node on which a probe has found a resource is left as it is, because standby would stop that resource.
-func (t *transitions) withoutEndangered(root *etree.Element) *etree.Element {
+// withEndangered returns the CIB to pass to the scheduler. If there are such nodes, the result is a copy in which they
+// have the attribute [status.StartsHeldAttr].
+func (t *transitions) withEndangered(root *etree.Element) *etree.Element {
 	t.endangered = nil
-	var members []*peer.Node
 	for _, n := range t.Peers.All() {
-		if n.Online() && t.fencer.mayTakeDown(n.Name) && t.runsNothing(n) {
-			members, t.endangered = append(members, n), append(t.endangered, n.Name)
+		if !n.Online() || !t.fencer.mayTakeDown(n.Name) {
+			continue
+		}
+		if t.endangered = append(t.endangered, n.Name); len(t.endangered) == 1 {
+			root = document.Clone(root)
+		}
+		if state := document.ChildWith(document.Section(root, "status"), "node_state", "id", n.UUID()); state != nil {
+			document.Set(state, status.StartsHeldAttr, "true")
 		}
 	}
-	if len(members) == 0 {
-		return root
-	}
-	return withStandby(root, members)
-}
-
-// runsNothing reports whether the CIB shows no active resource on a node.
-func (t *transitions) runsNothing(member *peer.Node) bool {
-	c := t.certifier.clusterState()
-	if c == nil {
-		return false
-	}
-	n := c.FindNodeID(member.UUID())
-	return n != nil && len(n.Running) == 0
+	return root
 }
 
 // scheduleAfterDanger requests a scheduler run if the last one has avoided a node whose fence agent has ended since.
