@@ -82,6 +82,7 @@ func (l *Node) FenceTargetRejected(ev step.FenceTargetRejected) {
 func (l *Node) OnFenceRecall(from messaging.MemberID, r *wire.FenceRecall) {
 	if from == l.DC {
 		l.Fences.RecallOwn(r.ID, r.Why)
+		l.recallWatchdogFencing(r)
 		l.runDelayed()
 	}
 }

@@ -93,6 +93,7 @@ func (w *watchdog) hasFailed() bool { return w.armed == 0 && w.note != "" }
 type watchdogOrder struct {
 	run     wire.FenceRun
 	expires time.Duration
+	recall  string // why the DC has withdrawn the order, or ""
 }
 
 // A watchdogWait is a wait for another node's watchdog to reset that node.
@@ -104,6 +105,8 @@ type watchdogWait struct {
 	lasts time.Duration
 	away  time.Duration // when the current ring began to have quorum without the target, or 0
 	until time.Duration
+
+	recall string // why the DC has withdrawn the order, or ""
 }
 
 // whyWatchdogUnsafe returns why watchdog fencing is unsafe in this cluster, or "" if it is safe. It
@@ -371,7 +374,7 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	n, why := l.Peers.ByName(f.Target), l.whyNoWatchdogFencing(f)
 	if why == "" && n.ID == l.Cfg.Self {
 		l.Log(step.Error, "this node is being fenced by watchdog; it has stopped feeding the watchdog and will be reset")
-		l.watchdog.orders = append(l.watchdog.orders, watchdogOrder{*f, l.Now.Mono + max(f.Timeout, 2*l.watchdog.armed)})
+		l.watchdog.orders = append(l.watchdog.orders, watchdogOrder{run: *f, expires: l.Now.Mono + max(f.Timeout, 2*l.watchdog.armed)})
 	}
 	switch {
 	case f.To != l.Cfg.Self:
@@ -388,12 +391,27 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	}
 }
 
+// recallWatchdogFencing withdraws a watchdog fencing. The target feeds its watchdog again, and the wait for its reset ends.
+// A wait for a target that has left the ring continues, because its reset can no longer be prevented.
+func (l *Node) recallWatchdogFencing(r *wire.FenceRecall) {
+	for i, o := range l.watchdog.orders {
+		if o.run.ID == r.ID {
+			l.watchdog.orders[i].recall = r.Why
+		}
+	}
+	for i, w := range l.watchdog.waits {
+		if w.run.ID == r.ID && w.away == 0 {
+			l.watchdog.waits[i].recall = r.Why
+		}
+	}
+}
+
 // dropUnneededOrders discards each order to fence this node by watchdog if the order has expired or is no longer
 // needed. The node then feeds its watchdog again. This is safe because feeding still requires a valid lease. As
 // long as this node can renew its lease, no other node will conclude that this node has been reset.
 func (l *Node) dropUnneededOrders() {
 	l.watchdog.orders = slices.DeleteFunc(l.watchdog.orders, func(o watchdogOrder) bool {
-		why := l.whyUnneeded(&o.run)
+		why := cmp.Or(o.recall, l.whyUnneeded(&o.run))
 		if why == "" && l.Now.Mono >= o.expires {
 			why = "the watchdog has not reset this node"
 		}
@@ -441,7 +459,7 @@ func (l *Node) AwaitWatchdogs() {
 			w.lasts = max(w.lasts, l.waitWith(n.UUID(), leaseLength(l.Timeouts)))
 		}
 		ran := &wire.FenceRan{ID: w.run.ID, Op: w.run.Op}
-		switch unneeded := l.whyUnneeded(&w.run); {
+		switch unneeded := cmp.Or(w.recall, l.whyUnneeded(&w.run)); {
 		case unneeded != "":
 			ran.Why, ran.Cause = unneeded, string(fencing.Withdrawn)
 		case away && l.confirmRingLasted(w.away+w.lasts) && l.hasCurrentRecords(&w.run):
