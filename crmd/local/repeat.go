@@ -117,7 +117,9 @@ func (l *machine) asLostIfRepeated(res lrmd.Result) lrmd.Result {
 
 // isRepeatedPromotion reports whether op repeats a promotion. A node promotes on its own for no other reason, so the key
 // also identifies a repetition that an earlier controller has submitted.
-func isRepeatedPromotion(op lrmd.Op) bool { return op.Action == "promote" && !isOrderedByDC(op.UserData) }
+func isRepeatedPromotion(op lrmd.Op) bool {
+	return op.Action == "promote" && !isOrderedByDC(op.UserData)
+}
 
 // withOriginalKey restores the original transition key in the result of a repeated
 // operation.

@@ -65,15 +65,7 @@ func (r *rsc) assignBestNode(prefer *node, stopIfFail bool) {
 			}
 		}
 	}
-	if chosen != nil && chosen.node.StartsHeld && r.canStayOn(current) {
-		chosen = r.allowed.get(current) // A move would stop the resource long before it could start again.
-	}
-	r.assignNode(chosen, false, stopIfFail)
-}
-
-// canStayOn reports whether the resource is active only on n, is not migrating, and is still allowed there.
-func (r *rsc) canStayOn(n *node) bool {
-	return n != nil && len(r.ActiveOn) == 1 && r.MigrationTarget == nil && r.allowed.get(n).isUsable()
+	r.assignNode(r.postponeMoveTo(chosen), false, stopIfFail)
 }
 
 // assignNode assigns the resource and its descendants to the given node. A nil node means that
