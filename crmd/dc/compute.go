@@ -46,7 +46,6 @@ func (t *transitions) maybeRunScheduler() {
 		t.schedule("the retry delay after a repeated failure has ended")
 	}
 	t.scheduleAfterFencing()
-	t.scheduleAfterDanger()
 	t.scheduleFollowUp()
 	if !t.pending {
 		if t.run == nil && t.computing == 0 && t.State == fsa.TransitionEngine {
@@ -81,7 +80,7 @@ func (t *transitions) maybeRunScheduler() {
 	if members := t.membersToEvacuate(); len(members) > 0 {
 		root, t.notBefore = withStandby(root, members), t.Now.Mono+evacuationInterval
 	}
-	root = t.starts.show(t.withProbeArrivals(t.withEndangered(root)))
+	root = t.starts.show(t.withProbeArrivals(root))
 	if t.DistrustsCIB() {
 		root = frozen(root)
 	}

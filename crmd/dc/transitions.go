@@ -54,7 +54,6 @@ type transitions struct {
 	stale      bool       // the scheduler run in progress was canceled
 	staleRuns  int        // the number of consecutive canceled runs
 	concurrent *run       // the transition that was running when the scheduler run began, or nil
-	endangered []string   // the nodes that the last scheduler run avoided because their fence agents were running
 
 	settled    bool // some DC has run the scheduler since the cluster started
 	distrusted bool // at the last check, the DC's CIB was possibly outdated

@@ -65,7 +65,7 @@ func (r *rsc) assignBestNode(prefer *node, stopIfFail bool) {
 			}
 		}
 	}
-	r.assignNode(r.postponeMoveTo(chosen), false, stopIfFail)
+	r.assignNode(chosen, false, stopIfFail)
 }
 
 // assignNode assigns the resource and its descendants to the given node. A nil node means that

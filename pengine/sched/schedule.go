@@ -29,8 +29,6 @@ type Input struct {
 	// Canceled, if not nil, is called before each stage. If it returns an error, Schedule stops and
 	// returns that error.
 	Canceled func() error
-
-	ignoresHeldStarts bool // see preferPlanWithMoves
 }
 
 // A Result is the outcome of a scheduler run.
@@ -54,15 +52,6 @@ type Result struct {
 
 // Schedule computes the transition that brings the cluster to its configured state.
 func Schedule(in Input) (*Result, error) {
-	res, err := scheduleRounds(in)
-	if err != nil {
-		return nil, err
-	}
-	return preferPlanWithMoves(in, res)
-}
-
-// scheduleRounds runs the stages until they find nothing new that needs special handling.
-func scheduleRounds(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
 	var noMigration []string
 	futile, stranded, withheld := futileActions{}, strandedTasks{}, withheldActions{}

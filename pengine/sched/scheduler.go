@@ -21,32 +21,31 @@ const infinity = status.Infinity
 
 // scheduler holds the nodes, resources and actions while one transition is being computed.
 type scheduler struct {
-	in               Input
-	c                *status.Cluster
-	nodes            []*node // sorted by name
-	rscs             []*rsc  // top-level resources, in assignment order
-	of               map[*status.Resource]*rsc
-	placed           []int               // number of resources assigned to each node
-	capacity         []map[string]string // remaining capacity of each node
-	actions          []*action           // in the order of creation
-	singletons       map[string]*action  // actions without a resource, by key
-	metas            map[metaKey]*opMeta // cache of configured operation meta-attributes
-	simpleNodeNames  bool                // node names are unique and there are no guest nodes
-	orderings        []*ordering         // ordering constraints that applyOrderings will process
-	minimumOrders    []minimumOrder      // see interleaveMinimumOrders
-	locations        []*location         // in the order in which they were unpacked
-	noMigration      []string            // IDs of the resources whose migration an earlier scheduling round found impossible
-	futile           futileActions
-	stranded         strandedTasks
-	former           formerOrderState
-	withheld         withheldActions
-	blocks           []string // see Result.Blocks
-	missingPartners  map[missingPartner]bool
-	hasPostponedMove bool // see postponeMoveTo
-	scores           []Line
-	notes            []string
-	graph            *graph.Graph
-	attrs            attrSet // scratch space for the action being added to the graph
+	in              Input
+	c               *status.Cluster
+	nodes           []*node // sorted by name
+	rscs            []*rsc  // top-level resources, in assignment order
+	of              map[*status.Resource]*rsc
+	placed          []int               // number of resources assigned to each node
+	capacity        []map[string]string // remaining capacity of each node
+	actions         []*action           // in the order of creation
+	singletons      map[string]*action  // actions without a resource, by key
+	metas           map[metaKey]*opMeta // cache of configured operation meta-attributes
+	simpleNodeNames bool                // node names are unique and there are no guest nodes
+	orderings       []*ordering         // ordering constraints that applyOrderings will process
+	minimumOrders   []minimumOrder      // see interleaveMinimumOrders
+	locations       []*location         // in the order in which they were unpacked
+	noMigration     []string            // IDs of the resources whose migration an earlier scheduling round found impossible
+	futile          futileActions
+	stranded        strandedTasks
+	former          formerOrderState
+	withheld        withheldActions
+	blocks          []string // see Result.Blocks
+	missingPartners map[missingPartner]bool
+	scores          []Line
+	notes           []string
+	graph           *graph.Graph
+	attrs           attrSet // scratch space for the action being added to the graph
 
 	// Small objects are taken from these preallocated slices to reduce the number of allocations.
 	relatedSlab  []orderingEdge

@@ -34,8 +34,6 @@ type Node struct {
 	IsDC                      bool
 	NoProbes                  bool // a remote node with resource-discovery-enabled=false
 	RemoteReset, RemoteFenced bool
-	// StartsHeld is the value of the node's [StartsHeldAttr].
-	StartsHeld bool
 	// ResetReason says why a guest node must be fenced. It is empty if the cause is a failure of the
 	// guest's container resource.
 	ResetReason string
@@ -89,10 +87,6 @@ type Node struct {
 	Priority           int         // sum of the priorities of the node's active resources
 	unpacked           bool
 }
-
-// StartsHeldAttr is an attribute of a node_state in the scheduler's input. It is true while the DC postpones all starts on
-// the node, because a fence agent for an earlier boot is still running. It is never written to the live CIB.
-const StartsHeldAttr = "starts_held"
 
 // IsGuest reports whether the node runs inside a cluster resource, such as a VM or container.
 func (n *Node) IsGuest() bool {

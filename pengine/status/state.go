@@ -160,7 +160,6 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	c.unpackNodeAttrs(document.Child(e, "transient_attributes"), n, true)
 	n.applyStandbyAndMaintenance()
 	n.FeatureSet = n.Attrs["#feature-set"]
-	n.StartsHeld = value.True(document.Get(e, StartsHeldAttr))
 	n.Unclean = false
 	n.Seen = true
 	c.determineOnline(e, n)

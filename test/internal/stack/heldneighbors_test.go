@@ -26,8 +26,8 @@ func keptApartFromVM(id string) func(*etree.Element) {
 	}
 }
 
-// The postponed move of vm leaves no node for db when node2 is emptied. The virtual machine db must still migrate live.
-func TestPostponedMoveDoesNotShutDownAnotherMachine(t *testing.T) {
+// When node2 is emptied, db needs the place that vm is due to leave. The virtual machine db must still migrate live.
+func TestHeldStartDoesNotShutDownAnotherMachine(t *testing.T) {
 	withMemory := func(root *etree.Element) {
 		withLocations([3]string{"vm", "node1", "50"})(root)
 		document.Add(root.FindElement("//cluster_property_set"), "nvpair", "id", "strategy", "name", "placement-strategy", "value", "utilization")
@@ -49,8 +49,8 @@ func TestPostponedMoveDoesNotShutDownAnotherMachine(t *testing.T) {
 	}
 }
 
-// The postponed move of vm leaves no node for a remote connection whose holder is lost. The remote node is healthy.
-func TestPostponedMoveDoesNotGetRemoteNodeFenced(t *testing.T) {
+// A remote connection whose holder is lost needs the place that vm is due to leave. The remote node is healthy.
+func TestHeldStartDoesNotGetRemoteNodeFenced(t *testing.T) {
 	v := variant{text: displacedVM + "remote\nresource name=web prefer=far\n" + displace, edit: func(root *etree.Element) {
 		keptApartFromVM("far")(root)
 		withLocations([3]string{"vm", "far", "-INFINITY"})(root)
