@@ -83,7 +83,7 @@ func subreaperMain() int {
 	setProcessName(idleName)
 	_ = s.out.Encode(last)
 	if last.Lingers {
-		s.linger()
+		s.linger(isAction("migrate_to"))
 	}
 	return 0
 }
@@ -107,9 +107,11 @@ func lastReport(c Command, o Outcome) report {
 // from an action other than stop.
 func isSuccess(c Command, code int) bool {
 	isOCF := slices.ContainsFunc(c.Env, func(v string) bool { return strings.HasPrefix(v, "OCF_RA_VERSION_MAJOR=") })
-	isStop := slices.Contains(os.Environ(), actionVariable+"stop")
-	return code == 0 || code == int(agents.Degraded) && isOCF && !isStop
+	return code == 0 || code == int(agents.Degraded) && isOCF && !isAction("stop")
 }
+
+// isAction reports whether this subreaper runs the given action of a resource.
+func isAction(action string) bool { return slices.Contains(os.Environ(), actionVariable+action) }
 
 // A supervisor is the state of a subreaper process.
 type supervisor struct {
@@ -163,8 +165,14 @@ func (s *supervisor) killProgram(ctx context.Context, leader int) []int {
 // linger waits until all descendants of the subreaper have exited. After killSignal arrives, it kills the subreaper's
 // children in a loop. One round is not enough, because the subreaper adopts the children of each process that it
 // kills. A kill cannot hit a reused PID, because only this goroutine reaps children.
-func (s *supervisor) linger() {
+//
+// If killsAtOnce is set, no signal is needed. The cluster relies on a failed migration to have ended soon after its timeout,
+// even if the executor is no longer there to ask for that.
+func (s *supervisor) linger(killsAtOnce bool) {
 	var again <-chan time.Time
+	if killsAtOnce {
+		again = clock.Runtime().NewTimer(0).C()
+	}
 	for pause := minBackoff; reapChildren(); {
 		select {
 		case <-s.exits:

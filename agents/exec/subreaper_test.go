@@ -125,3 +125,16 @@ func TestSubreaperTreatsADegradedStartAsSuccessful(t *testing.T) {
 		}
 	}
 }
+
+// The caller does not ask for a kill here, as it cannot if it has died or hangs.
+func TestSubreaperKillsLeftoversOfFailedMigrationByItself(t *testing.T) {
+	c := belowSubreaper(script("setsid sleep 100 >/dev/null 2>&1 & exit 1"))
+	var subreaper agents.Process
+	c.Subreaper.Action, c.Subreaper.Lingers = "migrate_to", func(p agents.Process) { subreaper = p }
+	Runner{}.Run(t.Context(), c)
+	if subreaper.PID == 0 {
+		t.Fatal("the agent has left no process")
+	}
+	defer KillDescendants(subreaper)
+	pollUntil(t, "the leftover process is gone", func() bool { return !IsAlive(subreaper) })
+}
