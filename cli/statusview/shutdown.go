@@ -31,14 +31,14 @@ func (v *View) writeNodesShuttingDown(s sink) {
 }
 
 // shutdownDurationText returns a text with two durations: how long the node has been shutting down, and the shutdown
-// timeout.
+// timeout. It omits the timeout of a remote or guest node, because shutdown-escalation does not apply there.
 func (v *View) shutdownDurationText(n *status.Node) string {
 	asked, ok := parseUnixTime(n.Attrs["shutdown"])
 	if !ok {
 		return ""
 	}
 	text := " for " + formatMillis(uint64(max(0, v.Cluster.Now.Sub(asked).Milliseconds())))
-	if limit := options.Read(v.Cluster.Root, v.Cluster.Now).Duration("shutdown-escalation"); limit > 0 {
+	if limit := options.Read(v.Cluster.Root, v.Cluster.Now).Duration("shutdown-escalation"); limit > 0 && !n.Remote {
 		text += ", at most " + formatMillis(uint64(limit.Milliseconds()))
 	}
 	return text
