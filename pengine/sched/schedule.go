@@ -144,7 +144,7 @@ func runStages(
 		s.monitorKeptRoles,
 		s.retryFailedPromotions,
 		s.replanAfterStopOfFailed,
-		s.replanForBlockedGuests,
+		s.replanForBlockedConnections,
 		s.routeActions,
 		s.skipUndeliverableNotifications,
 		s.keepFormerOrders,

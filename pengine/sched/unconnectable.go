@@ -11,8 +11,8 @@ import (
 
 // This file keeps further resources away from a remote or guest node that cannot be connected, for example because a
 // prerequisite of its connection or container cannot start. A guest counts as online once its container has been placed.
-// So does a remote node that still runs resources, so that they stay assigned to it. Whether the connection can start is
-// known only when the graph is finished.
+// So does a new remote node, and one that still runs resources, so that they stay assigned to it. Whether the connection
+// can start is known only when the graph is finished.
 
 func unconnectableWarning(n *node) string {
 	return "the connection to " + n.Name + " cannot start, so no further resources are placed on that node"
@@ -35,7 +35,7 @@ func (s *scheduler) withholdStartsOnUnconnectableNodes() bool {
 			continue
 		}
 		// A stopped resource waits for the next plan, so that it does not start twice. An active one is not stopped for that.
-		if len(a.rsc.ActiveOn) == 0 && a.node.IsGuest() && len(s.startsBeforePromotion(a.node)) > 0 {
+		if len(a.rsc.ActiveOn) == 0 && s.isGuestOrNew(a.node) && len(s.startsBeforePromotion(a.node)) > 0 {
 			continue
 		}
 		if _, known := s.withheld[a.placedKey()]; !known && a.rsc.top().canAvoid(a.node) {
@@ -46,7 +46,7 @@ func (s *scheduler) withholdStartsOnUnconnectableNodes() bool {
 }
 
 // isUnconnectable reports whether the connection of n should start, but does not start in the finished graph. The node
-// must be a guest, or a disconnected remote node with resources.
+// must be a guest, a new remote node, or a disconnected remote node with resources.
 func (s *scheduler) isUnconnectable(n *node) bool {
 	if n.Connection == nil {
 		return false
@@ -55,17 +55,28 @@ func (s *scheduler) isUnconnectable(n *node) bool {
 	if start == nil || start.is(inGraph) {
 		return false
 	}
-	if n.IsGuest() {
-		return !start.is(optional) && !n.Connection.InBundle()
+	if n.IsGuest() || s.isNewRemote(n) {
+		return !start.is(optional) && s.isGuestOrNew(n)
 	}
 	return len(n.Connection.ActiveOn) == 0 && len(n.Running) > 0
 }
 
-// startsBeforePromotion returns the planned starts of promotable instances that a guest needs. Agents usually set their
-// promotion score when they start, so the guest may be blocked only until the next plan. That is not expected if an instance
+// isNewRemote reports whether n is a remote node that has never been connected, and therefore runs nothing.
+func (s *scheduler) isNewRemote(n *node) bool {
+	return n.IsRemote() && n.Connection != nil && len(n.Connection.ActiveOn) == 0 && s.c.IsUntracked(n) && !n.HistoryLost(s.c)
+}
+
+// isGuestOrNew reports whether n is a guest outside a bundle, or a new remote node. Such a node gets resources in the plan
+// that connects it.
+func (s *scheduler) isGuestOrNew(n *node) bool {
+	return n.IsGuest() && !n.Connection.InBundle() || s.isNewRemote(n)
+}
+
+// startsBeforePromotion returns the planned starts of promotable instances that a connection needs. Agents usually set their
+// promotion score when they start, so its node may be blocked only until the next plan. That is not expected if an instance
 // is promoted already, or from one that has failed on its node.
-func (s *scheduler) startsBeforePromotion(guest *node) (starts []*action) {
-	for _, r := range s.startRequirements().of(s.of[guest.Connection]) {
+func (s *scheduler) startsBeforePromotion(n *node) (starts []*action) {
+	for _, r := range s.startRequirements().of(s.of[n.Connection]) {
 		if !r.isVariant(status.Primitive) || !r.top().Is(status.Promotable) || r.node() == nil || r.promotedInstances() > 0 {
 			continue
 		}
@@ -77,20 +88,24 @@ func (s *scheduler) startsBeforePromotion(guest *node) (starts []*action) {
 	return starts
 }
 
-// replanForBlockedGuests requests another plan for each guest that cannot start, because this plan may have assigned
-// resources to it. The next plan can place them elsewhere once the guest has stopped, or once it is clear that its
-// prerequisites cannot be promoted.
-func (s *scheduler) replanForBlockedGuests() {
+// replanForBlockedConnections requests another plan for each guest or new remote node that cannot be connected, because this
+// plan may have assigned resources to it. The next plan can place them elsewhere once a guest has stopped, or once it is clear
+// that the connection's prerequisites cannot be promoted.
+func (s *scheduler) replanForBlockedConnections() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return
 	}
 	for _, n := range s.nodes {
-		if !n.IsGuest() || n.Connection == nil || n.Connection.InBundle() {
+		if !s.isGuestOrNew(n) {
 			continue
 		}
 		conn := s.of[n.Connection]
 		if start := conn.latestAction("", taskStart, nil); start != nil && !start.is(optional) && !start.belongsInGraph() {
-			for _, a := range slices.Concat(conn.launcher.findTask(taskStop, nil, false), s.startsBeforePromotion(n)) {
+			causes := s.startsBeforePromotion(n)
+			if n.IsGuest() {
+				causes = append(causes, conn.launcher.findTask(taskStop, nil, false)...)
+			}
+			for _, a := range causes {
 				a.meta.set("replan", "true")
 			}
 		}
@@ -101,7 +116,7 @@ func (s *scheduler) replanForBlockedGuests() {
 // there could not move away. One that may be active there must not be banned either, because the ban would count as
 // evidence that it is stopped. The parts of a bundle are placed by their own rules.
 func (r *rsc) canAvoid(n *node) bool {
-	isEmpty := n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0
+	isEmpty := n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0 || r.s.isNewRemote(n)
 	return r.Variant != status.BundleVariant &&
 		!slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.activeOn(n) || !isEmpty && p.mayBeActiveOn(n) })
 }
