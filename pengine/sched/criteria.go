@@ -29,12 +29,21 @@ func (s *scheduler) applyHealth() {
 			continue
 		}
 		for _, r := range s.rscs {
-			if health < 0 && value.True(r.Meta["allow-unhealthy-nodes"]) {
+			if health < 0 && r.allowsUnhealthyNodes() {
 				continue
 			}
 			s.newLocation(o.HealthStrategy, r, "", []place{{n, health}}).kind = CauseHealth
 		}
 	}
+}
+
+// allowsUnhealthyNodes reports whether a top-level resource ignores negative health scores. A guest's connection does so if
+// its container does, because it would otherwise take the container away from the node.
+func (r *rsc) allowsUnhealthyNodes() bool {
+	if r.Is(status.IsConnection) && r.launcher != nil && r.launcher.top().allowsUnhealthyNodes() {
+		return true
+	}
+	return value.True(r.Meta["allow-unhealthy-nodes"])
 }
 
 // applyNodeCriteria applies the node scores that are known before any resource has been

@@ -207,11 +207,7 @@ func (r *rsc) conflictsOfHidden() []*action {
 // has lost its ticket. In these cases, the prerequisites would stop even if r were known to be active.
 func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 	s, warning := r.s, r.s.hiddenWarning(n)
-	conflicts := r.conflictsOfHidden()
-	s.withhold(conflicts, warning)
-	if slices.ContainsFunc(conflicts, func(a *action) bool { return a.node == n && a.changesService() && !a.is(inGraph) }) {
-		s.warnOfBlock(warning) // The action already waits for the connection, and could not run elsewhere either.
-	}
+	s.withhold(r.conflictsOfHidden(), warning)
 	isUnmanaged := func(x *status.Resource) bool { return x != nil && !x.Any(status.Managed|status.Blocked) }
 	if !s.c.Quorate || n.Maintenance || !r.Is(status.Managed) {
 		return

@@ -154,9 +154,7 @@ func (c *Cluster) createGuestNode(e *etree.Element, nodeOnly bool, connected fun
 	conn := c.connectionXML(c.resourcesXML, name, "60s")
 	m := document.Child(conn, "meta_attributes")
 	addPair(m, "container", document.ID(e))
-	for _, p := range [][2]string{
-		{"remote-allow-migrate", "allow-migrate"}, {"is-managed", "is-managed"}, {"allow-unhealthy-nodes", "allow-unhealthy-nodes"},
-	} {
+	for _, p := range [][2]string{{"remote-allow-migrate", "allow-migrate"}, {"is-managed", "is-managed"}} {
 		if v, ok := meta[p[0]]; ok {
 			addPair(m, p[1], v)
 		}
