@@ -11,7 +11,7 @@ import (
 
 // This file keeps further resources away from a remote or guest node that cannot be connected, for example because a
 // prerequisite of its connection or container cannot start. A guest counts as online once its container has been placed.
-// So does a new remote node, and one that still runs resources, so that they stay assigned to it. Whether the connection
+// So does an untracked remote node, and one that still runs resources, so that they stay assigned to it. Whether the connection
 // can start is known only when the graph is finished.
 
 func unconnectableWarning(n *node) string {
@@ -35,18 +35,22 @@ func (s *scheduler) withholdStartsOnUnconnectableNodes() bool {
 			continue
 		}
 		// A stopped resource waits for the next plan, so that it does not start twice. An active one is not stopped for that.
-		if len(a.rsc.ActiveOn) == 0 && s.isGuestOrNew(a.node) && len(s.startsBeforePromotion(a.node)) > 0 {
+		if len(a.rsc.ActiveOn) == 0 && s.isGuestOrUntracked(a.node) && len(s.startsBeforePromotion(a.node)) > 0 {
 			continue
 		}
-		if _, known := s.withheld[a.placedKey()]; !known && a.rsc.top().canAvoid(a.node) {
+		switch _, known := s.withheld[a.placedKey()]; {
+		case known:
+		case a.rsc.top().canAvoid(a.node):
 			s.withheld[a.placedKey()] = unconnectableWarning(a.node)
+		case s.isUntrackedRemote(a.node) && !a.rsc.InBundle():
+			s.warnOfBlock(s.hiddenWarning(a.node))
 		}
 	}
 	return len(s.withheld) > before
 }
 
 // isUnconnectable reports whether the connection of n should start, but does not start in the finished graph. The node
-// must be a guest, a new remote node, or a disconnected remote node with resources.
+// must be a guest, an untracked remote node, or a disconnected remote node with resources.
 func (s *scheduler) isUnconnectable(n *node) bool {
 	if n.Connection == nil {
 		return false
@@ -55,21 +59,21 @@ func (s *scheduler) isUnconnectable(n *node) bool {
 	if start == nil || start.is(inGraph) {
 		return false
 	}
-	if n.IsGuest() || s.isNewRemote(n) {
-		return !start.is(optional) && s.isGuestOrNew(n)
+	if n.IsGuest() || s.isUntrackedRemote(n) {
+		return !start.is(optional) && s.isGuestOrUntracked(n)
 	}
 	return len(n.Connection.ActiveOn) == 0 && len(n.Running) > 0
 }
 
-// isNewRemote reports whether n is a remote node that has never been connected, and therefore runs nothing.
-func (s *scheduler) isNewRemote(n *node) bool {
-	return n.IsRemote() && n.Connection != nil && len(n.Connection.ActiveOn) == 0 && s.c.IsUntracked(n) && !n.HistoryLost(s.c)
+// isUntrackedRemote reports whether n is a remote node that is new, or has not been connected since the status section was lost.
+func (s *scheduler) isUntrackedRemote(n *node) bool {
+	return n.IsRemote() && n.Connection != nil && len(n.Connection.ActiveOn) == 0 && s.c.IsUntracked(n)
 }
 
-// isGuestOrNew reports whether n is a guest outside a bundle, or a new remote node. Such a node gets resources in the plan
+// isGuestOrUntracked reports whether n is a guest outside a bundle, or an untracked remote node. Such a node gets resources in the plan
 // that connects it.
-func (s *scheduler) isGuestOrNew(n *node) bool {
-	return n.IsGuest() && !n.Connection.InBundle() || s.isNewRemote(n)
+func (s *scheduler) isGuestOrUntracked(n *node) bool {
+	return n.IsGuest() && !n.Connection.InBundle() || s.isUntrackedRemote(n)
 }
 
 // startsBeforePromotion returns the planned starts of promotable instances that a connection needs. Agents usually set their
@@ -88,7 +92,7 @@ func (s *scheduler) startsBeforePromotion(n *node) (starts []*action) {
 	return starts
 }
 
-// replanForBlockedConnections requests another plan for each guest or new remote node that cannot be connected, because this
+// replanForBlockedConnections requests another plan for each guest or untracked remote node that cannot be connected, because this
 // plan may have assigned resources to it. The next plan can place them elsewhere once a guest has stopped, or once it is clear
 // that the connection's prerequisites cannot be promoted.
 func (s *scheduler) replanForBlockedConnections() {
@@ -96,7 +100,7 @@ func (s *scheduler) replanForBlockedConnections() {
 		return
 	}
 	for _, n := range s.nodes {
-		if !s.isGuestOrNew(n) {
+		if !s.isGuestOrUntracked(n) {
 			continue
 		}
 		conn := s.of[n.Connection]
@@ -116,9 +120,14 @@ func (s *scheduler) replanForBlockedConnections() {
 // there could not move away. One that may be active there must not be banned either, because the ban would count as
 // evidence that it is stopped. The parts of a bundle are placed by their own rules.
 func (r *rsc) canAvoid(n *node) bool {
-	isEmpty := n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0 || r.s.isNewRemote(n)
+	isAbsent := n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0
+	if r.s.isUntrackedRemote(n) {
+		// A node that was never used runs nothing. No node hides a primitive or group that is known to run elsewhere.
+		isStopped := func(p *rsc) bool { return len(p.ActiveOn) == 0 }
+		isAbsent = !n.HistoryLost(r.s.c) || r.Variant != status.Clone && !slices.ContainsFunc(r.primitives(), isStopped)
+	}
 	return r.Variant != status.BundleVariant &&
-		!slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.activeOn(n) || !isEmpty && p.mayBeActiveOn(n) })
+		!slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.activeOn(n) || !isAbsent && p.mayBeActiveOn(n) })
 }
 
 // avoidUnconnectableNodes bans the resources that [scheduler.withholdStartsOnUnconnectableNodes] has recorded in an
