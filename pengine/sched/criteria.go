@@ -40,10 +40,8 @@ func (s *scheduler) applyHealth() {
 // allowsUnhealthyNodes reports whether a top-level resource ignores negative health scores. A guest's connection does so if
 // its container does, because it would otherwise take the container away from the node.
 func (r *rsc) allowsUnhealthyNodes() bool {
-	if r.Is(status.IsConnection) && r.launcher != nil && r.launcher.top().allowsUnhealthyNodes() {
-		return true
-	}
-	return value.True(r.Meta["allow-unhealthy-nodes"])
+	const name = "allow-unhealthy-nodes"
+	return value.True(r.Meta[name]) || r.Is(status.IsConnection) && r.launcher != nil && value.True(r.launcher.top().Meta[name])
 }
 
 // applyNodeCriteria applies the node scores that are known before any resource has been

@@ -120,14 +120,17 @@ func (s *scheduler) replanForBlockedConnections() {
 // there could not move away. One that may be active there must not be banned either, because the ban would count as
 // evidence that it is stopped. The parts of a bundle are placed by their own rules.
 func (r *rsc) canAvoid(n *node) bool {
-	isAbsent := n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0
-	if r.s.isUntrackedRemote(n) {
-		// A node that was never used runs nothing. No node hides a primitive or group that is known to run elsewhere.
-		isStopped := func(p *rsc) bool { return len(p.ActiveOn) == 0 }
-		isAbsent = !n.HistoryLost(r.s.c) || r.Variant != status.Clone && !slices.ContainsFunc(r.primitives(), isStopped)
+	parts := r.primitives()
+	switch {
+	case r.Variant == status.BundleVariant || slices.ContainsFunc(parts, func(p *rsc) bool { return p.activeOn(n) }):
+		return false
+	case n.HistoryLost(r.s.c):
+		// Anything may run there, even if it is never probed, except a primitive or group that is known to run elsewhere.
+		return r.Variant != status.Clone && !slices.ContainsFunc(parts, func(p *rsc) bool { return len(p.ActiveOn) == 0 })
+	case r.s.isUntrackedRemote(n), n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0:
+		return true // The node is new or switched off.
 	}
-	return r.Variant != status.BundleVariant &&
-		!slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.activeOn(n) || !isAbsent && p.mayBeActiveOn(n) })
+	return !slices.ContainsFunc(parts, func(p *rsc) bool { return p.mayBeActiveOn(n) })
 }
 
 // avoidUnconnectableNodes bans the resources that [scheduler.withholdStartsOnUnconnectableNodes] has recorded in an
