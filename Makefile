@@ -25,7 +25,6 @@ BIN     := bin
 TOOLS   := $(BIN)/tools
 TOOL_PACKAGES := github.com/bufbuild/buf/cmd/buf \
 	github.com/golangci/golangci-lint/v2/cmd/golangci-lint \
-	google.golang.org/protobuf/cmd/protoc-gen-go \
 	google.golang.org/grpc/cmd/protoc-gen-go-grpc \
 	mvdan.cc/gofumpt
 # The commit being built. safe.directory lets git read a clone that another user owns.
@@ -260,9 +259,12 @@ verify: tools
 
 tools: $(TOOLS)/.built
 
-$(TOOLS)/.built: tools/go.mod tools/go.sum
+# protoc-gen-go comes from the main module, so that it matches the protobuf library that the
+# programs use. The other tools can require a newer, unreleased version of that library.
+$(TOOLS)/.built: tools/go.mod tools/go.sum go.mod
 	@mkdir -p $(TOOLS)
 	cd tools && GOBIN="$(CURDIR)/$(TOOLS)" $(GO) install $(TOOL_PACKAGES)
+	GOBIN="$(CURDIR)/$(TOOLS)" $(GO) install google.golang.org/protobuf/cmd/protoc-gen-go
 	@touch $@
 
 # vuln checks the linked code for known vulnerabilities. Status 3 means that some were
