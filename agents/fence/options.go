@@ -131,12 +131,11 @@ func (o *Options) parsePerAction(name, text string) bool {
 	if !ok {
 		return true
 	}
-	i := strings.LastIndexByte(rest, '_')
-	if i <= 0 {
+	action, setting, found := strings.CutLast(rest, "_")
+	if !found || action == "" {
 		return true
 	}
-	action := rest[:i]
-	switch rest[i+1:] {
+	switch setting {
 	case "action":
 		o.verbs[action] = text
 	case "timeout":

@@ -67,7 +67,7 @@ func TestTableAppliesAttributeUpdates(t *testing.T) {
 }
 
 func update(root *etree.Element, d *datadriven.TestData) Update {
-	up := Update{AttrUpdate: cib.AttrUpdate{Node: "node1"}}
+	up := Update{Node: "node1"}
 	up.Name, up.Value, _ = strings.Cut(d.Input, " ")
 	for _, a := range d.CmdArgs {
 		switch a.Key {
@@ -170,7 +170,7 @@ func TestFullAttributeTableStillAcceptsDeletions(t *testing.T) {
 		return Load(entries, nil)
 	}
 	apply := func(table *Table, name string, remove bool) error {
-		_, err := table.Apply(root, Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{Node: "node1", Name: name, Value: "1", Delete: remove, Private: true}})
+		_, err := table.Apply(root, Update{NodeID: "1", Node: "node1", Name: name, Value: "1", Delete: remove, Private: true})
 		return err
 	}
 	deleted := full(Entry{Deleted: true})
@@ -181,7 +181,7 @@ func TestFullAttributeTableStillAcceptsDeletions(t *testing.T) {
 	state := document.Add(document.Section(root, "status"), "node_state", "id", "1", "uname", "node1")
 	set := document.Add(document.Add(state, "transient_attributes", "id", "1"), "instance_attributes", "id", "status-1")
 	document.Add(set, "nvpair", "id", "status-1-written", "name", "written", "value", "0")
-	known := Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{Node: "node1", Name: "written", Value: "2", Dampen: time.Second}}
+	known := Update{NodeID: "1", Node: "node1", Name: "written", Value: "2", Dampen: time.Second}
 	if eff, err := private.Apply(root, known); err != nil || len(eff.Writes) != 1 {
 		t.Errorf("what only the document has is written at once: %v, %v", eff, err)
 	}
@@ -196,9 +196,10 @@ func TestFullAttributeTableStillAcceptsDeletions(t *testing.T) {
 	}
 	var table Table
 	for i := range MaxDampen + 1 {
-		_, err := table.Apply(root, Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{
-			Node: "node1", Name: fmt.Sprint("d", i), Private: true, SetDampen: true, Dampen: time.Second,
-		}})
+		_, err := table.Apply(root, Update{
+			NodeID: "1",
+			Node:   "node1", Name: fmt.Sprint("d", i), Private: true, SetDampen: true, Dampen: time.Second,
+		})
 		if errors.Is(err, ErrFull) != (i == MaxDampen) {
 			t.Fatalf("dampening %d: %v", i, err)
 		}

@@ -476,11 +476,8 @@ func withoutStatus(root *etree.Element) *etree.Element {
 
 // storedDigest returns the digest that is recorded in a file, or "" if there is none.
 func storedDigest(data []byte) string {
-	i := bytes.LastIndex(data, []byte(digestBegin))
-	if i < 0 {
-		return ""
-	}
-	return strings.TrimSuffix(string(bytes.TrimSpace(data[i+len(digestBegin):])), " -->")
+	_, digest, _ := bytes.CutLast(data, []byte(digestBegin))
+	return strings.TrimSuffix(string(bytes.TrimSpace(digest)), " -->")
 }
 
 // Decode is the inverse of [Encode]. If the data ends with a digest, Decode verifies it. The

@@ -15,7 +15,7 @@ func version(n uint64) cib.Version { return cib.Version{Epoch: 1, NumUpdates: n}
 
 func TestChangeHistoryIsBounded(t *testing.T) {
 	var p changeHistory
-	p.startLine(queuedChange{Change: cib.Change{Version: version(0)}})
+	p.startLine(queuedChange{Version: version(0)})
 	change := func(n uint64, size int) cib.Change {
 		ch := cib.Change{Version: version(n), Patchset: make([]byte, size)}
 		ch.Line = p.add(queuedChange{Change: ch, seq: n})
@@ -45,7 +45,7 @@ func TestChangeHistoryIsBounded(t *testing.T) {
 // earlier version number can then be reused for a different document.
 func TestHistoryIsClearedWhenVersionIsReused(t *testing.T) {
 	var p changeHistory
-	p.startLine(queuedChange{Change: cib.Change{Version: version(5)}})
+	p.startLine(queuedChange{Version: version(5)})
 	had := cib.Change{Version: version(6), Patchset: []byte("a")}
 	had.Line = p.add(queuedChange{Change: had})
 	for _, ch := range []cib.Change{{Version: version(4), Patchset: []byte("b")}, {Version: version(9), Snapshot: []byte("c")}} {
@@ -53,7 +53,7 @@ func TestHistoryIsClearedWhenVersionIsReused(t *testing.T) {
 		if line := p.add(queuedChange{Change: ch}); line == before {
 			t.Errorf("%s did not start a new line", ch.Version)
 		}
-		p.add(queuedChange{Change: cib.Change{Version: version(ch.Version.NumUpdates + 2)}})
+		p.add(queuedChange{Version: version(ch.Version.NumUpdates + 2)})
 		if _, _, known := p.changesAfter(had); known {
 			t.Errorf("after %s: version %s from the previous line is still found", ch.Version, had.Version)
 		}

@@ -135,7 +135,7 @@ func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 	r := newGroupOfThree(t)
 	var entries []attrs.Entry
 	for i := range attrs.MaxEntries {
-		entries = append(entries, attrs.Entry{Key: attrs.Key{NodeID: "9", Name: fmt.Sprint(i)}, Private: true})
+		entries = append(entries, attrs.Entry{NodeID: "9", Name: fmt.Sprint(i), Private: true})
 	}
 	for _, c := range r.cores {
 		c.table = attrs.Load(entries, nil)

@@ -166,12 +166,12 @@ func (o *pendingWrite) durable() bool { return o.effect > affectsStatus }
 // instead.
 func New(root *etree.Element) *Core {
 	return &Core{
-		root:       root,
-		grants:     grants{}.updatedFrom(root, ""),
-		supported:  protocol.Range{Oldest: Oldest, Newest: Newest},
-		membership: membership{mode: ModeAlone},
-		ops:        map[uint64]*pendingWrite{},
-		byID:       map[uint64]uint64{},
+		root:      root,
+		grants:    grants{}.updatedFrom(root, ""),
+		supported: protocol.Range{Oldest: Oldest, Newest: Newest},
+		mode:      ModeAlone,
+		ops:       map[uint64]*pendingWrite{},
+		byID:      map[uint64]uint64{},
 	}
 }
 

@@ -437,7 +437,7 @@ func FuzzDeliver(f *testing.F) {
 	f.Add(encode(&message{Proto: 1, Kind: kindWrite, Seq: 1, Req: &sentRequest{Op: cib.OpBump}, Meta: &meta}))
 	f.Add(encode(&message{Proto: 1, Kind: kindState, Tag: "x", St: &statement{Digest: "d"}}))
 	f.Add(encode(&message{Proto: 1, Kind: kindPart, Part: &part{Total: 1, Data: []byte("<cib/>")}}))
-	f.Add(encode(&message{Proto: 1, Kind: kindAttr, Attr: &attrs.Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{Node: "n", Name: "x", Value: "value++"}}}))
+	f.Add(encode(&message{Proto: 1, Kind: kindAttr, Attr: &attrs.Update{NodeID: "1", Node: "n", Name: "x", Value: "value++"}}))
 	f.Add(encode(&message{Proto: 1, Kind: kindAck, Pos: 1}))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		c := New(document.Empty(""))

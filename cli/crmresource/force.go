@@ -78,7 +78,7 @@ func (k *invocation) agentOfOptions() (agentCall, error) {
 		}
 		params[name] = v
 	}
-	return agentCall{class: k.o.class, Request: agents.Request{Provider: k.o.provider, Type: k.o.agent, Params: params}}, nil
+	return agentCall{class: k.o.class, Provider: k.o.provider, Type: k.o.agent, Params: params}, nil
 }
 
 // agentOfResource builds an agentCall from the agent and parameters of the configured resource.
@@ -98,9 +98,10 @@ func (k *invocation) agentOfResource() (agentCall, error) {
 	if params == nil {
 		params = map[string]string{}
 	}
-	return agentCall{rsc: r.ID, class: document.Get(r.XML, "class"), Request: agents.Request{
+	return agentCall{
+		rsc: r.ID, class: document.Get(r.XML, "class"),
 		Provider: document.Get(r.XML, "provider"), Type: document.Get(r.XML, "type"), Params: params,
-	}}, nil
+	}, nil
 }
 
 // runAgentAction runs one action of an agent on this node, bypassing the cluster.

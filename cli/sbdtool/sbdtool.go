@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"uuid"
 
 	"github.com/spf13/cobra"
 
@@ -158,8 +159,8 @@ func (t *tool) dump(path string, table sbd.Table) {
 	row := func(name string, value any) { t.Printf("%-19s: %v\n", name, value) }
 	t.Printf("==Dumping header on disk %s\n", path)
 	row("Header version", fmt.Sprint("2.", h.Minor))
-	if u := h.UUID; h.Minor > 0 {
-		row("UUID", fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:]))
+	if h.Minor > 0 {
+		row("UUID", uuid.UUID(h.UUID).String())
 	}
 	row("Number of slots", h.Slots)
 	row("Sector size", h.SectorSize)

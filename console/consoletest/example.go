@@ -117,12 +117,13 @@ func Scene(t testing.TB, root *etree.Element, name string) *view.Scene {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &view.Scene{Picture: p, Facts: view.Facts{
+	return &view.Scene{
+		Picture:    p,
 		Self:       "node2",
 		Ring:       ring(root),
 		Controller: atRest,
 		Access:     records.AccessOf(root, acl.User{Name: name}),
-	}}
+	}
 }
 
 var atRest = crmd.Status{DC: "node2", Idle: true}

@@ -74,7 +74,7 @@ func (f *Feed) Run(ctx context.Context) {
 		}
 	})
 	Pause(ctx, askTimeout, f.kick) // wait for the first snapshot
-	p := poller{Feed: f, Facts: view.Facts{Self: f.facts.Self}}
+	p := poller{Feed: f, Self: f.facts.Self}
 	p.poll(ctx)
 	close(f.ready)
 	for Pause(ctx, pollPeriod/10, nil) && Pause(ctx, pollPeriod, f.kick) {

@@ -74,7 +74,7 @@ func (f *Feed) Past(ctx context.Context, input string) (*view.Scene, error) {
 	f.mu.Lock()
 	now := f.facts
 	f.mu.Unlock()
-	s := &view.Scene{Picture: picture, Paper: true, Facts: view.Facts{Self: node, Changes: now.Changes, Access: now.Access}}
+	s := &view.Scene{Picture: picture, Paper: true, Self: node, Changes: now.Changes, Access: now.Access}
 	// A saved scheduler input records which nodes were online, but not how many quorum votes
 	// they had. Assume that each node had its current number of votes.
 	votes := &s.Ring.View

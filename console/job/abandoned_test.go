@@ -50,7 +50,7 @@ func TestStopIsRolledBackIfTheConsoleDiesWhileRestartingAResource(t *testing.T) 
 					t.Fatal(err)
 				}
 			}
-			j := &Job{feed: &feed.Feed{Backend: feed.Backend{Store: store}}, epoch: operation.VersionOf(first).Epoch}
+			j := &Job{feed: &feed.Feed{Store: store}, epoch: operation.VersionOf(first).Epoch}
 			if err := j.write(t.Context(), tc.step, stepTimeout); err != nil {
 				t.Fatal(err)
 			}

@@ -54,7 +54,7 @@ func TestJobCancelsItsAutomaticRollbackAfterAConflictingChange(t *testing.T) {
 			document.Add(meta, "nvpair", "id", "s", "name", "resource-stickiness", "value", "100")
 
 			store := &memoryStore{root: first}
-			j := &Job{feed: &feed.Feed{Backend: feed.Backend{Store: store}}, epoch: operation.VersionOf(first).Epoch}
+			j := &Job{feed: &feed.Feed{Store: store}, epoch: operation.VersionOf(first).Epoch}
 			if err := j.write(t.Context(), plan.Step{Kind: plan.Borrow, Change: merge.Diff(first, moving)}, stepTimeout); err != nil {
 				t.Fatal(err)
 			}

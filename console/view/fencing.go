@@ -52,15 +52,15 @@ func (s *Scene) Proofs(node string) []Proof {
 	case len(list) > 0:
 		return list
 	case s.watchdog():
-		return []Proof{{Mark: Mark{Tone: Warn, Word: "watchdog only"}}}
+		return []Proof{{Tone: Warn, Word: "watchdog only"}}
 	}
-	return []Proof{{Mark: Mark{Tone: Bad, Word: "no device"}}}
+	return []Proof{{Tone: Bad, Word: "no device"}}
 }
 
 func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 	for _, r := range s.ready {
 		if r.Node == node && r.Fault != "" {
-			return Proof{Mark: Mark{Tone: Bad, Word: "check failed"}, Detail: r.Fault}
+			return Proof{Tone: Bad, Word: "check failed", Detail: r.Fault}
 		}
 	}
 	v := s.Service(device)
@@ -83,9 +83,9 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 		}
 	}
 	if v != nil && v.Up {
-		return Proof{Mark: Mark{Tone: Warn, Word: "responding, but untested"}}
+		return Proof{Tone: Warn, Word: "responding, but untested"}
 	}
-	return Proof{Mark: Mark{Tone: Warn, Word: "untested"}}
+	return Proof{Tone: Warn, Word: "untested"}
 }
 
 // Drill returns the button that tests fencing on a node.

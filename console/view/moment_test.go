@@ -21,10 +21,11 @@ func TestHistoryReportsEachEventOnce(t *testing.T) {
 	change := func(s int64, epoch uint64, word string) records.Change {
 		return records.Change{At: at(s), Epoch: epoch, Words: []string{word}}
 	}
-	s := &Scene{Picture: &Picture{}, Facts: Facts{
+	s := &Scene{
+		Picture: &Picture{},
 		Changes: []records.Change{change(900, 4, "last"), change(500, 3, "stop"), change(200, 2, "idle")},
 		Fences:  []crmd.FenceEvent{{Target: "n3", Completed: at(20)}},
-	}}
+	}
 	var got []string
 	for _, c := range s.Story([]*Moment{
 		moment(10, 1, "lost", "n3 is fenced"), moment(12, 1, "lost", "n3 is fenced"), moment(500, 3, "offline", "web stops"),

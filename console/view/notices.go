@@ -48,7 +48,7 @@ func (s *Scene) Notices() []Notice {
 		})
 	}
 	if s.Options.Maintenance {
-		n := Notice{Mark: Mark{Tone: Warn, Word: "Maintenance mode is on. The cluster does not recover from failures."}}
+		n := Notice{Tone: Warn, Word: "Maintenance mode is on. The cluster does not recover from failures."}
 		if by := s.Author("", "maintenance-mode"); by != nil {
 			n.Since, n.Detail = by.At, "Enabled by "+by.User+"."
 		}
@@ -61,7 +61,7 @@ func (s *Scene) Notices() []Notice {
 		return list
 	case !s.Options.FencingEnabled:
 		add = Notice{
-			Mark:      Mark{Tone: Warn, Word: "Fencing is disabled. A node failure can corrupt data."},
+			Tone: Warn, Word: "Fencing is disabled. A node failure can corrupt data.",
 			Link:      "/fencing",
 			LinkLabel: "Set up fencing",
 		}

@@ -171,13 +171,13 @@ var progressive = map[string]string{
 func cellOf(r *status.Resource, n *status.Node, last Op) Cell {
 	switch {
 	case !n.Online:
-		return Cell{Mark: Mark{Tone: Bad, Word: "unknown"}}
+		return Cell{Tone: Bad, Word: "unknown"}
 	case last.Pending && progressive[last.Task] != "":
 		return Cell{Mark{Busy, progressive[last.Task], last.At}, true}
 	case r.Is(status.Failed | status.Blocked):
-		return Cell{Mark: Mark{Tone: Bad, Word: "blocked"}}
+		return Cell{Tone: Bad, Word: "blocked"}
 	case r.Is(status.Failed):
-		return Cell{Mark: Mark{Tone: Bad, Word: "failed"}}
+		return Cell{Tone: Bad, Word: "failed"}
 	case r.Role == status.RolePromoted:
 		return Cell{Mark{Tone: Lead, Word: "promoted"}, true}
 	}

@@ -185,7 +185,7 @@ func (c *call) beginReport() error {
 			return nil, err
 		}
 		_ = os.Remove(file.Name()) // if this fails, systemd deletes the file along with the unit's private /tmp
-		r := &report{Mark: view.Mark{Tone: view.Busy, Word: "Running.", Since: time.Now()}, file: file}
+		r := &report{Tone: view.Busy, Word: "Running.", Since: time.Now(), file: file}
 		c.report.discard()
 		c.report = r
 		return func(ctx context.Context) { c.makeReport(ctx, c.feed, r, time.Now().Add(-span)) }, nil

@@ -30,10 +30,10 @@ func expectNoActionsAfterReplanning(t *testing.T, w *orderWatch) {
 // no stickiness, and prefers one node with a score of INFINITY, as it would after "crm resource move".
 func TestUniqueCloneStabilizesAfterMove(t *testing.T) {
 	withControl(t, "move", func(t *testing.T, move bool) {
-		l := layout{basicLayout: basicLayout{
+		l := layout{
 			resources:   cloneXML("ips", plainXML("clip"), "globally-unique=true", "clone-max=4", "clone-node-max=2") + plainXML("app"),
 			constraints: stackedXML("ips", "app") + homeXML("ips", "node1") + homeXML("app", "node1"),
-		}}
+		}
 		c := newCluster(t, 1, 3, strings.Replace(l.config(), `value="100"`, `value="0"`, 1))
 		w := watchLayout(c, l)
 		if move {
@@ -48,10 +48,10 @@ func TestUniqueCloneStabilizesAfterMove(t *testing.T) {
 // disabled. However, the clone has no reason to stop, so its promoted instance must stay promoted.
 func TestPromotedInstanceIsNotDemotedBecauseItsStopIsBlocked(t *testing.T) {
 	withControl(t, "disabled", func(t *testing.T, disabled bool) {
-		l := layout{basicLayout: basicLayout{
+		l := layout{
 			resources:   plainXML("spare") + cloneXML("ms", statefulXML("cldb"), "promotable=true"),
 			constraints: `<rsc_order id="order" first="spare" first-action="start" then="ms" then-action="stop" symmetrical="false"/>`,
-		}}
+		}
 		c := newCluster(t, 1, 3, l.config())
 		w := watchLayout(c, l)
 		if disabled {

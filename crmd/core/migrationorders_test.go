@@ -34,10 +34,10 @@ func TestMigrationOfCloneInstanceWaitsForDependentInstance(t *testing.T) {
 		t.Run(test.ending, func(t *testing.T) {
 			withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
 				base := plainXML("clbase", fmt.Sprint("allow-migrate=", migrates))
-				l := layout{basicLayout: basicLayout{
+				l := layout{
 					resources:   cloneXML("bases", base, "interleave=true", "clone-max=2") + test.xml,
 					constraints: stackedXML("bases", "apps"+test.role),
-				}}
+				}
 				c := newCluster(t, 1, 3, l.config())
 				w := watchLayout(c, l)
 				c.slow["clapp "+test.ending] = 10 * time.Second
@@ -67,13 +67,13 @@ func TestMigrationHonorsStopThenStartOrder(t *testing.T) {
 	for _, symmetrical := range []string{"false", "true"} {
 		t.Run("symmetrical="+symmetrical, func(t *testing.T) {
 			withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
-				l := layout{basicLayout: basicLayout{
+				l := layout{
 					resources: plainXML("vm", fmt.Sprint("allow-migrate=", migrates)) + plainXML("batch"),
 					constraints: homeXML("vm", "node1") + banXML("vm", "node3") + banXML("batch", "node1") + banXML("batch", "node3") +
 						`<rsc_colocation id="apart" rsc="batch" with-rsc="vm" score="-INFINITY"/>
 <rsc_order id="room" kind="Mandatory" first="batch" first-action="stop" then="vm" then-action="start" symmetrical="` +
 						symmetrical + `"/>`,
-				}}
+				}
 				c := newCluster(t, 1, 3, l.config())
 				w := watchLayout(c, l)
 				if c.runningOn("vm") != "node1" || c.runningOn("batch") != "node2" {

@@ -40,12 +40,12 @@ func switchStandby(c *cluster, n *simNode, value string) {
 // node. The migration is triggered when the virtual machine's preferred node, node1, returns from standby.
 func TestMigrationWaitsForPrerequisiteWithCloneMin(t *testing.T) {
 	forEachOrderForm(t, "vm", "", func(t *testing.T, order string, meta []string) {
-		l := layout{basicLayout: basicLayout{
+		l := layout{
 			resources: cloneXML("stores", plainXML("clstore"), meta...) + plainXML("vm", "allow-migrate=true"),
 			constraints: order + `<rsc_colocation id="beside" rsc="vm" with-rsc="stores" score="INFINITY"/>
 <rsc_location id="home" rsc="vm" node="node1" score="1000"/>`,
 			needs: chainOf(true, "clstore", "vm"),
-		}}
+		}
 		c := newCluster(t, 1, 3, l.config())
 		w := watchLayout(c, l)
 		switchStandby(c, c.nodes[0], "on")
@@ -64,11 +64,11 @@ func TestMigrationWaitsForPrerequisiteWithCloneMin(t *testing.T) {
 // node1, so the application must not start on node1.
 func TestCloneMinPreservesInterleaving(t *testing.T) {
 	forEachOrderForm(t, "apps", "", func(t *testing.T, order string, meta []string) {
-		l := layout{basicLayout: basicLayout{
+		l := layout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + cloneXML("apps", plainXML("clapp"), "interleave=true"),
 			constraints: order + `<rsc_colocation id="beside" rsc="apps" with-rsc="stores" score="INFINITY"/>`,
 			needs:       chainOf(true, "clstore", "clapp"),
-		}}
+		}
 		c := newCluster(t, 1, 3, l.config())
 		w := watchLayout(c, l)
 		switchStandby(c, c.nodes[0], "on")
@@ -86,10 +86,10 @@ func TestCloneMinPreservesInterleaving(t *testing.T) {
 // asymmetrical. Such an order only delays the start of the dependent resource.
 func TestAsymmetricalOrderWithCloneMinDoesNotStopDependent(t *testing.T) {
 	forEachOrderForm(t, "app", `symmetrical="false"`, func(t *testing.T, order string, meta []string) {
-		l := layout{basicLayout: basicLayout{
+		l := layout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + plainXML("app"),
 			constraints: order,
-		}}
+		}
 		c := newCluster(t, 1, 3, l.config())
 		w := watchLayout(c, l)
 		before := c.runningOn("app")
@@ -109,11 +109,11 @@ func TestCloneMinCountsRunningInstancesNotPromotedOnes(t *testing.T) {
 		if hasMinimum {
 			meta = append(meta, "clone-min=2")
 		}
-		l := layout{basicLayout: basicLayout{
+		l := layout{
 			resources: cloneXML("dbs", statefulXML("cldb"), meta...) + plainXML("app"),
 			constraints: `<rsc_order id="order"><resource_set id="first" action="promote"><resource_ref id="dbs"/></resource_set>
 <resource_set id="then" action="start"><resource_ref id="app"/></resource_set></rsc_order>`,
-		}}
+		}
 		c := newCluster(t, 1, 3, l.config())
 		w := watchLayout(c, l)
 		c.runFor(time.Minute)
@@ -129,11 +129,11 @@ func TestCloneMinCountsRunningInstancesNotPromotedOnes(t *testing.T) {
 // same node fails.
 func TestDependentInstanceRestartsDespiteCloneMin(t *testing.T) {
 	forEachOrderForm(t, "apps", "", func(t *testing.T, order string, meta []string) {
-		l := layout{basicLayout: basicLayout{
+		l := layout{
 			resources:   cloneXML("stores", plainXML("clstore"), meta...) + cloneXML("apps", plainXML("clapp"), "interleave=true"),
 			constraints: order + `<rsc_colocation id="beside" rsc="apps" with-rsc="stores" score="INFINITY"/>`,
 			needs:       chainOf(true, "clstore", "clapp"),
-		}}
+		}
 		c := newCluster(t, 1, 3, l.config())
 		w := watchLayout(c, l)
 		c.slow["clstore start"] = 5 * time.Second

@@ -21,12 +21,12 @@ func TestColocatedClonesStayInterleavedDespiteCloneMin(t *testing.T) {
 	} {
 		for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
 			t.Run(name+"/"+kind, func(t *testing.T) {
-				l := layout{basicLayout: basicLayout{
+				l := layout{
 					resources: cloneXML("stores", plainXML("clstore"), "interleave=true", minimum) +
 						cloneXML("helpers", plainXML("clhelper"), "interleave=true") + cloneXML("apps", plainXML("clapp"), "interleave=true"),
 					constraints: orderXML("stores", "apps") + colocation,
 					needs:       chainOf(true, "clstore", "clapp"),
-				}}
+				}
 				c := newCluster(t, 1, 3, l.config())
 				w := watchLayout(c, l)
 				w.kill("clstore", c.nodes[0])
@@ -45,11 +45,11 @@ func TestColocatedClonesStayInterleavedDespiteCloneMin(t *testing.T) {
 func TestAsymmetricalResourceSetDoesNotStopDependent(t *testing.T) {
 	for kind, all := range map[string]string{"control": "true", "require-all=false": "false"} {
 		t.Run(kind, func(t *testing.T) {
-			l := layout{basicLayout: basicLayout{
+			l := layout{
 				resources: plainXML("one") + plainXML("two") + plainXML("app"),
 				constraints: `<rsc_order id="order" symmetrical="false"><resource_set id="paths" sequential="false" require-all="` + all + `">
 <resource_ref id="one"/><resource_ref id="two"/></resource_set><resource_set id="then"><resource_ref id="app"/></resource_set></rsc_order>`,
-			}}
+			}
 			c := newCluster(t, 1, 3, l.config())
 			w := watchLayout(c, l)
 			c.modifyElement(plainXML("one", "target-role=Stopped"))
@@ -68,10 +68,10 @@ func TestAsymmetricalResourceSetDoesNotStopDependent(t *testing.T) {
 func TestOrderAfterPromotionWithCloneMinIsHonoredOrWarnedAbout(t *testing.T) {
 	for kind, minimum := range map[string]string{"control": "clone-min=0", "clone-min": "clone-min=2"} {
 		t.Run(kind, func(t *testing.T) {
-			l := layout{basicLayout: basicLayout{
+			l := layout{
 				resources:   cloneXML("dbs", statefulXML("cldb"), "promotable=true", minimum) + plainXML("app"),
 				constraints: orderXML("dbs+", "app"),
-			}}
+			}
 			c := newCluster(t, 1, 3, l.config())
 			watchLayout(c, l)
 			c.runFor(time.Minute)

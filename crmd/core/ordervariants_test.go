@@ -16,13 +16,13 @@ import (
 // started there.
 func TestMigrationWaitsForOneMemberOfResourceSet(t *testing.T) {
 	withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
-		l := layout{basicLayout: basicLayout{
+		l := layout{
 			resources: cloneXML("ones", plainXML("clone1")) + cloneXML("twos", plainXML("clone2")) +
 				plainXML("vm", fmt.Sprint("allow-migrate=", migrates)),
 			constraints: `<rsc_order id="order"><resource_set id="paths" sequential="false" require-all="false">
 <resource_ref id="ones"/><resource_ref id="twos"/></resource_set><resource_set id="then"><resource_ref id="vm"/></resource_set></rsc_order>
 <rsc_location id="home" rsc="vm" node="node1" score="1000"/>`,
-		}}
+		}
 		c := newCluster(t, 1, 3, l.config())
 		w := watchLayout(c, l)
 		switchStandby(c, c.nodes[0], "on")
@@ -57,12 +57,12 @@ func TestFailedStopBlocksOrderedMigration(t *testing.T) {
 					if name == "primitive" {
 						top = "batch"
 					}
-					l := layout{basicLayout: basicLayout{
+					l := layout{
 						resources: plainXML("vm", fmt.Sprint("allow-migrate=", migrates)) + batch,
 						constraints: homeXML("vm", "node1") + banXML("vm", "node3") + banXML(top, "node1") + banXML(top, "node3") +
 							fmt.Sprintf(`<rsc_colocation id="apart" rsc="%s" with-rsc="vm" score="-INFINITY"/>
 <rsc_order id="room" first="%[1]s" first-action="stop" then="vm" then-action="start" symmetrical="%s"/>`, top, symmetrical),
-					}}
+					}
 					c := newCluster(t, 1, 3, l.config())
 					w := watchLayout(c, l)
 					if c.runningOn("vm") != "node1" || c.runningOn("batch") != "node2" {
@@ -121,12 +121,12 @@ func TestBlockedStopOrDemotionNeverRuns(t *testing.T) {
 					}
 					top, _ := sideOf(k.then, "", "")
 					id, _ := sideOf(k.role, "", "")
-					l := layout{basicLayout: basicLayout{
+					l := layout{
 						resources: plainXML("spare", "target-role=Stopped") + base() + k.xml,
 						constraints: orderXML(first, k.then) + homeXML(first, "node1") + homeXML(top, "node1") + fmt.Sprintf(
 							`<rsc_order id="order" first="spare" first-action="start" then="%s" then-action="%s" symmetrical="false"/>`, top, k.ending),
-						needs: chainOf(false, "clbase", k.role),
-					}, most: map[string]int{"clb+": 1, "b": 1}}
+						needs: chainOf(false, "clbase", k.role), most: map[string]int{"clb+": 1, "b": 1},
+					}
 					c := newCluster(t, 1, 3, l.config())
 					w := watchLayout(c, l)
 					n := w.holders(k.role, nil, false)[0]
@@ -168,13 +168,13 @@ func TestDependentWaitsUntilResourceHasMigratedAway(t *testing.T) {
 					if top == "vms" {
 						xml = `<group id="vms">` + xml + `</group>`
 					}
-					l := layout{basicLayout: basicLayout{
+					l := layout{
 						resources: xml + plainXML("batch"),
 						constraints: homeXML(top, "node1") + banXML("batch", "node2") + banXML("batch", "node3") +
 							fmt.Sprintf(`<rsc_location id="wait" rsc="batch" node="node1" score="-INFINITY"/>
 <rsc_location id="pin" rsc="%s" node="node1" score="INFINITY"/>
 <rsc_order id="room" first="%[1]s" first-action="stop" then="batch" then-action="start" symmetrical="%s"/>`, top, symmetrical),
-					}}
+					}
 					c := newCluster(t, 1, 3, l.config())
 					w := watchLayout(c, l)
 					if c.runningOn("vm") != "node1" || c.runningOn("batch") != "" {

@@ -20,12 +20,12 @@ func TestInstanceIsDemotedDespiteCleanupOfFailedPrerequisite(t *testing.T) {
 	for _, interleave := range []string{"interleave=true", "interleave=false"} {
 		t.Run(interleave, func(t *testing.T) {
 			withControl(t, "cleanup", func(t *testing.T, cleanup bool) {
-				l := layout{basicLayout: basicLayout{
+				l := layout{
 					resources: cloneXML("nets", plainXML("clnet"), interleave) +
 						cloneXML("ms", statefulXML("cldb"), "promotable=true", interleave) + groupXML("g", "fs", "app"),
 					constraints: stackedXML("nets", "ms+") + stackedXML("ms+", "g"),
 					needs:       chainOf(true, "clnet", "cldb+", "fs", "app"),
-				}}
+				}
 				c := newCluster(t, 1, 3, l.config())
 				w := watchLayout(c, l)
 				c.slow["app stop"] = 10 * time.Second
@@ -51,11 +51,11 @@ func TestInstanceIsDemotedIfPrerequisiteCannotRestart(t *testing.T) {
 <expression id="other" attribute="#uname" operation="ne" value="node1"/></rule></rsc_location>
 <rsc_location id="home" rsc="ms" role="Promoted" node="node2" score="1000"/>`
 	withControl(t, "unrelated change", func(t *testing.T, change bool) {
-		l := layout{basicLayout: basicLayout{
+		l := layout{
 			resources:   plainXML("store") + cloneXML("ms", statefulXML("cldb"), "promotable=true") + groupXML("g", "fs", "app"),
 			constraints: onlyNode1 + orderXML("store", "ms+") + stackedXML("ms+", "g"),
 			needs:       append(chainOf(false, "store", "cldb+"), chainOf(true, "cldb+", "fs", "app")...),
-		}}
+		}
 		c := newCluster(t, 1, 3, l.config())
 		w := watchLayout(c, l)
 		c.slow["app stop"] = 10 * time.Second
@@ -96,10 +96,10 @@ func TestInstanceStaysPromotedWhilePrerequisiteRuns(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := layout{basicLayout: basicLayout{
+			l := layout{
 				resources:   cloneXML("nets", plainXML("clnet"), test.meta...) + cloneXML("ms", statefulXML("cldb"), "promotable=true"),
 				constraints: orderXML("nets", "ms+") + home,
-			}}
+			}
 			c := newCluster(t, 1, 3, l.config())
 			w := watchLayout(c, l)
 			test.change(c)

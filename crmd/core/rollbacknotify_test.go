@@ -21,7 +21,7 @@ func TestExecutorCrashesDuringBothStartAndStopCauseNoFencing(t *testing.T) {
 		{"notifications and two crashes", "notify=true", true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			l := layout{basicLayout: basicLayout{resources: cloneXML("ms", statefulXML("cldb"), "promotable=true", tc.notify)}}
+			l := layout{resources: cloneXML("ms", statefulXML("cldb"), "promotable=true", tc.notify)}
 			c := newCluster(t, 1, 3, l.config())
 			watchLayout(c, l)
 			n := c.nodes[2]

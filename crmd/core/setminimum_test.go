@@ -19,10 +19,10 @@ func TestCloneMinAppliesToResourceSets(t *testing.T) {
 <resource_set id="then"><resource_ref id="app"/></resource_set></rsc_order>`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := layout{basicLayout: basicLayout{
+			l := layout{
 				resources:   cloneXML("stores", plainXML("clstore"), "clone-min=2") + plainXML("app"),
 				constraints: order + banXML("stores", "node2") + banXML("stores", "node3"),
-			}}
+			}
 			c := newCluster(t, 1, 3, l.config())
 			watchLayout(c, l)
 			c.runFor(time.Minute)

@@ -51,11 +51,11 @@ func TestRestartWaitsForProbeOfDependentResource(t *testing.T) {
 }
 
 func separateNodes() layout {
-	return layout{basicLayout: basicLayout{
+	return layout{
 		resources:   plainXML("nfs") + groupXML("g", "app", "web"),
 		constraints: orderXML("nfs", "g") + homeXML("nfs", "node1") + homeXML("g", "node2"),
 		needs:       append(chainOf(false, "nfs", "app"), chainOf(true, "app", "web")...),
-	}}
+	}
 }
 
 // This test checks that the recovery of a resource from a fenced node waits for the probe of a dependent resource.

@@ -208,8 +208,8 @@ func (c *Coordinator) adoptReported(m callContext, levels func(action, target st
 			continue
 		}
 		run := attempt{
-			Attempt: Attempt{ID: r.ID, Node: r.node, Device: r.Device, Action: r.Action, Lag: unknownLag},
-			began:   m.now, overdue: r.until,
+			ID: r.ID, Node: r.node, Device: r.Device, Action: r.Action, Lag: unknownLag,
+			began: m.now, overdue: r.until,
 		}
 		if r.Succeeded {
 			run.answer = &Answer{ID: r.ID, OK: true}

@@ -5,7 +5,6 @@ package node
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"flag"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 	"runtime"
 	"strings"
 	"time"
+	"uuid"
 
 	"github.com/quorate/quorate/cib"
 	cibclient "github.com/quorate/quorate/cib/client"
@@ -203,12 +203,7 @@ func coreConfig(st messaging.Status, host string) view.Config {
 	return cfg
 }
 
-func newUUID() string {
-	var b [16]byte
-	_, _ = rand.Read(b[:]) // rand.Read never fails.
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
-}
+func newUUID() string { return uuid.NewV4().String() }
 
 // shutDown drains the node. The context must last as long as the controller runs.
 func shutDown(running context.Context, env *daemon.Env, e *engine.Engine) {

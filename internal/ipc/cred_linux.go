@@ -48,7 +48,7 @@ func (authInfo) AuthType() string { return "unix-peercred" }
 // connection.
 func readCred(c net.Conn) (authInfo, error) {
 	if _, ok := c.(tunneled); ok {
-		return authInfo{Cred: Cred{UID: uint32(os.Geteuid()), GID: uint32(os.Getegid())}}, nil
+		return authInfo{UID: uint32(os.Geteuid()), GID: uint32(os.Getegid())}, nil
 	}
 	u, ok := socketOf(c)
 	if !ok {
@@ -72,8 +72,8 @@ func readCred(c net.Conn) (authInfo, error) {
 		return authInfo{}, fmt.Errorf("ipc: read peer credentials: %w", err)
 	}
 	return authInfo{
-		CommonAuthInfo: credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity},
-		Cred:           cred,
+		SecurityLevel: credentials.PrivacyAndIntegrity,
+		Cred:          cred,
 	}, nil
 }
 

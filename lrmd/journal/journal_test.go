@@ -71,11 +71,13 @@ func TestJournalRecordsCanBeReadBack(t *testing.T) {
 		j.Save(accepted(5, op("c", "start", 0))), j.Save(result(5, op("c", "start", 0), 0)), j.Save(queue.Change{Forgotten: "c"}),
 		j.Save(queue.Change{Blocked: "c"}),
 	)
-	want := State{Version: Version, Boot: "one", Running: []agents.Process{{PID: 20, Start: 200}}}
-	want.LastCall = 5
-	want.Results = []lrmd.Result{*result(1, start, 0).Result, *result(2, mon, 7).Result}
-	want.Recurring = []queue.Pending{{CallID: 2, Op: mon}}
-	want.Once = []queue.Pending{{CallID: 4, Op: stop}}
+	want := State{
+		Version: Version, Boot: "one", Running: []agents.Process{{PID: 20, Start: 200}},
+		LastCall:  5,
+		Results:   []lrmd.Result{*result(1, start, 0).Result, *result(2, mon, 7).Result},
+		Recurring: []queue.Pending{{CallID: 2, Op: mon}},
+		Once:      []queue.Pending{{CallID: 4, Op: stop}},
+	}
 	want.Strays, want.Blocked = []string{"c"}, []string{"c"}
 	for _, name := range []string{"a", "c"} {
 		want.Instances = append(want.Instances, lrmd.Instance{Resource: name, Agent: start.Agent, Params: start.Params})
@@ -157,8 +159,10 @@ func TestShutdownClearsJournalWhenRewriteFails(t *testing.T) {
 			must(t, os.Rename(path, path+".moved"), os.MkdirAll(filepath.Join(path, "x"), 0o700))
 			path += ".moved"
 		}
-		left := State{Boot: "one", Running: []agents.Process{{PID: 1, Start: 2}}}
-		left.LastCall = 1
+		left := State{
+			Boot: "one", Running: []agents.Process{{PID: 1, Start: 2}},
+			LastCall: 1,
+		}
 		if err := j.End(left); (err == nil) != writable {
 			t.Errorf("writable %v: %v", writable, err)
 		}

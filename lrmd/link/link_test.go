@@ -70,7 +70,7 @@ func (m *machine) start(t *testing.T) {
 }
 
 func (m *machine) from(host string, pins ...string) Target {
-	return Target{Hold: Hold{Node: "far", Host: host}, Address: m.address, Pins: pins}
+	return Target{Node: "far", Host: host, Address: m.address, Pins: pins}
 }
 
 func wantAnswer(t *testing.T, d Dialer, to Target, v Verb, want error) {

@@ -30,7 +30,7 @@ func newMachine(t *testing.T) (*machine, func(host string) *link.Session) {
 	m := &machine{door: link.NewDoor(link.DoorConfig{Files: files, HoldFile: dir + "/hold", Log: slog.New(slog.DiscardHandler)})}
 	go m.door.Serve(t.Context(), lis)
 	return m, func(host string) *link.Session {
-		dialer, target := link.Dialer{Files: files}, link.Target{Hold: link.Hold{Node: "far", Host: host}, Address: lis.Addr().String()}
+		dialer, target := link.Dialer{Files: files}, link.Target{Node: "far", Host: host, Address: lis.Addr().String()}
 		if err := dialer.Ask(t.Context(), target, link.Claim); err != nil {
 			t.Fatal(err)
 		}

@@ -141,10 +141,8 @@ func (c *Core) makeRoom() bool {
 
 // host is the client's address without the port.
 func (cl *client) host() string {
-	if i := strings.LastIndexByte(cl.addr, ':'); i >= 0 {
-		return cl.addr[:i]
-	}
-	return cl.addr
+	host, _, _ := strings.CutLast(cl.addr, ":")
+	return host
 }
 
 // deadline returns the time at which a silent client times out.

@@ -25,12 +25,10 @@ func (x *search) explainBlocked(t *sched.ResourceTrace, depth int) {
 		x.addQuorumCause(t.Resource)
 		if len(a.Losses) == 0 && a.Reason != "" && !x.shouldSkip("reason "+t.Resource.ID+a.Task, depth) {
 			x.add(finding{
-				Cause: Cause{
-					Kind: KindReason,
-					Node: a.Node,
-					With: x.otherResourceID(t.Resource),
-					Text: t.Resource.ID + ": the " + a.Task + " cannot run: " + a.Reason,
-				},
+				Kind: KindReason,
+				Node: a.Node,
+				With: x.otherResourceID(t.Resource),
+				Text: t.Resource.ID + ": the " + a.Task + " cannot run: " + a.Reason,
 			})
 		}
 	}
@@ -78,7 +76,7 @@ func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace
 			x.explainViaOwnAction(other, l, flag, depth)
 			continue
 		}
-		f := finding{Cause: Cause{Kind: KindAction, Node: l.Node, With: l.Resource, Text: x.lossText(t, a, l, flag)}}
+		f := finding{Kind: KindAction, Node: l.Node, With: l.Resource, Text: x.lossText(t, a, l, flag)}
 		for _, tag := range []string{"rsc_order", "rsc_colocation"} {
 			for _, id := range x.constraintsBetween(tag, t.Resource, other.Resource) {
 				if f.ID == "" {
@@ -189,7 +187,7 @@ func (x *search) explainRestart(t *sched.ResourceTrace, f Fate, depth int) {
 	x.addFailures(r, f.Now)
 	if len(r.ActiveOn) > 1 {
 		fd := finding{
-			Cause: Cause{Kind: KindMultiple, With: x.otherResourceID(r), Text: r.ID + " is active on more than one node"},
+			Kind: KindMultiple, With: x.otherResourceID(r), Text: r.ID + " is active on more than one node",
 		}
 		for _, n := range r.ActiveOn {
 			fd.edits = append(fd.edits, Edit{Kind: Forget, Resource: status.StripInstance(r.ID), Node: n.Name})
@@ -278,7 +276,7 @@ func (x *search) explainPlacement(t *sched.ResourceTrace, node string) {
 		}
 	}
 	if len(x.found) == 0 {
-		x.add(finding{Cause: Cause{Kind: KindTie, Node: node, Text: node + ": no other node has a higher score"}})
+		x.add(finding{Kind: KindTie, Node: node, Text: node + ": no other node has a higher score"})
 	}
 }
 

@@ -60,7 +60,7 @@ func (x *search) findCauses(f Fate, node string) {
 		x.explainPromoted(t, node)
 	}
 	if len(x.found) == 0 && f.Reason != "" {
-		x.add(finding{Cause: Cause{Kind: KindReason, Text: x.subject.name + ": " + f.Reason}})
+		x.add(finding{Kind: KindReason, Text: x.subject.name + ": " + f.Reason})
 	}
 	x.found = append(x.pendingFencingCauses(t), x.found...)
 }
@@ -79,11 +79,11 @@ func (x *search) pendingFencingCauses(t *sched.ResourceTrace) []finding {
 		if needs == status.RequiresQuorum && t.Resource.Probed.Has(x.v.node(n)) {
 			continue // a probe has shown that the resource is not running on that node
 		}
-		list = append(list, finding{Cause: Cause{
+		list = append(list, finding{
 			Kind: KindAwaited, Node: n,
 			Text: "the start is waiting for " + n + " to be fenced. If fencing fails and you are sure that " +
 				"the node is powered off, run: stonith_admin --confirm " + quote.Shell(n),
-		}})
+		})
 	}
 	return list
 }

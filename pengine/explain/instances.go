@@ -60,11 +60,11 @@ func (x *search) checkCloneNodeMax(t *sched.ResourceTrace, node string) {
 	if top.Variant != status.Clone || count < top.CloneNodeMax {
 		return
 	}
-	f := finding{Cause: Cause{
+	f := finding{
 		Kind: string(sched.CauseInstances), Node: node, ID: "clone-node-max", With: top.ID,
 		Text: node + ": " + top.ID + " has reached clone-node-max (instances on this node: " + strconv.Itoa(count) +
 			")",
-	}}
+	}
 	if top.Is(status.Unique) {
 		f.edits = []Edit{
 			{Kind: SetMeta, Resource: configID(top), Name: "clone-node-max", Value: strconv.Itoa(top.CloneNodeMax + 1)},

@@ -72,7 +72,7 @@ func (x *search) explainUnassigned(t *sched.ResourceTrace, depth int) {
 	if u.Kind == sched.CauseOrder {
 		tag, text = "rsc_order", t.Resource.ID+" has to start after "+u.With+", which has no instance on a suitable node"
 	}
-	f := finding{Cause: Cause{Kind: string(u.Kind), With: u.With, Text: text}}
+	f := finding{Kind: string(u.Kind), With: u.With, Text: text}
 	for _, id := range x.constraintsBetween(tag, t.Resource, other.Resource) {
 		if f.ID == "" {
 			f.ID = id
@@ -97,12 +97,10 @@ func (x *search) explainViaContainer(t *sched.ResourceTrace, n *status.Node, dep
 		if l := x.v.trace(n.Connection.Launcher); l != nil {
 			if f := x.v.outcome(l.Resource, l.Assigned); f.Next == "" || f.Verb != "" {
 				x.add(finding{
-					Cause: Cause{
-						Kind: string(sched.CauseContainer),
-						Node: n.Name,
-						With: l.Resource.ID,
-						Text: n.Name + ": its container " + l.Resource.ID + " " + shortOutcome(f),
-					},
+					Kind: string(sched.CauseContainer),
+					Node: n.Name,
+					With: l.Resource.ID,
+					Text: n.Name + ": its container " + l.Resource.ID + " " + shortOutcome(f),
 				})
 				x.explainDependency(l, depth+1)
 			}
@@ -113,12 +111,10 @@ func (x *search) explainViaContainer(t *sched.ResourceTrace, n *status.Node, dep
 		kt := x.v.trace(k)
 		if !n.IsGuest() && kt.Assigned != n.Name {
 			x.add(finding{
-				Cause: Cause{
-					Kind: string(sched.CauseContainer),
-					Node: n.Name,
-					With: k.ID,
-					Text: n.Name + ": " + r.ID + " can run only on nodes that host a container of " + b.ID,
-				},
+				Kind: string(sched.CauseContainer),
+				Node: n.Name,
+				With: k.ID,
+				Text: n.Name + ": " + r.ID + " can run only on nodes that host a container of " + b.ID,
 			})
 			x.explainNotOnNode(kt, n.Name, depth+1)
 			return true
@@ -194,17 +190,17 @@ func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, 
 	}
 	id := t.Resource.ID
 	if p.Score == best.Score {
-		x.add(finding{Cause: Cause{
+		x.add(finding{
 			Kind: KindTie, Node: p.Node, With: x.otherResourceID(t.Resource), Score: p.Score.String(),
 			Text: p.Node + ": " + id + " has the same score (" + p.Score.String() + ") here as on " + best.Node +
 				"; a tie goes to the node with fewer resources, or else to the node whose name sorts first",
-		}})
+		})
 	} else {
-		x.add(finding{Cause: Cause{
+		x.add(finding{
 			Kind: KindScore, Node: p.Node, With: x.otherResourceID(t.Resource), Score: p.Score.String(),
 			Text: id + " has a higher score on " + best.Node + " (" + best.Score.String() + ") than on " +
 				p.Node + " (" + p.Score.String() + ")",
-		}})
+		})
 	}
 	for i := range best.Steps {
 		if s := &best.Steps[i]; s.Score > 0 {
@@ -251,7 +247,7 @@ func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.Place
 // edits that would remove the contribution.
 func (x *search) addScoreCause(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Contribution, depth int) {
 	r := t.Resource
-	f := finding{Cause: Cause{Kind: string(s.Kind), Node: p.Node, ID: s.ID, With: s.With, Score: s.Score.String()}}
+	f := finding{Kind: string(s.Kind), Node: p.Node, ID: s.ID, With: s.With, Score: s.Score.String()}
 	verb, who := scoreVerb(s.Score), ""
 	if o := x.otherResourceID(r); o != "" {
 		who = o + " is "

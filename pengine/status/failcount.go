@@ -53,8 +53,8 @@ func isFailAttr(attr, prefix, name string, unique bool) bool {
 		rest = rest[1+n:]
 	}
 	op, ok := strings.CutPrefix(rest, "#")
-	i := strings.LastIndexByte(op, '_')
-	return ok && i > 0 && i+1 < len(op) && digits(op[i+1:]) == len(op)-i-1
+	action, interval, _ := strings.CutLast(op, "_")
+	return ok && action != "" && interval != "" && digits(interval) == len(interval)
 }
 
 // failAttrs returns the sorted names of the node's fail-count and last-failure attributes for a

@@ -80,12 +80,12 @@ func (c *converter) fence(d directive, from, plugin string, words []string) {
 		c.Errorf(d.at, "stonith_host: %q is not a node%s: specify the node that uses the device, or *",
 			from, plan.Meant(from, c.Names()))
 	}
-	f := &plan.Fence{Resource: plan.Resource{
+	f := &plan.Fence{
 		Class:  "stonith",
 		Type:   plugin,
 		Why:    d.withLocation(d.name),
 		Params: c.fenceParameters(d, plugin, words),
-	}}
+	}
 	named := f.Params.Get("hostname") + " " + f.Params.Get("hostlist") + " " + f.Params.Get("nodename")
 	targets := strings.Fields(strings.ToLower(strings.ReplaceAll(named, ",", " ")))
 	for i, t := range targets {

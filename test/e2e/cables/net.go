@@ -147,8 +147,8 @@ func connectToSwitch(hub, node *namespace, number, link int) error {
 		return fmt.Errorf("cables: %w", err)
 	}
 	cable := &netlink.Veth{
-		LinkAttrs: netlink.LinkAttrs{Name: plugName(number, link), MasterIndex: bridge.Attrs().Index, MTU: cableMTU},
-		PeerName:  ifaceName(link), PeerMTU: cableMTU, PeerNamespace: netlink.NsFd(node.ns),
+		Name: plugName(number, link), MasterIndex: bridge.Attrs().Index, MTU: cableMTU,
+		PeerName: ifaceName(link), PeerMTU: cableMTU, PeerNamespace: netlink.NsFd(node.ns),
 	}
 	if err := hub.h.LinkAdd(cable); err != nil {
 		return fmt.Errorf("cables: %w", err)
@@ -172,7 +172,7 @@ const cableMTU = 9000
 
 func newSwitch(hub *namespace, link int) error {
 	snooping := false // without snooping, multicast works without a querier
-	b := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: switchName(link), MTU: cableMTU}, MulticastSnooping: &snooping}
+	b := &netlink.Bridge{Name: switchName(link), MTU: cableMTU, MulticastSnooping: &snooping}
 	if err := hub.h.LinkAdd(b); err != nil {
 		return fmt.Errorf("cables: %w", err)
 	}

@@ -37,7 +37,7 @@ func newHub() (*hub, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lab: network namespace: %w", err)
 	}
-	h := &hub{ns: ns, bridge: &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: bridgeName}}}
+	h := &hub{ns: ns, bridge: &netlink.Bridge{Name: bridgeName}}
 	if h.links, err = netlink.NewHandleAt(ns); err != nil {
 		h.close()
 		return nil, fmt.Errorf("lab: hub: %w", err)
@@ -101,7 +101,7 @@ func (h *hub) close() {
 func (h *hub) addVeth(name string, pid int) error {
 	h.unplug(name)
 	cable := &netlink.Veth{
-		LinkAttrs:     netlink.LinkAttrs{Name: name, MasterIndex: h.bridge.Index},
+		Name: name, MasterIndex: h.bridge.Index,
 		PeerName:      "eth0",
 		PeerNamespace: netlink.NsPid(pid),
 	}

@@ -32,7 +32,7 @@ func validRecordings() []Recording {
 		}
 	}
 	view := func(n uint64, quorate bool, at int, members ...messaging.NodeID) View {
-		v := View{At: time.Unix(int64(at), 0), QuorumView: messaging.QuorumView{Ring: ring(n), Quorate: quorate}}
+		v := View{At: time.Unix(int64(at), 0), Ring: ring(n), Quorate: quorate}
 		for _, m := range members {
 			v.Nodes = append(v.Nodes, messaging.Node{ID: m, Member: true})
 		}
