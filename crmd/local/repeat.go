@@ -115,12 +115,6 @@ func (l *machine) asLostIfRepeated(res lrmd.Result) lrmd.Result {
 	return lostResult(res.Op, l.Now.Wall, "the executor restarted during the promotion, and its repetition was canceled")
 }
 
-// isRepeatedPromotion reports whether op repeats a promotion. A node promotes on its own for no other reason, so the key
-// also identifies a repetition that an earlier controller has submitted.
-func isRepeatedPromotion(op lrmd.Op) bool {
-	return op.Action == "promote" && !isOrderedByDC(op.UserData)
-}
-
 // withOriginalKey restores the original transition key in the result of a repeated
 // operation.
 func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
