@@ -254,7 +254,22 @@ func printHelp(io *IO, cmd *cobra.Command) {
 	if cmd.Long != "" {
 		io.Printf("%s\n\n", cmd.Long)
 	}
-	io.Printf("Options:\n%s", cmd.Flags().FlagUsages())
+	io.Printf("Options:\n%s", optionList(cmd.Flags()))
+}
+
+// optionList returns the options for a tool's help. It shows a switch by its bare name, which is what scripts search for.
+// The library would append "[=true|false]".
+func optionList(flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	shown.SortFlags = flags.SortFlags
+	flags.VisitAll(func(f *pflag.Flag) {
+		plain := *f
+		if f.Value.Type() == "bool" {
+			plain.Value = struct{ pflag.Value }{f.Value} // This hides the method by which the library recognizes a switch.
+		}
+		shown.AddFlag(&plain)
+	})
+	return shown.FlagUsages()
 }
 
 func operands(cmd *cobra.Command) string {
