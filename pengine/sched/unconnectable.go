@@ -125,8 +125,8 @@ func (r *rsc) canAvoid(n *node) bool {
 	case r.Variant == status.BundleVariant || slices.ContainsFunc(parts, func(p *rsc) bool { return p.activeOn(n) }):
 		return false
 	case n.HistoryLost(r.s.c):
-		// Anything may run there, even if it is never probed, except a primitive or group that is known to run elsewhere.
-		return r.Variant != status.Clone && !slices.ContainsFunc(parts, func(p *rsc) bool { return len(p.ActiveOn) == 0 })
+		// Anything may run there. Even the ban of a resource that runs elsewhere could reach others through colocations.
+		return false
 	case r.s.isUntrackedRemote(n), n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0:
 		return true // The node is new or switched off.
 	}

@@ -289,6 +289,9 @@ func (h *entry) applyFailedState(strategy OnFail) {
 	} else if r.Role < RoleStarted {
 		r.setActive()
 	}
+	if isProbeEntry(h.xml) && r.Role != RoleStopped && !h.n.Online {
+		r.Set(ProbeFailedOnLostNode)
+	}
 }
 
 // blockIfCannotFence blocks a resource whose stop has failed on a node that cannot be fenced.
