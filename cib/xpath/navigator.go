@@ -43,8 +43,7 @@ func (s *node) trail() document.Trail {
 
 // A budget limits the work of one evaluation.
 type budget struct {
-	nodes []node              // preallocated and still unused
-	ids   map[position]uint64 // see [navigator.Identity]
+	nodes []node // preallocated and still unused
 	left  int
 	step  int // cost of one navigator step
 	price callCost
@@ -89,28 +88,6 @@ func (n *navigator) match() Match {
 		m.Text, m.Value = true, n.Value()
 	}
 	return m
-}
-
-// A position identifies an element, or one of its attributes or texts. The element is nil for the document node.
-type position struct {
-	element    *etree.Element
-	attr, text int
-}
-
-// Identity implements xpath.NodeIdentity. Without it, the library would identify each descendant by counting its preceding
-// siblings, which takes quadratic time.
-func (n *navigator) Identity() uint64 {
-	n.step()
-	p := position{attr: n.attr, text: n.text}
-	if n.at != nil {
-		p.element = n.at.Element
-	}
-	id, known := n.budget.ids[p]
-	if !known {
-		id = uint64(len(n.budget.ids))
-		n.budget.ids[p] = id
-	}
-	return id
 }
 
 // NodeType implements xpath.NodeNavigator.

@@ -119,12 +119,12 @@ func selectBounded(root *etree.Element, expr string, steps int) (found []Match, 
 			found, err = nil, fmt.Errorf("%w: %v", ErrSyntax, r)
 		}
 	}()
-	compiled, err := xpath.Compile(markConditions(expr))
+	compiled, err := xpath.Compile(expr)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrSyntax, err)
 	}
 	top := &navigator{root: root, attr: onElement, text: onElement, budget: &budget{
-		left: steps, step: 1 + price.fixed/bytesPerStep, price: price, ids: map[position]uint64{},
+		left: steps, step: 1 + price.fixed/bytesPerStep, price: price,
 	}}
 	it, ok := compiled.Evaluate(top).(*xpath.NodeIterator)
 	if !ok {

@@ -5,22 +5,20 @@ package xpath
 
 import (
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestOnlyPredicatesThatAreOneConditionAreMarked(t *testing.T) {
-	// A percent sign shows where the operator belongs.
-	for _, marked := range []string{
-		`//a[not(@b)%]`, `//a[ starts-with (@id, ']') %][1]`, `//a[not(b[contains(@c, "(")%])%]`, `//a[b[not(@c)%]]`,
-		`//a[last()]`, `//a[count(b)]`, `//a[not(@b) + count(c)]`, `//a[string(@b) = 'c']`, `//a[not(b)[1]]`,
-		`//a[@b = '[not(c)]']`, `//a[(not(b))]`, `//a[text()]`, `//a[not(@b)`, `]`, `'`,
+// These results differ from XPath 1.0, but are those of release 70c3bf3. Replicas of different releases must agree on what
+// a write selects, so read ADR 34 if an update of the library makes this test fail.
+func TestResultsMatchThoseOfTheEarlierRelease(t *testing.T) {
+	root := parse(t, `<cib><a><op name="m" score="-INFINITY"/></a><a><op name="m" score="1"/></a></cib>`)
+	for expr, want := range map[string]int{
+		`//op[@name='m'][1]`: 1, `//op['m'=@name]`: 0, `//op[@score<0]`: 1, `//op[not(string(@missing))]`: 0,
 	} {
-		expr, want := strings.ReplaceAll(marked, "%", ""), strings.ReplaceAll(marked, "%", " or false()")
-		if got := markConditions(expr); got != want {
-			t.Errorf("markConditions(%q) = %q, want %q", expr, got, want)
+		if found, err := Select(root, expr); err != nil || len(found) != want {
+			t.Errorf("%s: %d matches and error %v, want %d matches", expr, len(found), err, want)
 		}
 	}
 }
