@@ -266,7 +266,7 @@ func activationsOfUnprobed(list []*rsc, guest *node, mayBeOutdated bool, actions
 // always includes both kinds. The reason is that a failed probe makes a resource look active, even if the resource has
 // never run.
 func (r *rsc) activations() (actions []*action) {
-	inDoubt := r.Any(status.Failed|status.ProbeFailedOnLostNode) && r.s.c.IsRunByQuorate()
+	inDoubt := r.Any(status.Failed|status.UnconfirmedOnLostNode) && r.s.c.IsRunByQuorate()
 	if len(r.ActiveOn) == 0 || inDoubt {
 		actions = r.findTask(taskStart, nil, false)
 	}

@@ -58,9 +58,10 @@ const (
 	// PromotionHidden means that a promotion is running, although the history in the
 	// scheduler's input does not show it. See [PromotingAttr].
 	PromotionHidden
-	// ProbeFailedOnLostNode means that a failed probe makes the resource count as active on a node that is not online.
-	// Such a resource does not have the flag Failed.
-	ProbeFailedOnLostNode
+	// UnconfirmedOnLostNode means that the resource counts as active on a node that is not online, but may never have
+	// run there. The history shows a failed probe, or a failed stop, which replaces the probe's record. Such a resource
+	// does not have the flag Failed.
+	UnconfirmedOnLostNode
 )
 
 // MultipleActive defines how to recover a resource that is active on more than one node.

@@ -289,8 +289,8 @@ func (h *entry) applyFailedState(strategy OnFail) {
 	} else if r.Role < RoleStarted {
 		r.setActive()
 	}
-	if isProbeEntry(h.xml) && r.Role != RoleStopped && !h.n.Online {
-		r.Set(ProbeFailedOnLostNode)
+	if (isProbeEntry(h.xml) || h.task == "stop") && r.Role != RoleStopped && !h.n.Online {
+		r.Set(UnconfirmedOnLostNode)
 	}
 }
 
