@@ -21,7 +21,7 @@ export GOFLAGS     := -trimpath -buildvcs=false -tags=grpcnotrace $(GOFLAGS)
 GO_TEST = $(GO) test -vet=off -toolexec 'env GOGC=400'
 
 BIN     := bin
-# Tools are pinned in their own module; each is built once into bin/tools.
+# These tools are pinned in their own module. Each is built once into bin/tools.
 TOOLS   := $(BIN)/tools
 TOOL_PACKAGES := github.com/bufbuild/buf/cmd/buf \
 	github.com/golangci/golangci-lint/v2/cmd/golangci-lint \

@@ -264,7 +264,7 @@ func activationsOfUnprobed(list []*rsc, guest *node, mayBeOutdated bool, actions
 // The activations method returns the actions that would start or promote a primitive. It includes the start actions if
 // the primitive is inactive, and the promote actions if the primitive is not promoted. For a failed primitive, it
 // always includes both kinds. The reason is that a failed probe makes a resource look active, even if the resource has
-// never run.
+// never run. The same goes for a primitive with the flag [status.UnconfirmedOnLostNode].
 func (r *rsc) activations() (actions []*action) {
 	inDoubt := r.Any(status.Failed|status.UnconfirmedOnLostNode) && r.s.c.IsRunByQuorate()
 	if len(r.ActiveOn) == 0 || inDoubt {
