@@ -1,0 +1,9 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+// Package tier decides which tests run, and where they keep outside software.
+//
+// There are two tiers. The quick tier is the default, and "make test" runs it. The full tier, which
+// "make test-full" runs, adds the long tests and those that need outside software. A test that lacks a prerequisite is
+// skipped in the quick tier, but fails in the full tier.
+package tier
