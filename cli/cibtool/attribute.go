@@ -223,8 +223,9 @@ func (f *attrFlags) resolve(io *cli.IO) error {
 			return exit.Errorf(exit.Usage,
 				"crm_attribute: -p/--promotion must be called from an OCF resource agent or with a resource ID specified")
 		}
-		isUnique := value.True(io.Env("OCF_RESKEY_CRM_meta_globally_unique"))
-		if i := strings.LastIndexByte(rsc, ':'); !isUnique && i > 0 && strings.Trim(rsc[i+1:], "0123456789") == "" {
+		unique := io.Env("OCF_RESKEY_CRM_meta_globally_unique")
+		isAnonymous := unique != "" && !value.True(unique)
+		if i := strings.LastIndexByte(rsc, ':'); isAnonymous && i > 0 && strings.Trim(rsc[i+1:], "0123456789") == "" {
 			rsc = rsc[:i] // The instances of an anonymous clone share one name.
 		}
 		f.name = "master-" + rsc

@@ -28,10 +28,11 @@ import (
 
 // nodeFlags holds the options of crm_standby, crm_master and crm_failcount.
 type nodeFlags struct {
-	query, remove, quiet               bool
-	update, node, lifetime, id         string
-	resource, operation, interval, old string
-	verbose                            int
+	verb                          string // "query", "update", "delete" or ""; the last one on the command line wins
+	quiet                         bool
+	update, node, lifetime, id    string
+	resource, operation, interval string
+	verbose                       int
 }
 
 // currentSpelling maps the deprecated name of an option to its current name. Agents that are still in use, such as PAF,
@@ -51,11 +52,11 @@ func currentSpelling(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 func (f *nodeFlags) command(use, short string) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short}
 	fs := cmd.Flags()
-	fs.BoolVarP(&f.query, "query", "G", false, "Query the current value")
-	fs.BoolVarP(&f.remove, "delete", "D", false, "Delete the value")
+	cli.AddVerb(fs, &f.verb, nil, "query", "G", false, "Query the current value")
+	cli.AddVerb(fs, &f.verb, nil, "delete", "D", false, "Delete the value")
 	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Print only the value (if querying)")
 	fs.StringVarP(&f.node, "node", "N", "", "Operate on the named node instead of the current one")
-	fs.StringVarP(&f.old, "node-uname", "U", "", "")
+	fs.StringVarP(&f.node, "node-uname", "U", "", "")
 	_ = fs.MarkHidden("node-uname")
 	fs.BoolVarP(&f.quiet, "old-quiet", "Q", false, "")
 	_ = fs.MarkHidden("old-quiet")
@@ -68,7 +69,7 @@ func crmStandby(ctx context.Context, io *cli.IO, args []string) int {
 	var f nodeFlags
 	cmd := f.command("crm_standby", "query, enable, or disable standby mode for a node")
 	fs := cmd.Flags()
-	fs.StringVarP(&f.update, "update", "v", "", "Update the value of standby mode (on/off)")
+	cli.AddVerb(fs, &f.verb, &f.update, "update", "v", true, "Update the value of standby mode (on/off)")
 	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "How long the setting lasts: reboot, forever")
 	fs.StringVarP(&f.id, "id", "i", "", "(Advanced) XML ID used to identify the standby attribute")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -76,12 +77,12 @@ func crmStandby(ctx context.Context, io *cli.IO, args []string) int {
 		if f.id != "" {
 			base = append(base, "--id", f.id)
 		}
-		return f.standby(cmd.Context(), io, base, fs.Changed("update"))
+		return f.standby(cmd.Context(), io, base)
 	}
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string, update bool) error {
+func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string) error {
 	run := func(sys *cli.IO, more ...string) error {
 		args := append(append([]string{}, base...), more...)
 		if code := crmAttribute(ctx, sys, args); code != 0 {
@@ -93,10 +94,10 @@ func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string, upda
 	if lifetime == "" {
 		lifetime = "forever"
 	}
-	switch {
-	case update:
+	switch f.verb {
+	case "update":
 		return run(io, "--update", f.update, "--lifetime", lifetime)
-	case f.remove:
+	case "delete":
 		if err := run(io, "--delete", "--lifetime", lifetime); err != nil || f.lifetime != "" {
 			return err
 		}
@@ -120,11 +121,8 @@ func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string, upda
 }
 
 func (f *nodeFlags) target(ctx context.Context, io *cli.IO) string {
-	switch {
-	case f.node != "":
+	if f.node != "" {
 		return f.node
-	case f.old != "":
-		return f.old
 	}
 	return localNode(ctx, io)
 }
@@ -133,8 +131,8 @@ func crmMaster(ctx context.Context, io *cli.IO, args []string) int {
 	var f nodeFlags
 	cmd := f.command("crm_master", "query, update, or delete a resource's promotion score (deprecated; use crm_attribute --promotion)")
 	fs := cmd.Flags()
-	fs.StringVarP(&f.update, "update", "v", "", "Update the value of the promotion score")
-	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "How long the setting lasts: reboot, forever")
+	cli.AddVerb(fs, &f.verb, &f.update, "update", "v", true, "Update the value of the promotion score")
+	fs.StringVarP(&f.lifetime, "lifetime", "l", "forever", "How long the setting lasts: reboot, forever")
 	fs.StringVarP(&f.id, "id", "i", "", "(Advanced) XML ID used to identify the attribute")
 	fs.StringVarP(&f.resource, "resource", "r", "", "Resource whose promotion score to use (default: "+
 		"$OCF_RESOURCE_INSTANCE)")
@@ -147,17 +145,14 @@ func crmMaster(ctx context.Context, io *cli.IO, args []string) int {
 			return exit.Errorf(exit.Usage, "This program should normally only be invoked from inside an OCF resource agent.\n"+
 				"To do so here, use --resource or set OCF_RESOURCE_INSTANCE.")
 		}
-		more := []string{"--promotion=" + rsc, "--node", f.target(cmd.Context(), io)}
-		if f.lifetime != "" {
-			more = append(more, "--lifetime", f.lifetime)
-		}
+		more := []string{"--promotion=" + rsc, "--node", f.target(cmd.Context(), io), "--lifetime", f.lifetime}
 		if f.id != "" {
 			more = append(more, "--id", f.id)
 		}
-		switch {
-		case fs.Changed("update"):
+		switch f.verb {
+		case "update":
 			more = append(more, "--update", f.update)
-		case f.remove:
+		case "delete":
 			more = append(more, "--delete")
 		default:
 			more = append(more, "--query")
@@ -180,6 +175,7 @@ func crmFailcount(ctx context.Context, io *cli.IO, args []string) int {
 	fs.StringVarP(&f.resource, "resource", "r", "", "Name of the resource to use (required)")
 	fs.StringVarP(&f.operation, "operation", "n", "", "Name of operation to use (instead of all operations)")
 	fs.StringVarP(&f.interval, "interval", "I", "", "Interval of the operation given with --operation")
+	f.declareDeprecatedFailcountOptions(fs, io)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if f.resource == "" {
 			return exit.Errorf(exit.Usage, "error: resource name required")
@@ -187,12 +183,34 @@ func crmFailcount(ctx context.Context, io *cli.IO, args []string) int {
 		if _, ok := value.Duration(f.interval); !ok && f.interval != "" {
 			return exit.Errorf(exit.Usage, "error: interval %q is not a duration such as 10s", f.interval)
 		}
-		if f.remove {
+		if f.verb == "delete" {
 			return f.clearFailures(cmd.Context(), io)
 		}
 		return f.count(cmd.Context(), io)
 	}
 	return cli.Execute(ctx, io, cmd, args)
+}
+
+// declareDeprecatedFailcountOptions adds the options from the time when a fail count was an ordinary attribute. Only
+// setting the count to 0 still has a meaning.
+func (f *nodeFlags) declareDeprecatedFailcountOptions(fs *pflag.FlagSet, io *cli.IO) {
+	fs.FuncP("update", "v", "", func(count string) error {
+		if count == "0" {
+			f.verb = "delete"
+		} else {
+			io.Errorf("warning: ignoring deprecated option '-v' with nonzero value\n")
+		}
+		return nil
+	})
+	for name, short := range map[string]string{"id": "i", "lifetime": "l"} {
+		fs.FuncP(name, short, "", func(string) error {
+			io.Errorf("warning: ignoring deprecated option '-%s'\n", short)
+			return nil
+		})
+	}
+	for _, name := range []string{"update", "id", "lifetime"} {
+		_ = fs.MarkHidden(name)
+	}
 }
 
 // matches reports whether the named fail count attribute belongs to the requested resource and
