@@ -66,7 +66,7 @@ func (k *invocation) listProviders() error {
 // listAgents implements --list-agents, whose argument is CLASS or CLASS:PROVIDER.
 func (k *invocation) listAgents() error {
 	class, provider, _ := strings.Cut(k.o.arg, ":")
-	names, err := classes.Local(k.io.Paths).Agents(k.ctx, class, provider)
+	names, err := unambiguousAgents(k.ctx, classes.Local(k.io.Paths), class, provider)
 	if errors.Is(err, lrmd.ErrNoAgent) {
 		return noAgents(class, provider)
 	}
