@@ -74,91 +74,23 @@ test:
 # test-full runs the longer suites, or those that SUITE names. A failed suite does not
 # keep the others from running. All but simulation, fencing, mutants and corpora need root.
 SUITE ?= upgrade watchdog guests safety simulation fencing mutants corpora soak
-LONG_TEST = $(GO) test -vet=off -count=1 -timeout 4h
+LONG_TEST = QUORATE_TEST_TIER=full $(GO) test -vet=off -count=1 -timeout 4h
 test-full:
 	@$(MAKE) --no-print-directory -j1 -k $(addprefix suite-,$(SUITE))
 
 .PHONY: suite-upgrade suite-watchdog suite-guests suite-safety suite-simulation suite-fencing suite-mutants suite-corpora suite-soak
 suite-upgrade:
-	QUORATE_UPGRADE_FROM=all $(LONG_TEST) -v ./test/e2e -run TestUpgrade
+	$(LONG_TEST) -v ./test/e2e -run TestUpgrade
 suite-watchdog:
-	E2E_WATCHDOG=1 $(LONG_TEST) -v ./test/e2e -run 'Watchdog|SBD|SafeMode'
+	$(LONG_TEST) -v ./test/e2e -run 'Watchdog|SBD|SafeMode'
 suite-guests: build
-	test/e2e/guest-packages.sh $(BIN)/guests
-	QUORATE_QEMU='$(CURDIR)/$(BIN)/guests' QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 2 ./lrmd/reset
-NODE_SAFETY_TESTS = \
-	TestIsolateOfRemoteNodeKeepsStopOrder TestIsolateOfClusterNodeKeepsStopOrder TestPoweroffLetsAgentStopServiceThatStopsHelper \
-	TestSlowDaemonReloadDoesNotDisturbMonitors TestFrequentMonitorsLeaveNoHoldUnitAfterStackStop \
-	TestStopOfRemoteExecutorKeepsOrderOfUnitsThatRequireIt \
-	TestMinorDisturbancesDoNotMoveService TestAllResourcesAreProbedAfterRestartInMaintenanceMode TestClusterRunsFromHeartbeatConfigFiles \
-	TestFencingWorksDuringUnfinishedUpgrade TestResourceMovesDespiteExecutorRestartsOnBothNodes \
-	TestStopOperationSurvivesExecutorRestartUnderSystemd TestMonitorsDoNotTimeOutUnderContention \
-	TestShutdownWithHealthyUnitsCausesNoFencing TestMachineShutdownStopsUnitsInOrder TestSkippedStopCommandDoesNotDuplicateService \
-	TestStopFailureWithoutMainProcessDoesNotDuplicateService TestSystemdStopWaitsForBoundUnits \
-	TestExecutorRestartDoesNotHideFailedStopOfUnit TestStopOfReloadingUnitCausesNoFencing TestOrdinaryUnitsMoveWithoutFencing \
-	TestDeadDaemonOfGeneratedUnitIsRestarted TestDeadDaemonOfUmbrellaUnitIsRestarted TestDebianPostgreSQLIsRestartedAfterCrash \
-	TestDeadDaemonIsRestartedDespiteRemainAfterExit TestFailedStartOfInitScriptLeavesNoDaemon \
-	TestFailedStopOfGarbageCollectedUnitCausesFencing TestFailedStartLeavesNoDaemonInAnotherScope \
-	TestExitOfSimpleDaemonWithPIDFileIsNoticed TestCleanupOfFailedStartDoesNotRestartService TestNodeIsFencedIfScriptFailsToStopDaemon \
-	TestStopDoesNotWaitForUnitThatKeepsRunning TestInitScriptIsNotStoppedTwiceAtOnce TestPoweroffCleanlyStopsUnitOrderedAfterMultiUserTarget \
-	TestStopWaitsForIndirectlyStartedWorker TestSlowInitScriptStopsWithinTimeout TestStopCommandRunsAfterShortReload \
-	TestFailedStopOfInitScriptIsNoticed TestFailedExecStopPostDoesNotDuplicateService TestSlowClientUnitCausesNoFencing \
-	TestStopOfInitScriptWaitsForWorkerAtPoweroff TestDeadDaemonCausesNoFencing TestBackgroundProcessDoesNotHideFailedStopOfScript \
-	TestProbeDetectsRunningPartOfCrashedUnit TestStartWaitsForPartsOfUnit TestKilledDaemonIsReportedAsResourceFailure \
-	TestStopWaitsForWorkersOfSystemdTarget TestMountStopsAtPoweroffDespiteUnitOrderedAfterMultiUserTarget TestResourcesStopInOrderDespiteUnitOrderedAfterMultiUserTarget \
-	TestUnitsStopInOrderDespiteEarlierDaemonFailure TestResourceCanFinishStartingDuringStackShutdown \
-	TestServiceStaysHealthyWhenSystemdReexecutes TestCrashLoopIsNoticed TestUnitThatRequiresCorosyncStopsInOrder \
-	TestUnitsStopInOrderAfterStackRestart TestUmbrellaUnitFailsWhenDaemonExits TestUmbrellaUnitStartsDespiteFailedOptionalHelper \
-	TestUmbrellaUnitFailsIfDaemonCannotStart TestDeadDaemonIsNoticedEvenIfItsPrerequisiteStillRuns TestUmbrellaUnitFailsIfMountCannotStart \
-	TestHealthyUmbrellaUnitStarts TestStopWarnsIfAnotherUnitCanRestartResource TestStopWaitsForMainProcessInAnotherScope \
-	TestProbeDetectsRunningWorkerOfCrashedUnit TestMonitorFailsWhenTheOnlyDaemonOfAResourceDies TestStopWaitsForSlowDaemonOfUmbrellaUnit \
-	TestMonitorDetectsCrashOfDaemonTiedIndirectlyToSystemdTarget TestOneshotServiceStaysHealthyAfterHelperExits TestSharedPrerequisiteDoesNotHideDeadDaemon \
-	TestSystemdTargetFailsIfDaemonCannotStart TestStopWaitsForDaemonThatSystemdCannotKill TestStopWaitsForReplacedMainProcess \
-	TestNFSStyleUnitsMoveAtPoweroff TestMetricsExporterDoesNotHideDeadDaemon TestLongJobDoesNotFailStartOfOneshotService \
-	TestStopFailsIfMainProcessExitsTooSlowly TestRepeatedStopWaitsForMainProcess TestRemovingAUnitAliasDoesNotDuplicateService \
-	TestFailedStartOfForkingServiceLeavesNoDaemon TestProbeDetectsPendingRestartBySystemd TestBusyMountPreventsSystemdTargetFromMoving \
-	TestProbeFindsServiceAfterAliasMovesToNewUnit TestBusyMountBlocksMoveOfSystemdTargetForEveryDependencyType \
-	TestFailedStartOfSystemdTargetLeavesNoDaemon TestStalePIDFileDoesNotHarmAnotherProcess TestFailedStartIsReportedBeforeTimeout \
-	TestBusyRequiredMountPreventsServiceFromMoving TestBusyMountBlocksFailoverAfterStartTimeout \
-	TestEarlierFailedUnmountDoesNotFailALaterStop TestWorkerIsNotDuplicatedAfterAliasRemoval \
-	TestFailedStartOfWorkerUnitLeavesNoDaemon TestWorkerUnitIsNotSignaledDuringItsStopCommand \
-	TestSharedPIDFileDoesNotGetAnotherDaemonKilled TestPIDFileOnHungFileSystemDoesNotBlockOtherResources \
-	TestProbeFindsBusyMountAfterFailedStop TestStopFailsIfUnmountFailsJustBeforeTimeout TestWorkerStopsDespiteUnloadableServiceUnit \
-	TestProbeNoticesFailedStopCommandDuringMaintenance TestCleanupDoesNotHideFailedStopCommand \
-	TestTimersAndJobsStopWithTheirService TestStopIsPropagatedAfterUnitFileIsRemoved \
-	TestLaterCommandDoesNotHideFailedStopCommand TestWorkersStopInOrderDespiteInvalidUnitFile \
-	TestWorkerStopsDespiteItsRemovedUnitFile TestMaskedUnitWaitsForItsWorkerToStop \
-	TestIdleSystemdTimerOnAnotherNodeDoesNotRestartResource TestOnDemandWorkerStopsDespiteRemovedServiceFile \
-	TestMaskedUnitWithSocketStopsCleanlyAtPoweroff TestMountStopsDespiteItsRemovedUnitFile \
-	TestWorkerStopsWithServiceAfterIntermediateTargetIsRemoved TestWorkerConvertedToResourceOutlivesItsService \
-	TestRemovedWorkerUnitFileCausesNoFencing TestStopFailsIfOneshotWorkerMightStillBeActive \
-	TestProbeNoticesFailedStopCommandOfWorker TestFailedStopOfWorkerIsNoticedAfterFailedStart \
-	TestStopFailureOfUnmonitoredWorkerIsDetected TestSystemdReexecDoesNotMakeAStoppedWorkerCountAsFailed \
-	TestWorkerStopsBeforeUnmountEvenIfMountUnitFileIsRemoved TestProbeFindsRecentlyStartedJob \
-	TestMountCanBeDetachedFromItsService TestFailedStopOfWorkerWithBindsToIsNoticed \
-	TestStaleFailedStateOfWorkerCausesNoFencing TestFailedStopOfWorkerStartedByATimerIsNoticed \
-	TestStopFailureOfScriptStartedWorkerIsDetected TestMountConvertedToResourceOutlivesItsService \
-	TestFailedStopOfWorkerIsNoticedIfServiceWasStartedByHand TestFormerFilesystemResourceStopsWithItsService \
-	TestStopFailsIfMountThatWasOnceAResourceIsBusy TestFailedStopOfDeletedSystemdResourceIsNoticed \
-	TestFailedStopOfUnitThatWasOnceAResourceIsNoticed TestProbeFindsWorkerThatWasOnceAResource \
-	TestServiceIsRecoveredIfDCHangsDuringItsShutdown TestStackRestartWhileResourcesStopCausesNoFencing TestPoweroffWhileResourcesStopCausesNoFencing \
-	TestCorosyncRestartIsCleanAfterEarlierDaemonFailure TestCorosyncRestartIsCleanAfterConfigurationFix \
-	TestServiceKeepsRunningWhenDaemonsCrashOrRestart TestDaemonsSurviveLossOfJournal TestDaemonsAreNotKilledWhileResourcesStopSlowly \
-	TestExecStopCanStopAHelperServiceAtPoweroff TestStoppingAUnitOverSSHAtPoweroffDoesNotStopTheLocalUnit \
-	TestSystemctlIsolateDoesNotBreakTheUnmountOrderAtPoweroff TestStoppingPacemakerServiceDoesNotBreakShutdownOrderOnARemoteNode \
-	TestMonitorsRestartTheUnitsThatEnforceShutdownOrder TestUninstallerLeavesNoActiveUnitOnRemoteNode \
-	TestServiceStopsBeforeItsNetworkMountAtPoweroff TestRemoteServiceStopsBeforeItsNetworkMountAtPoweroff \
-	TestAgentCanStopAHelperServiceAtPoweroff TestFilesystemUnmountsBeforeStorageStopsAtPoweroff \
-	TestReinstallationDoesNotFailResources TestUninstallerRefusesToRunOnAnActiveRemoteNode TestClusterRecoversWhenHungDCIsStopped \
-	TestBlockedLogCausesNoFencing TestGroupStopsInOrderAtPoweroffDespiteRestartRequest TestServiceBoundToAMountShutsDownWithoutFencing \
-	TestSlowSystemdReloadWhileResourcesStopCausesNoFencing TestConcurrentMountDoesNotFailServiceStop \
-	TestSystemdTargetStaysHealthyIfUnmanagedWorkerIsStopped
+	$(LONG_TEST) -v -parallel 2 ./lrmd/reset
 suite-safety: build
-	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
-	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"
+	$(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
+	$(LONG_TEST) -v ./test/e2e
 suite-simulation:
 	$(LONG_TEST) ./test/sim
-	QUORATE_SIM_DEVICES=1 $(LONG_TEST) ./messaging/engine
+	$(LONG_TEST) ./messaging/engine
 	$(LONG_TEST) ./crmd/core -run Random -sim.seeds=2400
 	$(LONG_TEST) ./test/internal/stack -run RandomScenarios -seeds 5000
 	$(LONG_TEST) ./test/internal/stack -run RandomRoutine -seeds 500
@@ -166,9 +98,9 @@ suite-fencing:
 	$(LONG_TEST) ./test/internal/stack -run RandomFencing -seeds 5000
 	$(LONG_TEST) ./test/internal/stack -run RandomLate -seeds 2000
 suite-mutants:
-	QUORATE_SIM_MUTANTS=1 $(LONG_TEST) ./crmd/core ./test/sim ./test/internal/stack -run Mutants
+	$(LONG_TEST) ./crmd/core ./test/sim ./test/internal/stack -run Mutants
 suite-corpora: build
-	QUORATE_JUDGED='$(CURDIR)/$(BIN)/quorate' $(LONG_TEST) -v ./test/conformance -run TheirCorpora
+	$(LONG_TEST) -v ./test/conformance -run TheirCorpora
 suite-soak:
 	$(MAKE) --no-print-directory soak PROVE=1
 	$(MAKE) --no-print-directory soak MINUTES=5
@@ -208,8 +140,8 @@ check: tools
 	$(RACE_TEST) $(SIMULATIONS) -run '$(CONCURRENT_SIMULATIONS)'
 	$(MAKE) --no-print-directory verify
 
-# bench runs the benchmarks. To compare with Pacemaker, set QUORATE_REAL_SIMULATE to its
-# crm_simulate. The comparison takes minutes.
+# bench runs the benchmarks. To compare with Pacemaker, install it as docs/testing.md
+# describes. The comparison takes minutes.
 bench:
 	$(GO) test -run '^$$' -bench . -benchmem -timeout 60m ./...
 

@@ -16,13 +16,14 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/iso8601"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/test/conformance/view"
 	"github.com/quorate/quorate/transition/graph"
 )
 
 // corpusDir is the location of the optional conformance corpus, outside the module.
-const corpusDir = "../../shared/conformance/scheduler"
+var corpusDir = tier.CorpusPath("scheduler")
 
 // passingList is the file that lists the corpus cases that are known to pass. If a listed case fails, that is a
 // regression. If an unlisted case starts to pass, it must be added to the list.
@@ -38,9 +39,9 @@ type corpusCase struct {
 // file, the graph and the scores with the expected ones. Set CORPUS_UPDATE to rewrite the list of
 // passing cases.
 func TestSchedulerMatchesExpectedOutputOfRegressionCases(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(corpusDir, "tests.json"))
+	text, err := os.ReadFile(filepath.Join(tier.Corpus(t, "scheduler"), "tests.json"))
 	if err != nil {
-		t.Skipf("the conformance corpus is not available: %v", err)
+		t.Fatal(err)
 	}
 	var cases []corpusCase
 	if err := json.Unmarshal(text, &cases); err != nil {

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
@@ -60,9 +61,9 @@ func TestUnwatchedAttributesDoNotAffectResult(t *testing.T) {
 
 // The graph of a corpus case must not change if the test removes all node attributes that cannot affect scheduling.
 func TestUnwatchedAttributesDoNotAffectRegressionCases(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(corpusDir, "xml", "*.xml"))
+	files, err := filepath.Glob(filepath.Join(tier.Corpus(t, "scheduler"), "xml", "*.xml"))
 	if err != nil || len(files) == 0 {
-		t.Skip("the conformance corpus is not available")
+		t.Fatalf("the corpus has no XML files: %v", err)
 	}
 	removed := 0
 	for _, file := range files {

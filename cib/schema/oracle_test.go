@@ -4,6 +4,7 @@
 package schema
 
 import (
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -16,23 +17,16 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
-// These constants locate optional test inputs. schemasVariable is the environment variable
-// that names the directory of Pacemaker's schemas (pacemaker-X.Y.rng). casesVariable is the
-// environment variable that names a directory of additional CIBs. corpusXML is the path of a
-// collection of CIBs outside the module.
-const (
-	schemasVariable = "QUORATE_REAL_SCHEMAS"
-	casesVariable   = "QUORATE_SCHEMA_CASES"
-	corpusXML       = "../../../shared/conformance/scheduler/xml"
-)
+var extraCases = flag.String("cases", "", "a `directory` of additional CIBs to compare with Pacemaker")
 
 // testCIBs returns all available test CIBs, keyed by file name.
 func testCIBs(t *testing.T) map[string]*etree.Element {
 	t.Helper()
-	files, _ := filepath.Glob(filepath.Join(corpusXML, "*.xml"))
-	if dir := os.Getenv(casesVariable); dir != "" {
+	files, _ := filepath.Glob(filepath.Join(tier.Corpus(t, "scheduler"), "xml", "*.xml"))
+	if dir := *extraCases; dir != "" {
 		_ = filepath.Walk(dir, func(path string, info os.FileInfo, err error) error {
 			if err == nil && info.Mode().IsRegular() {
 				files = append(files, path)
@@ -56,10 +50,7 @@ func testCIBs(t *testing.T) map[string]*etree.Element {
 // This test checks that Validate agrees with xmllint for each of Pacemaker's schemas. The
 // inputs are real CIBs and random mutations of them.
 func TestValidationAgreesWithPacemakerSchemas(t *testing.T) {
-	dir := os.Getenv(schemasVariable)
-	if dir == "" {
-		t.Skipf("%s is not set to a directory of Pacemaker's schemas", schemasVariable)
-	}
+	dir := tier.PacemakerSchemas(t)
 	if _, err := exec.LookPath("xmllint"); err != nil {
 		t.Fatal("the comparison was asked for and xmllint is missing: install libxml2-utils")
 	}

@@ -13,19 +13,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
-
-// suiteVariable is the environment variable that names the directory of Pacemaker's
-// upgrade tests (cts/schemas in Pacemaker's source). That directory has the expected
-// output for each input file.
-const suiteVariable = "QUORATE_SCHEMA_SUITE"
 
 // Like Pacemaker's test runner, this test runs the transformation on every file, whether or not the file needs it.
 func TestUpgradeStepsPassPacemakerRegressionTests(t *testing.T) {
-	dir := os.Getenv(suiteVariable)
-	if dir == "" {
-		t.Skipf("%s is not set to the directory of Pacemaker's upgrade tests", suiteVariable)
-	}
+	dir := filepath.Join(tier.PacemakerSource(t), "cts/schemas")
 	for _, s := range []struct {
 		directory, last string
 		run             func(*etree.Element, func(string)) error

@@ -17,19 +17,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
-
-// simulateVariable is the environment variable that holds the path of Pacemaker's
-// crm_simulate. The test uses that tool because it can save the CIB that it has upgraded.
-const simulateVariable = "QUORATE_REAL_SIMULATE"
 
 // This test upgrades real CIBs and random mutations of them to the newest schema, and compares the results
 // with those of Pacemaker's crm_simulate.
 func TestUpgradeMatchesPacemaker(t *testing.T) {
-	real := os.Getenv(simulateVariable)
-	if real == "" {
-		t.Skipf("%s is not set to the path of Pacemaker's crm_simulate", simulateVariable)
-	}
+	real := tier.PacemakerSimulator(t)
 	all := testCIBs(t)
 	if len(all) == 0 {
 		t.Skip("no test CIBs are available")

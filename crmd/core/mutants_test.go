@@ -4,13 +4,13 @@
 package core
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"testing"
 
 	"github.com/quorate/quorate/internal/testkit"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // mutants lists injected bugs that the random simulations of this package must detect.
@@ -78,9 +78,7 @@ func TestMutantsStillApply(t *testing.T) {
 }
 
 func TestClusterSimulationsDetectMutants(t *testing.T) {
-	if os.Getenv("QUORATE_SIM_MUTANTS") == "" {
-		t.Skip("QUORATE_SIM_MUTANTS is not set")
-	}
+	tier.RequireFull(t)
 	complaint := regexp.MustCompile(`--- FAIL: (\S+)(?s:.*?)((seed \d+|panic): .*|$)`)
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {

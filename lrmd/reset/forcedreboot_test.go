@@ -4,10 +4,11 @@
 package reset
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // forcedReboot is a shell fragment that is inserted into the buildSystemdGuest script to modify the virtual
@@ -30,9 +31,7 @@ find . |`
 // This test checks SBD fencing of a node that is in the middle of a forced reboot. The node must be down by the
 // time the fencing succeeds. A forced reboot does not stop the resources, so the watchdog has to reset the node.
 func TestWatchdogResetsNodeDuringForcedReboot(t *testing.T) {
-	if os.Getenv("QUORATE_QEMU") == "" {
-		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
-	}
+	tier.RequireFull(t)
 	for title, setting := range map[string]string{"defaults": "", "control": "RebootWatchdogSec=0"} {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()

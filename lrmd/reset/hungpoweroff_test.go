@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // qemuInit is the init script of a QEMU guest. It starts the real lrmd, and a service that writes the uptime to a
@@ -47,16 +49,12 @@ const (
 )
 
 // This test checks that a node is down when fence_quorate_sbd reports success, even if one of the node's SCSI disks
-// hangs. The node is a QEMU guest without a network. QUORATE_QEMU must name a directory that contains the unpacked
-// Debian packages for the kernel, busybox-static and qemu-system-x86. QUORATE_SAFETY must name a directory with the
-// Quorate binaries.
+// hangs. The node is a QEMU guest without a network.
 //
 // When a power-off begins, Linux 6.12 stops the softdog watchdog, but Linux 6.1 does not. Both versions stop
 // ipmi_watchdog.
 func TestSBDFencesNodeWithHungDisk(t *testing.T) {
-	if os.Getenv("QUORATE_QEMU") == "" {
-		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
-	}
+	tree, bin := guestSoftware(t), tier.Programs(t)
 	for title, tc := range map[string]struct {
 		scsiDisk, settings, action string
 		works                      bool
@@ -75,7 +73,7 @@ func TestSBDFencesNodeWithHungDisk(t *testing.T) {
 			shell := func(script, input string) *exec.Cmd {
 				cmd := exec.CommandContext(t.Context(), "/bin/bash", "-c", script)
 				cmd.Dir, cmd.Stdin, cmd.Stderr = dir, strings.NewReader(input), os.Stderr
-				cmd.Env = append(os.Environ(), "TREE="+os.Getenv("QUORATE_QEMU"), "BIN="+os.Getenv("QUORATE_SAFETY"), "QUORATE_ROOT="+dir)
+				cmd.Env = append(os.Environ(), "TREE="+tree, "BIN="+bin, "QUORATE_ROOT="+dir)
 				m.must(cmd.Start())
 				t.Cleanup(func() { _ = cmd.Wait() })
 				return cmd

@@ -5,11 +5,12 @@ package reset
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // hungReboot is a shell fragment that is inserted into the buildSystemdGuest script. It adds a SCSI disk to the
@@ -41,9 +42,7 @@ const hungRebootDevices = ` -device ipmi-bmc-sim,id=bmc -device isa-ipmi-kcs,bmc
 // node's reboot hangs. When a reboot begins, Linux stops the watchdog or extends its timeout. Linux then waits for
 // each disk, and all processes keep running during that wait.
 func TestWatchdogFencingWorksIfRebootHangs(t *testing.T) {
-	if os.Getenv("QUORATE_QEMU") == "" {
-		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
-	}
+	tier.RequireFull(t)
 	for title, tc := range map[string]struct{ driver, steps string }{
 		"softdog":         {"softdog", "isolate; reboot -fn"},
 		"ipmi":            {"ipmi_si ipmi_watchdog", "reboot -fn & sleep 5; isolate"},

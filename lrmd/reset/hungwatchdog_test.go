@@ -6,7 +6,6 @@ package reset
 import (
 	"fmt"
 	"log/slog"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/quorate/quorate/agents/sbd"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/internal/paths"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -29,9 +29,7 @@ const silenceBMC = `d=$(dirname $(grep -l 0x0c0701 /sys/bus/pci/devices/*/class)
 // simulates by setting a very long watchdog timeout. The executor must therefore reset the node without help from
 // the BMC.
 func TestExecutorResetsNodeIfBMCHangs(t *testing.T) {
-	if os.Getenv("QUORATE_QEMU") == "" {
-		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
-	}
+	tier.RequireFull(t)
 	for title, tc := range map[string]struct{ wait, steps string }{
 		"disk":             {"0", silenceBMC + "; sleep 2"},
 		"control disk":     {"0", "true"},

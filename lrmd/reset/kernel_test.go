@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/agents/sbd"
 	"github.com/quorate/quorate/agents/sbd/disks"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // guestInit is the guest's init script. Its variables come from the kernel command line.
@@ -32,13 +33,9 @@ $PROGRAM -test.run '^TestHelperRunsInsideUserModeLinux$'
 `
 
 // This test checks that a real kernel watchdog resets the machine. Each test case boots a User-Mode Linux kernel with a
-// read-only view of this machine's files. QUORATE_UML must name a directory that contains the unpacked Debian packages
-// user-mode-linux and busybox-static.
+// read-only view of this machine's files.
 func TestRealKernelWatchdogResetsMachine(t *testing.T) {
-	tree := os.Getenv("QUORATE_UML")
-	if tree == "" {
-		t.Skip("set QUORATE_UML")
-	}
+	tree := tier.Debian(t, "user-mode-linux", "user-mode-linux", "busybox-static", "sbd")
 	const fires = "softdog: Initiating system reboot"
 	for row, console := range map[string]string{
 		"starve":   "another program is using the device.*fed for long.*disarmed for long.*starving.*1s later.*" + fires,
@@ -49,9 +46,6 @@ func TestRealKernelWatchdogResetsMachine(t *testing.T) {
 		"sbd":      "the sbd daemon is using the watchdog.*watched for long.*sysrq: Resetting",
 	} {
 		t.Run(row, func(t *testing.T) {
-			if row == "sbd" && os.Getenv("E2E_SBD") == "" {
-				t.Skip("set E2E_SBD to the directory in which test/e2e installed sbd")
-			}
 			if got := bootGuest(t, tree, row); !regexp.MustCompile("(?s)" + console).MatchString(got) {
 				t.Errorf("%q is missing from the output:\n%s", console, got)
 			}
@@ -69,7 +63,7 @@ func bootGuest(t *testing.T, tree, row string) string {
 	m.must(err, os.WriteFile(dir+"/init", []byte(guestInit), 0o700), os.WriteFile(dir+"/disk", make([]byte, 1<<20), 0o600))
 	cmd := exec.CommandContext(ctx, filepath.Join(tree, "usr/bin/linux.uml"), "mem=256M", "rootfstype=hostfs", "ro", "con=null", "con0=null,fd:1",
 		"uml_dir="+dir, "ubd1="+dir+"/disk", "init="+dir+"/init", "TREE="+tree, "PROGRAM="+self, "GUEST_ROW="+row,
-		"E2E_SBD="+os.Getenv("E2E_SBD"), "NOWAYOUT="+map[bool]string{true: "1", false: "0"}[row == "nowayout"])
+		"NOWAYOUT="+map[bool]string{true: "1", false: "0"}[row == "nowayout"])
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	out, err := cmd.StdoutPipe()
@@ -140,7 +134,7 @@ func guestWatches(t *testing.T, dog *Watchdog, row string) sbd.Settings {
 	m, g := machine{t: t}, &Guard{Clock: clock.Runtime(), Log: slog.New(slog.NewTextHandler(os.Stdout, nil)), Watchdog: dog.Feed, End: dog.End}
 	m.must(disks.Create(disk, sbd.Timeouts{Watchdog: 4 * time.Second, Loop: time.Second, MsgWait: 8 * time.Second}, false))
 	if row == "sbd" {
-		const start = `LD_LIBRARY_PATH=$(echo $E2E_SBD/upper/usr/lib/*-gnu) $E2E_SBD/upper/usr/sbin/sbd -d $0 -w $1 -n one -p /run/sbd.pid watch >/dev/console 2>&1`
+		const start = `LD_LIBRARY_PATH=$(echo $TREE/usr/lib/*-gnu) $TREE/usr/sbin/sbd -d $0 -w $1 -n one -p /run/sbd.pid watch >/dev/console 2>&1`
 		m.must(exec.CommandContext(t.Context(), "/bin/sh", "-c", start, disk, dog.Device).Run())
 		fmt.Println(g.Feed(time.Minute))
 	} else {

@@ -4,20 +4,19 @@
 package reset
 
 import (
-	"os"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // startPCIWatchdogGuest boots the same virtual machine as the hungReboot script, but with an emulated PCI watchdog and
 // healthy disks. The steps argument holds shell commands for the machine to run. The function returns once those
 // commands have isolated the node from the ring.
 func startPCIWatchdogGuest(t *testing.T, steps string) (read func(string) string) {
-	if os.Getenv("QUORATE_QEMU") == "" {
-		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
-	}
+	tier.RequireFull(t)
 	t.Parallel()
 	m := machine{t: t}
 	shell, read := guestDirectory(t, "WAIT=10s", "ONFAIL=fence", "DOG=i6300esb", "STEPS="+steps)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // buildSystemdGuest is a shell script that builds a virtual machine with this machine's systemd, the real daemons
@@ -86,9 +88,7 @@ const systemdGuest = qemu + `-m 900 -no-reboot -serial file:console -kernel kern
 // during a reboot. In that situation the cluster stack exits and leaves the watchdog armed. The reset must happen
 // on time although systemd uses the same watchdog to supervise the reboot.
 func TestWatchdogResetsNodeIfStopFailsDuringReboot(t *testing.T) {
-	if os.Getenv("QUORATE_QEMU") == "" {
-		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
-	}
+	tier.RequireFull(t)
 	for title, tc := range map[string]struct{ watchdogWait, onFail string }{
 		"disk":      {"0", "block"},
 		"hung stop": {"0", "fence"},
@@ -126,14 +126,21 @@ func TestWatchdogResetsNodeIfStopFailsDuringReboot(t *testing.T) {
 	}
 }
 
+// guestSoftware returns a directory with Debian's kernel, BusyBox and QEMU.
+func guestSoftware(t *testing.T) string {
+	t.Helper()
+	return tier.Debian(t, "watchdog-guests", "linux-image-amd64", "busybox-static", "qemu-system-x86", "qemu-system-common", "qemu-system-data", "seabios")
+}
+
 // guestDirectory creates a working directory for a virtual machine that runs systemd, and returns two functions.
 // The first function starts a shell script in that directory, with the environment variables in env. The second
 // function returns the content of a file in the directory.
 func guestDirectory(t *testing.T, env ...string) (shell func(script, input string) *exec.Cmd, read func(file string) string) {
 	dir, m := t.TempDir(), machine{t: t}
+	tree, bin := guestSoftware(t), tier.Programs(t)
 	here, err := os.Getwd()
 	m.must(err)
-	env = append(env, "TREE="+os.Getenv("QUORATE_QEMU"), "BIN="+os.Getenv("QUORATE_SAFETY"),
+	env = append(env, "TREE="+tree, "BIN="+bin,
 		"QUORATE_ROOT="+dir, "DIST="+here+"/../../dist/systemd")
 	shell = func(script, input string) *exec.Cmd {
 		cmd := exec.CommandContext(t.Context(), "/bin/bash", "-c", script)

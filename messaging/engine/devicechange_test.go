@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/conformance"
@@ -40,13 +40,6 @@ type deviceLab struct {
 	boots     atomic.Uint64
 	lastVoter messaging.NodeID       // this node takes longer than the others to read its file
 	onCommit  atomic.Pointer[func()] // called once, when the first node commits a reload
-}
-
-func requireLongSuite(t *testing.T) {
-	t.Helper()
-	if os.Getenv("QUORATE_SIM_DEVICES") == "" {
-		t.Skip("set QUORATE_SIM_DEVICES, or run make test-full SUITE=simulation")
-	}
 }
 
 func diskSection(path string) string {
@@ -179,7 +172,7 @@ var deviceChanges = []struct {
 // highest ID restarts and rejoins the cluster. A minute later, the network splits, and at most one side may have
 // quorum. The control case reloads the configuration before the restart.
 func TestNoSplitBrainAfterRestartWithNewQuorumDevice(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	for _, c := range deviceChanges {
 		t.Run(c.name, func(t *testing.T) {
 			withControl(t, func(t *testing.T, beforeReload bool) {

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging/engine"
 	"github.com/quorate/quorate/messaging/qdevice/disk"
 	"github.com/quorate/quorate/messaging/qdevice/disk/file"
@@ -36,7 +37,7 @@ func (l *deviceLab) useDiskInterval(c *engine.Config, interval time.Duration) {
 // test lowers disk.interval in corosync.conf from 500 ms to 50 ms, and restarts only node 2. The network then
 // splits, and at most one node may keep quorum. The control case does not change the interval.
 func TestNoSplitBrainWhenDiskWriteIntervalsDiffer(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	withControl(t, func(t *testing.T, edits bool) {
 		l := newDeviceLab(t, 2, diskSection("/a"))
 		if tune := l.Tune; edits {
@@ -65,7 +66,7 @@ func TestNoSplitBrainWhenDiskWriteIntervalsDiffer(t *testing.T) {
 // with the new file while they cannot reach node 1, which still runs the old configuration. At most one side may
 // have quorum. The control case does not edit the file.
 func TestNoSplitBrainWhenDeviceReplacesLastManStanding(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	withControl(t, func(t *testing.T, edits bool) {
 		l := newDeviceLab(t, 3, "last_man_standing: 1\nauto_tie_breaker: 1\nwait_for_all: 1")
 		if edits {
@@ -87,7 +88,7 @@ func TestNoSplitBrainWhenDeviceReplacesLastManStanding(t *testing.T) {
 // the expected votes on node 2 to their current value. At most one side may have quorum. The control case does not set
 // the expected votes.
 func TestSettingExpectedVotesAfterASplitIsSafe(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))
 		l.edit(serverSection("203.0.113.2"))

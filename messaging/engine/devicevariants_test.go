@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/engine"
 	"github.com/quorate/quorate/messaging/qdevice"
@@ -69,7 +70,7 @@ func newFFSplitLab(t *testing.T) *deviceLab {
 // the arbitration server. At most one side may have quorum. In the fault case, the new file names the same server
 // as the old file. In the control case, it names a different server.
 func TestNoSplitBrainAfterRestartWithNewDeviceVotes(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	withControl(t, func(t *testing.T, sameServer bool) {
 		l := newFFSplitLab(t)
 		l.edit(serverSection("203.0.113.2"))
@@ -88,7 +89,7 @@ func TestNoSplitBrainAfterRestartWithNewDeviceVotes(t *testing.T) {
 // commits the reload, nodes 1 to 3 lose contact with both node 4 and the arbitration server. At most one side may
 // have quorum. In the control case, the network splits one second after the reload.
 func TestNoSplitBrainAfterInterruptedReloadOfDeviceVotes(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	withControl(t, func(t *testing.T, duringReload bool) {
 		l := newFFSplitLab(t)
 		l.lastVoter = 4
@@ -116,7 +117,7 @@ func TestNoSplitBrainAfterInterruptedReloadOfDeviceVotes(t *testing.T) {
 // the ring, the administrator sets the expected votes to their current value. The network then splits, and at most one
 // side may have quorum. The control case does not set the expected votes.
 func TestSettingExpectedVotesBeforeASplitIsSafe(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	withControl(t, func(t *testing.T, setsVotes bool) {
 		l := newDeviceLab(t, 2, serverSection(arbiterHost))
 		l.edit(serverSection("203.0.113.2"))
@@ -137,7 +138,7 @@ func TestSettingExpectedVotesBeforeASplitIsSafe(t *testing.T) {
 // server. The administrator sets the key on node 3 to assert that node 1 is down. The network then splits nodes 2 and
 // 3, and at most one of them may have quorum. The control case does not set the key.
 func TestCancelingWaitForAllIsSafeIfNodesUseDifferentQuorumDevices(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	withControl(t, func(t *testing.T, cancels bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))
 		l.Stop(1)
@@ -163,7 +164,7 @@ func TestCancelingWaitForAllIsSafeIfNodesUseDifferentQuorumDevices(t *testing.T)
 // 1 again. Node 3 must notice that node 1 has returned to the old server: when the network separates the two
 // nodes, at most one of them may have quorum. In the control case, node 1 never uses the new server.
 func TestNoSplitBrainAfterRollbackOfDeviceChange(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	withControl(t, func(t *testing.T, confirmedEarlier bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))
 		l.edit(serverSection("203.0.113.2"))
@@ -187,7 +188,7 @@ func TestNoSplitBrainAfterRollbackOfDeviceChange(t *testing.T) {
 // configuration is reloaded. Afterwards, nodes 2 and 3 must be quorate with two of the three votes. In the control
 // case, node 3 does not restart.
 func TestReloadCanRemoveAQuorumDeviceThatOneNodeAlreadyDropped(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	withControl(t, func(t *testing.T, restarts bool) {
 		l := newDeviceLab(t, 3, serverSection(arbiterHost))
 		l.Stop(1)
@@ -211,7 +212,7 @@ func TestReloadCanRemoveAQuorumDeviceThatOneNodeAlreadyDropped(t *testing.T) {
 // This test adds, replaces or removes the quorum device with a reload while all nodes are present. The reload must not
 // interrupt quorum.
 func TestQuorumSurvivesReloadOfQuorumDevice(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	for _, c := range deviceChanges {
 		t.Run(c.name, func(t *testing.T) {
 			withControl(t, func(t *testing.T, edits bool) {

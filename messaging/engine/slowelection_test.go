@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conformance"
 	"github.com/quorate/quorate/messaging/engine"
@@ -74,7 +75,7 @@ func requireSteadyQuorum(t *testing.T, l *conformance.Lab, paths map[messaging.N
 // to the disk, and must become quorate and stay quorate. The test is repeated for a range of delays. The shortest
 // and the longest delays serve as control cases.
 func TestDiskLeaderIsElectedDespiteOneSlowNode(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	for _, ms := range []time.Duration{200, 290, 310, 350, 370, 400, 800, 1500} {
 		delay := ms * time.Millisecond
 		t.Run(delay.String(), func(t *testing.T) {
@@ -93,7 +94,7 @@ func TestDiskLeaderIsElectedDespiteOneSlowNode(t *testing.T) {
 // leader, node 4. Node 3 has a healthy path to the disk, and must take over. In the control case, only node 1 is
 // slow.
 func TestDiskLeaderIsElectedDespiteTwoSlowNodes(t *testing.T) {
-	requireLongSuite(t)
+	tier.RequireFull(t)
 	for _, ms := range []time.Duration{800, 1200, 1500, 2000} {
 		delay := ms * time.Millisecond
 		t.Run(delay.String(), func(t *testing.T) {

@@ -12,11 +12,12 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/pengine/explain"
 )
 
 // corpusDir is the location of the optional conformance corpus, outside the module.
-const corpusDir = "../../../shared/conformance/scheduler"
+var corpusDir = tier.CorpusPath("scheduler")
 
 // These are the minimum success rates, in percent, that the corpus test requires.
 const (
@@ -46,9 +47,9 @@ type answerStats struct {
 // applies each suggested change to the CIB, simulates the transition and compares the result with
 // the prediction.
 func TestSuggestedChangesHaveThePredictedEffectInRegressionCases(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(corpusDir, "tests.json"))
+	text, err := os.ReadFile(filepath.Join(tier.Corpus(t, "scheduler"), "tests.json"))
 	if err != nil {
-		t.Skipf("the conformance corpus is not available: %v", err)
+		t.Fatal(err)
 	}
 	var cases []corpusCase
 	if err := json.Unmarshal(text, &cases); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/pengine/internal/terse"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/simulate"
@@ -26,28 +27,16 @@ import (
 // testTime is the time of all scheduler runs: 2027-01-15 08:00:00 UTC.
 var testTime = time.Unix(1_800_000_000, 0).UTC()
 
-// realSimulateEnv is the name of an environment variable that holds the path of Pacemaker's
-// crm_simulate. If it is set, the tests compare their graphs with that program's graphs, which
-// must have the same feature set.
-const realSimulateEnv = "QUORATE_REAL_SIMULATE"
-
 // TestScripts runs the scheduler on the scripts in testdata. The input of each case is a CIB in
 // terse notation. The arguments select the output: changes, scores (of the named resources),
 // utilization, graph (actions with their inputs, and the attributes listed in attrs), errors and
 // recheck.
-//
-// If QUORATE_REAL_SIMULATE holds the path of Pacemaker's crm_simulate, each graph is also compared
-// with Pacemaker's graph. The comparison is skipped for cases marked "invalid" (the CIB violates
-// the schema) or "own" (Pacemaker decides differently).
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			root, err := terse.CIB(d.Input)
 			if err != nil {
 				d.Fatalf(t, "%v", err)
-			}
-			if !d.HasArg("invalid") && !d.HasArg("own") {
-				compareWithPacemaker(t, d, document.Clone(root))
 			}
 			res, err := sched.Schedule(sched.Input{CIB: root, Now: testTime, Scores: true, Utilization: true, TransitionID: 1})
 			if err != nil {
@@ -146,12 +135,26 @@ func writeGraph(b *strings.Builder, g *graph.Graph, words, attrs []string) {
 	}
 }
 
-// compareWithPacemaker checks that Pacemaker's scheduler produces the same graph.
-func compareWithPacemaker(t *testing.T, d *datadriven.TestData, root *etree.Element) {
-	bin := os.Getenv(realSimulateEnv)
-	if bin == "" {
-		return
-	}
+// This test compares the graph of each script with Pacemaker's graph. It leaves out the cases that are marked "invalid"
+// (the CIB violates the schema) or "own" (Pacemaker decides differently).
+func TestScriptsMatchPacemaker(t *testing.T) {
+	bin := tier.PacemakerSimulator(t)
+	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+			root, err := terse.CIB(d.Input)
+			if err != nil {
+				d.Fatalf(t, "%v", err)
+			}
+			if !d.HasArg("invalid") && !d.HasArg("own") {
+				compareWithPacemaker(t, bin, d, root)
+			}
+			return d.Expected // TestScripts checks the output.
+		})
+	})
+}
+
+// compareWithPacemaker checks that Pacemaker's crm_simulate, at the path bin, produces the same graph.
+func compareWithPacemaker(t *testing.T, bin string, d *datadriven.TestData, root *etree.Element) {
 	dir := t.TempDir()
 	file, out := filepath.Join(dir, "cib.xml"), filepath.Join(dir, "graph.xml")
 	if err := os.WriteFile(file, document.Format(root), 0o600); err != nil {

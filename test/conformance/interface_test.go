@@ -10,26 +10,18 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-)
 
-// schemasVariable is the environment variable that names the directory of Pacemaker's schemas. Its
-// api subdirectory contains the schemas for tool output.
-const schemasVariable = "QUORATE_REAL_SCHEMAS"
+	"github.com/quorate/quorate/internal/testkit/tier"
+)
 
 // TestXMLOutputMatchesAPISchema uses xmllint to validate the XML output of our crm_simulate for
 // the cases in the corpus.
 func TestXMLOutputMatchesAPISchema(t *testing.T) {
-	dir := os.Getenv(schemasVariable)
-	if dir == "" {
-		t.Skipf("%s is not set to a schema directory", schemasVariable)
-	}
+	dir := tier.PacemakerSchemas(t)
 	if _, err := exec.LookPath("xmllint"); err != nil {
 		t.Fatal("this test needs xmllint; install libxml2-utils")
 	}
-	files, err := filepath.Glob(filepath.Join(corpusXML, "*.xml"))
-	if err != nil || len(files) == 0 {
-		t.Skip("the conformance corpus is not available")
-	}
+	files := corpusFiles(t, "*.xml")
 	tmp := t.TempDir()
 	args := []string{"--noout", "--relaxng", filepath.Join(dir, "api", "api-result.rng")}
 	for i, file := range files {

@@ -10,20 +10,15 @@ import (
 	"regexp"
 	"strconv"
 	"testing"
-)
 
-// programVariable is the environment variable that holds the path of the built program "quorate". Setting it enables
-// the tests that run the corpora for the crm shell and the heartbeat converter.
-const programVariable = "QUORATE_JUDGED"
+	"github.com/quorate/quorate/internal/testkit/tier"
+)
 
 // This test runs the optional corpora of crmsh inputs and heartbeat files, and fails if fewer cases pass than before.
 // Each corpus has a program named "judge" that checks the results, including the wording of errors. The crmsh corpus
 // needs Debian's resource-agents.
 func TestShellAndConverterPassTheirCorpora(t *testing.T) {
-	program := os.Getenv(programVariable)
-	if program == "" {
-		t.Skipf("%s is not set to the path of the program quorate", programVariable)
-	}
+	program := filepath.Join(tier.Programs(t), "quorate")
 	tools := t.TempDir()
 	for _, name := range []string{"crm", "cibadmin"} {
 		if err := os.Symlink(program, filepath.Join(tools, name)); err != nil {
@@ -39,10 +34,7 @@ func TestShellAndConverterPassTheirCorpora(t *testing.T) {
 		{"heartbeat", program + " convert", 105},
 	} {
 		t.Run(tc.corpus, func(t *testing.T) {
-			judge := filepath.Join("../../../shared/conformance", tc.corpus, "judge")
-			if _, err := os.Stat(judge); err != nil {
-				t.Skip(err)
-			}
+			judge := filepath.Join(tier.Corpus(t, tc.corpus), "judge")
 			out, err := exec.CommandContext(t.Context(), judge, tc.subject).CombinedOutput() // The judge exits with an error if any case fails.
 			match := total.FindSubmatch(out)
 			if match == nil {

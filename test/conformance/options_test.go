@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -25,26 +26,20 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/simulate"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
-// pacemakerVariable is the environment variable that names Pacemaker's crm_simulate.
-const pacemakerVariable = "QUORATE_REAL_SIMULATE"
+var everyOption = flag.Bool("every-option", false, "test each cluster state with every set of options, instead of one or two")
 
-// everyVariable is the environment variable that enables the exhaustive comparison. If it is set, each cluster
-// state is tested with every entry of optionSets. By default, each state is tested with one or two entries.
-const everyVariable = "QUORATE_EVERY_OPTION"
-
-// corpusXML is the location of the optional corpus of cluster states, outside the module.
-const corpusXML = "../../../shared/conformance/scheduler/xml"
-
-// requirePacemaker returns the path of Pacemaker's crm_simulate, or skips the test.
-func requirePacemaker(t *testing.T) string {
+// corpusFiles returns the paths of the cluster states in the scheduler corpus whose names match the pattern.
+func corpusFiles(t *testing.T, pattern string) []string {
 	t.Helper()
-	path := os.Getenv(pacemakerVariable)
-	if path == "" {
-		t.Skipf("%s is not set to the path of Pacemaker's crm_simulate", pacemakerVariable)
+	dir := filepath.Join(tier.Corpus(t, "scheduler"), "xml")
+	files, _ := filepath.Glob(filepath.Join(dir, pattern)) // The pattern is valid.
+	if len(files) == 0 {
+		t.Fatalf("no file in %s matches %s", dir, pattern)
 	}
-	return path
+	return files
 }
 
 // A testState is a saved CIB to test with. It also lists the CIB's nodes, resources and tickets,
@@ -170,12 +165,9 @@ var optionSets = []optionSet{
 
 // TestOptionsMatchPacemaker runs both programs on the corpus with each set of options.
 func TestOptionsMatchPacemaker(t *testing.T) {
-	real := requirePacemaker(t)
-	files, err := filepath.Glob(filepath.Join(corpusXML, "*.xml"))
-	if err != nil || len(files) == 0 {
-		t.Skip("the conformance corpus is not available")
-	}
-	every := os.Getenv(everyVariable) != ""
+	real := tier.PacemakerSimulator(t)
+	files := corpusFiles(t, "*.xml")
+	every := *everyOption
 	compared, crashed := 0, 0
 	for i, file := range files {
 		s := newSubject(t, file, i)
@@ -426,7 +418,7 @@ func nestLikePacemaker(t *testing.T, text string) string {
 
 // TestUsageErrorsMatchPacemaker compares exit codes and the beginning of error messages.
 func TestUsageErrorsMatchPacemaker(t *testing.T) {
-	real := requirePacemaker(t)
+	real := tier.PacemakerSimulator(t)
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -496,11 +488,8 @@ var durationPattern = regexp.MustCompile(`[0-9]+\.[0-9]+( secs|")`)
 
 // TestProfileOutputMatchesPacemaker compares everything except the durations.
 func TestProfileOutputMatchesPacemaker(t *testing.T) {
-	real := requirePacemaker(t)
-	files, err := filepath.Glob(filepath.Join(corpusXML, "simple*.xml"))
-	if err != nil || len(files) == 0 {
-		t.Skip("the conformance corpus is not available")
-	}
+	real := tier.PacemakerSimulator(t)
+	files := corpusFiles(t, "simple*.xml")
 	dir := t.TempDir()
 	for i, file := range files {
 		text, err := os.ReadFile(file)

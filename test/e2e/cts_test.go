@@ -5,19 +5,17 @@ package e2e
 
 import (
 	"io"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // This test runs the daemon test suites of Pacemaker 3.0.2. In each suite, the number of
 // passing cases must not fall below the recorded minimum.
 func TestQuoratePassesPacemakerDaemonSuites(t *testing.T) {
-	source := os.Getenv("E2E_PACEMAKER_SOURCE")
-	if source == "" {
-		t.Skip("set E2E_PACEMAKER_SOURCE to a source tree of Pacemaker 3.0.2")
-	}
+	source := tier.PacemakerSource(t)
 	needServers(t)
 	for suite, least := range map[string]int{"exec": 49, "fencing": 46, "attrd": 16} {
 		t.Run(suite, func(t *testing.T) {

@@ -5,11 +5,11 @@ package e2e
 
 import (
 	"errors"
-	"os"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -24,9 +24,7 @@ const quickAddress = `<primitive id="address" class="ocf" provider="lab" type="s
 // most 1.2 s with a fence device that responds immediately. Outages are longer on a busy machine, so the test
 // reports the times but does not enforce a limit.
 func TestFailoverTimeIsMeasured(t *testing.T) {
-	if os.Getenv("E2E_FIGURES") == "" {
-		t.Skip("set E2E_FIGURES=1 to run this measurement")
-	}
+	tier.RequireFull(t)
 	const rounds = 5
 	for _, with := range []struct {
 		name      string

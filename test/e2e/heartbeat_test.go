@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -161,9 +162,7 @@ func TestClusterRunsFromHeartbeatConfigFiles(t *testing.T) {
 
 func longHeartbeatRun(t *testing.T) {
 	t.Helper()
-	if os.Getenv("E2E_HEARTBEAT") == "" {
-		t.Skip("this test takes several minutes; set E2E_HEARTBEAT=1 to run it")
-	}
+	tier.RequireFull(t)
 }
 
 // This test produces the measurements in docs/operations/heartbeat.md.

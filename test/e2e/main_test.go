@@ -8,9 +8,9 @@ import (
 	"os"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 			_ = os.RemoveAll(dir)
 		}
 	}
-	for l := range labs.users {
+	for _, l := range labs.all {
 		if err := l.Down(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			code = 1
@@ -31,46 +31,79 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// labs is the pool of labs, each of which is a set of containers that serve as cluster nodes. Sequential tests all
-// reuse one lab. A test that calls t.Parallel reserves a lab for itself while it runs. Tests that check how long
-// something takes must not call t.Parallel.
-var labs = labPool{users: map[*lab.Lab]string{}}
+// labs is the pool of labs, each of which is a set of containers that serve as cluster nodes. Sequential tests that
+// need the same packages reuse one lab. A test that calls t.Parallel reserves a lab for itself while it runs. Tests
+// that check how long something takes must not call t.Parallel.
+var labs = labPool{packages: map[string]lab.Packages{}, errs: map[string]error{}}
 
 type labPool struct {
-	mu           sync.Mutex
-	users        map[*lab.Lab]string // the name of the top-level test that uses each lab, or "" if the lab is free
-	err          error               // why a lab could not be started
-	skipReported atomic.Bool         // whether the reason for skipping the lab tests has been printed
+	mu       sync.Mutex
+	all      []*pooledLab
+	packages map[string]lab.Packages // the additional packages of each top-level test that needs some
+	errs     map[string]error        // why a lab could not be started, by the cache directory of its packages
 }
 
-// acquire returns a lab for the test. If the test already has a lab, acquire returns the same lab again.
-// Otherwise, it reserves a lab until the test ends.
+type pooledLab struct {
+	*lab.Lab
+	cache string // the cache directory of the lab's additional packages, or "" if it has none
+	user  string // the top-level test that uses the lab, or "" if the lab is free
+}
+
+func topLevelName(t *testing.T) string {
+	name, _, _ := strings.Cut(t.Name(), "/")
+	return name
+}
+
+// needPackages installs Debian packages on the test's nodes. Call it before the test creates a cluster. Each list of
+// packages needs its own cache directory. The test runs only in the full tier.
+func needPackages(t *testing.T, packages lab.Packages) {
+	t.Helper()
+	tier.RequireFull(t)
+	labs.mu.Lock()
+	defer labs.mu.Unlock()
+	labs.packages[topLevelName(t)] = packages
+}
+
+// acquire returns a lab with the packages that the test needs. If the test already has such a lab, acquire returns
+// the same lab again. Otherwise, it reserves a lab until the test ends.
 func (p *labPool) acquire(t *testing.T) (*lab.Lab, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	name, _, _ := strings.Cut(t.Name(), "/")
-	var free *lab.Lab
-	for l, user := range p.users {
-		switch user {
-		case name:
-			return l, nil
-		case "":
+	name := topLevelName(t)
+	packages := p.packages[name]
+	var free *pooledLab
+	for _, l := range p.all {
+		switch {
+		case l.cache == packages.Cache && l.user == name:
+			return l.Lab, nil
+		case l.cache == packages.Cache && l.user == "":
 			free = l
+		case l.user == "":
+			// The cluster that an earlier test left running would take processor time from this test.
+			for _, n := range l.Nodes() {
+				n.Kill()
+			}
 		}
 	}
-	if free == nil && p.err == nil {
-		free, p.err = lab.Start(t.Context(), lab.Options{Nodes: clusterSize, Image: os.Getenv("E2E_IMAGE"), Packages: debianServers(), Log: t.Logf})
-	}
 	if free == nil {
-		return nil, p.err
+		if err := p.errs[packages.Cache]; err != nil {
+			return nil, err
+		}
+		l, err := lab.Start(t.Context(), lab.Options{Nodes: clusterSize, Image: os.Getenv("E2E_IMAGE"), Packages: packages, Log: t.Logf})
+		if err != nil {
+			p.errs[packages.Cache] = err
+			return nil, err
+		}
+		free = &pooledLab{Lab: l, cache: packages.Cache}
+		p.all = append(p.all, free)
 	}
-	p.users[free] = name
+	free.user = name
 	t.Cleanup(func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.users[free] = ""
+		free.user = ""
 	})
-	return free, nil
+	return free.Lab, nil
 }
 
 // clusterSize is the number of nodes in a lab.
@@ -83,10 +116,7 @@ func resetLab(t *testing.T) *lab.Lab {
 		t.Skip("lab tests do not run with -short")
 	}
 	if why := lab.Missing(); why != "" {
-		if labs.skipReported.Swap(true) {
-			t.SkipNow() // print the reason only once
-		}
-		t.Skip(why)
+		tier.Missing(t, "%s", why)
 	}
 	l, err := labs.acquire(t)
 	if err == nil {
@@ -98,11 +128,8 @@ func resetLab(t *testing.T) *lab.Lab {
 	return l
 }
 
-// requireSafetySuite skips a long test unless the safety suite is running. The Makefile must list the test in
-// NODE_SAFETY_TESTS.
+// requireSafetySuite skips a long test unless the full tier is selected.
 func requireSafetySuite(t *testing.T) {
 	t.Helper()
-	if os.Getenv("QUORATE_SAFETY") == "" {
-		t.Skip("run it with make test-full SUITE=safety")
-	}
+	tier.RequireFull(t)
 }

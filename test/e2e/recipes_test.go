@@ -5,33 +5,25 @@ package e2e
 
 import (
 	_ "embed"
-	"os"
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 //go:embed servers.txt
 var serverPackages string
 
-// debianServers returns the additional packages to install on the nodes. The list is empty
-// unless $E2E_SERVERS or $E2E_SBD names a cache directory.
+// debianServers returns the server packages that the recipes need.
 func debianServers() lab.Packages {
-	if dir := os.Getenv("E2E_SERVERS"); dir != "" {
-		return lab.Packages{Names: strings.Fields(serverPackages), Cache: dir}
-	}
-	if dir := os.Getenv("E2E_SBD"); dir != "" {
-		return lab.Packages{Names: []string{"sbd", "fence-agents", "bindfs"}, Cache: dir}
-	}
-	return lab.Packages{}
+	return lab.Packages{Names: strings.Fields(serverPackages), Cache: tier.Software("servers")}
 }
 
+// needServers installs Debian's server packages on the test's nodes. The test runs only in the full tier.
 func needServers(t *testing.T) {
 	t.Helper()
-	if os.Getenv("E2E_SERVERS") == "" {
-		t.Skip("set E2E_SERVERS to a directory in which to install Debian's server packages")
-	}
+	needPackages(t, debianServers())
 }
 
 // recipeCluster returns the cluster that the recipes assume: three nodes with fencing and a shared disk.

@@ -6,13 +6,13 @@ package e2e
 import (
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -142,9 +142,7 @@ func (c *cluster) remoteReturnsAndIsRemoved(member, far *lab.Node) {
 
 func needLongRemoteTests(t *testing.T) {
 	t.Helper()
-	if os.Getenv("E2E_REMOTE") == "" {
-		t.Skip("set E2E_REMOTE=1 to run this test")
-	}
+	tier.RequireFull(t)
 }
 
 // This test checks that the resources on 50 remote nodes keep running when one of the two cluster nodes is lost.

@@ -5,12 +5,12 @@ package e2e
 
 import (
 	"errors"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -213,9 +213,7 @@ func TestDebianSBDInteroperatesWithQuorateSBD(t *testing.T) {
 
 func needSBDPackages(t *testing.T) {
 	t.Helper()
-	if os.Getenv("E2E_SBD") == "" || os.Getenv("E2E_SERVERS") != "" {
-		t.Skip("unset E2E_SERVERS and set E2E_SBD to a directory in which to install Debian's sbd and bindfs")
-	}
+	needPackages(t, lab.Packages{Names: []string{"sbd", "fence-agents", "bindfs"}, Cache: tier.Software("sbd")})
 }
 
 // This test checks that fence_quorate_sbd succeeds if one of three disks hangs. The hung disk is simulated by a

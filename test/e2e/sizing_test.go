@@ -5,14 +5,13 @@ package e2e
 
 import (
 	"fmt"
-	"os"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 func TestMemoryUsageOfDaemonsIsMeasured(t *testing.T) {
-	if os.Getenv("E2E_FIGURES") == "" {
-		t.Skip("set E2E_FIGURES=1 to run this measurement")
-	}
+	tier.RequireFull(t)
 	c := startedCluster(t, 3)
 	const resident = `ps -o rss= -C messagingd,cibd,lrmd,pengined,transitiond,crmd | awk '{ kB += $1 } END { printf "%d MiB", kB / 1024 }'`
 	var list []string

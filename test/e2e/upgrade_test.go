@@ -4,14 +4,13 @@
 package e2e
 
 import (
-	"cmp"
 	"errors"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 	"github.com/quorate/quorate/test/release"
 )
@@ -23,14 +22,12 @@ const moveLimit = 10 * time.Second
 // A build is one version of Quorate that is installed in a directory.
 type build struct{ name, image string }
 
-// upgradeSources returns the releases to upgrade from. $QUORATE_UPGRADE_FROM is a list
-// of commits, or "all" for every release. The default is the latest release.
+// upgradeSources returns the releases to upgrade from: every release in the full tier, and otherwise the latest one.
 func upgradeSources() []string {
-	from := cmp.Or(os.Getenv("QUORATE_UPGRADE_FROM"), release.Latest)
-	if from == "all" {
+	if tier.IsFull() {
 		return release.All()
 	}
-	return strings.Fields(from)
+	return []string{release.Latest}
 }
 
 // installBuilds installs an earlier release and the current source tree into temporary directories.

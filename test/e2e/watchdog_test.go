@@ -5,12 +5,12 @@ package e2e
 
 import (
 	"errors"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -102,9 +102,7 @@ location service-on-node1 service 100: node1
 
 func requireWatchdogTests(t *testing.T) {
 	t.Helper()
-	if os.Getenv("E2E_WATCHDOG") == "" {
-		t.Skip("set E2E_WATCHDOG=1 to run the watchdog tests")
-	}
+	tier.RequireFull(t)
 }
 
 // awaitReset waits until a node has reset itself and then powers it off. A node shares the host's kernel, so the

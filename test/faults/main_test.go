@@ -48,14 +48,6 @@ var programs = sync.OnceValues(func() (string, error) {
 	return dir, nil
 })
 
-// skipUnlessRequested skips the test unless QUORATE_FAULTS is set.
-func skipUnlessRequested(t *testing.T) {
-	t.Helper()
-	if os.Getenv("QUORATE_FAULTS") == "" {
-		t.Skip("set QUORATE_FAULTS=1 to run this test")
-	}
-}
-
 // seed returns the seed for the switch.
 func seed(t *testing.T) uint64 {
 	t.Helper()

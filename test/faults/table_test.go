@@ -56,7 +56,7 @@ func TestFaultTableInDocsMatchesTests(t *testing.T) {
 		if !strings.Contains(string(table), "`"+name+"`") {
 			t.Errorf("%s is not in the table", name)
 		}
-		always, marked := !strings.Contains(text, "skipUnlessRequested(t)"), strings.Contains(string(table), "• `"+name+"`")
+		always, marked := !strings.Contains(text, "tier.RequireFull(t)"), strings.Contains(string(table), "• `"+name+"`")
 		if always != marked {
 			t.Errorf("%s: the test always runs: %t, but the table marks it as always running: %t", name, always, marked)
 		}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -32,13 +33,7 @@ type site struct {
 // corosync's NSS tool on the nodes.
 func newSite(t *testing.T) *site {
 	t.Helper()
-	image := os.Getenv("BENCH_PEER")
-	if image == "" || os.Getenv("PEER_TOOLS") == "" {
-		t.Skip("set $PEER_TOOLS and $BENCH_PEER to run this test")
-	}
-	if _, err := os.Stat(filepath.Join(image, deviceClient)); err != nil {
-		t.Skipf("$BENCH_PEER does not contain corosync-qdevice: %v", err)
-	}
+	image := tier.Corosync(t)
 	if why := lab.Missing(); why != "" {
 		t.Skip(why)
 	}

@@ -5,9 +5,8 @@
 // It runs the tools with every flag in three situations: with all nodes up, without quorum, and
 // with the daemon stopped.
 //
-//	PEER_TOOLS=1 BENCH_PEER=DIR go test ./test/peertools -v
+//	make test-full SUITE=corosync
 //
-// $BENCH_PEER names a directory that contains corosync 3.1.7. That directory is overlaid on the
-// machines' root file system (see test/ringbench). The tests are skipped if the variable is not set
-// or if machines cannot be booted (see test/e2e/lab).
+// The tests run only in the full tier. They download Debian's corosync, and overlay it on the machines' root file
+// system (see test/e2e/lab).
 package peertools

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -170,10 +171,7 @@ func normalizeOutput(r lab.Result) string {
 }
 
 func TestToolsMatchCorosync(t *testing.T) {
-	image := os.Getenv("BENCH_PEER")
-	if image == "" || os.Getenv("PEER_TOOLS") == "" {
-		t.Skip("set $PEER_TOOLS and $BENCH_PEER to run this test")
-	}
+	image := tier.Corosync(t)
 	if why := lab.Missing(); why != "" {
 		t.Skip(why)
 	}

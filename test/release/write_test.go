@@ -8,6 +8,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -63,12 +64,14 @@ const (
 	journalPath = "run/quorate/lrmd/journal"
 )
 
-// TestGenerateTestdataForARelease creates a release's directory in testdata. It builds the commit in $QUORATE_WRITE_STATE, runs one
+var writeState = flag.String("write-state", "", "save the state of the release with this `commit` in testdata")
+
+// TestGenerateTestdataForARelease creates a release's directory in testdata. It builds the commit that -write-state names, runs one
 // node of that build and saves the node's state.
 func TestGenerateTestdataForARelease(t *testing.T) {
-	commit := os.Getenv("QUORATE_WRITE_STATE")
+	commit := *writeState
 	if commit == "" {
-		t.Skip("set QUORATE_WRITE_STATE to a commit to save the state of that release")
+		t.Skip("this is a tool, which the flag -write-state starts")
 	}
 	image, root := t.TempDir(), t.TempDir()
 	if err := Install(t.Context(), "../..", commit, image); err != nil {

@@ -7,8 +7,8 @@
 //
 //	go test ./test/ringbench -run - -bench . -benchtime 1x
 //
-// To measure corosync too, set $BENCH_PEER to a directory with corosync and its libraries. That
-// directory is overlaid on the machines' root file system. Corosync's benchmark client is compiled
-// from cpgbench.c, which is outside the repository. If the directory or that file is missing, the
+// To measure corosync too, set QUORATE_TEST_TIER=full. Debian's corosync is then downloaded
+// and overlaid on the machines' root file system. Corosync's benchmark client is compiled
+// from cpgbench.c, which is outside the repository. If that file is missing, the
 // benchmark logs a message and measures only Quorate.
 package ringbench

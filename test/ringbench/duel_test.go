@@ -26,7 +26,7 @@ const turnLength = time.Second
 // reports Quorate's median results, and the median ratio of Quorate's results to corosync's. Corosync is measured
 // twice: with its default settings, and with aes256 and sha256.
 //
-//	BENCH_PEER=… go test ./test/ringbench -run - -bench Duel -benchtime 7x
+//	QUORATE_TEST_TIER=full go test ./test/ringbench -run - -bench Duel -benchtime 7x
 func BenchmarkDuel(b *testing.B) {
 	if why := lab.Missing(); why != "" {
 		b.Skip(why)

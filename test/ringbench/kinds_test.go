@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // TreeVariable is the environment variable that names a second checkout of this project. If it is
@@ -38,18 +40,41 @@ func quorateStackFrom(tb testing.TB, name, tree string) stackKind {
 	}
 }
 
-// corosyncStack describes how to run the corosync in $BENCH_PEER. It returns nil if that
-// variable is not set.
+// corosyncBenchSource is the source of corosync's benchmark client, which is not part of the repository.
+const corosyncBenchSource = "../../../shared/bench/cpgbench.c"
+
+// corosyncImage returns a directory with corosync. It returns "" if only Quorate can be measured.
+func corosyncImage(tb testing.TB) string {
+	tb.Helper()
+	if !tier.IsFull() {
+		tb.Logf("measuring only Quorate because %s is not \"full\"", tier.Variable)
+		return ""
+	}
+	if _, err := os.Stat(corosyncBenchSource); err != nil {
+		tb.Logf("measuring only Quorate: %v", err)
+		return ""
+	}
+	return tier.Corosync(tb)
+}
+
+// compileCorosyncClient compiles a C program against the libraries in the image.
+func compileCorosyncClient(tb testing.TB, image, source, program string) {
+	tb.Helper()
+	lib := filepath.Join(image, "usr/lib/x86_64-linux-gnu")
+	must(tb, exec.CommandContext(tb.Context(), "gcc", "-O2", "-o", program, source, "-I", filepath.Join(image, "usr/include"),
+		"-L", lib, "-Wl,--disable-new-dtags,-rpath,"+lib, "-lcpg", "-lquorum"))
+}
+
+// corosyncStack describes how to run corosync. It returns nil if corosync is not available.
 func corosyncStack(tb testing.TB) *stackKind {
 	tb.Helper()
-	image := os.Getenv("BENCH_PEER")
+	image := corosyncImage(tb)
 	if image == "" {
-		tb.Log("measuring only Quorate because $BENCH_PEER is not set")
 		return nil
 	}
 	bin := tb.TempDir()
-	for name, source := range map[string]string{"viewwatch": "peer/viewwatch.c", "lonelat": "peer/lonelat.c", "cpgbench": "../../../shared/bench/cpgbench.c"} {
-		must(tb, exec.CommandContext(tb.Context(), "gcc", "-O2", "-o", filepath.Join(bin, name), source, "-lcpg", "-lquorum"))
+	for name, source := range map[string]string{"viewwatch": "peer/viewwatch.c", "lonelat": "peer/lonelat.c", "cpgbench": corosyncBenchSource} {
+		compileCorosyncClient(tb, image, source, filepath.Join(bin, name))
 	}
 	return &stackKind{
 		name: "corosync", argv: []string{filepath.Join(image, "usr/sbin/corosync"), "-f"}, server: "corosync",

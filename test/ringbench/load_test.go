@@ -6,6 +6,7 @@ package ringbench
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,12 +17,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// LoadVariable is the environment variable that enables TestRingsUnderLoad and sets its
-// duration, such as 1h.
-const LoadVariable = "QUORATE_LOAD"
+var loadPeriod = flag.Duration("load", 5*time.Minute, "how long TestRingsUnderLoad runs")
 
 // busyLoops is the number of busy loops that share one CPU with the rings.
 const busyLoops = 4
@@ -46,14 +46,8 @@ type loadedRing struct {
 // has a high weight so that it gets the whole CPU. The test reads the number of ring changes from the daemons' own
 // counters.
 func TestRingsUnderLoad(t *testing.T) {
-	asked := os.Getenv(LoadVariable)
-	if asked == "" {
-		t.Skipf("set $%s to a duration such as 1h to run this test", LoadVariable)
-	}
-	period, err := time.ParseDuration(asked)
-	if err != nil {
-		t.Fatal(err)
-	}
+	tier.RequireFull(t)
+	period := *loadPeriod
 	if why := lab.Missing(); why != "" {
 		t.Skip(why)
 	}

@@ -20,7 +20,7 @@ import (
 // BenchmarkMembership measures how long a membership change takes. The time runs from an event,
 // such as the death of a node, until the clients on all remaining nodes know the new ring. The
 // benchmark also measures the resource usage of idle daemons. It runs with default settings and
-// with a token timeout of one second. $BENCH_PEER locates corosync, as for BenchmarkRing.
+// with a token timeout of one second.
 //
 //	go test ./test/ringbench -run - -bench Membership -benchtime 5x
 //

@@ -50,22 +50,11 @@ func quorateSystemStack() stack {
 // corosyncSystemStacks returns two corosync stacks, one with and one without encryption,
 // if corosync is available.
 func corosyncSystemStacks(b *testing.B) []stack {
-	image := os.Getenv("BENCH_PEER")
+	image := corosyncImage(b)
 	if image == "" {
-		b.Log("measuring only Quorate because $BENCH_PEER is not set")
 		return nil
 	}
-	source, err := filepath.Abs("../../../shared/bench/cpgbench.c")
-	if err == nil {
-		_, err = os.Stat(source)
-	}
-	if err != nil {
-		b.Logf("measuring only Quorate: %v", err)
-		return nil
-	}
-	build := func(b *testing.B, to string) {
-		must(b, exec.CommandContext(b.Context(), "gcc", "-O2", "-o", to, source, "-lcpg"))
-	}
+	build := func(b *testing.B, to string) { compileCorosyncClient(b, image, corosyncBenchSource, to) }
 	plain := stack{
 		name: "corosync", image: image, unit: "corosync.service", server: "corosync", build: build,
 		conf: "transport: knet\n\tcrypto_cipher: none\n\tcrypto_hash: none",

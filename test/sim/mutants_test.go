@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/testkit"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // A mutant is a state machine with one injected bug, made by replacing text in a source
@@ -336,11 +337,9 @@ var mutants = []mutant{
 const mutantSeeds = "1000"
 
 // TestCheckersCatchMutants builds each mutant and requires the simulation to fail on
-// it. It is slow, so it runs only with QUORATE_SIM_MUTANTS=1.
+// it. It is slow, so it runs only in the full tier.
 func TestCheckersCatchMutants(t *testing.T) {
-	if os.Getenv("QUORATE_SIM_MUTANTS") == "" {
-		t.Skip("QUORATE_SIM_MUTANTS is not set")
-	}
+	tier.RequireFull(t)
 	for _, m := range mutants {
 		if p := plans[m.name]; p.kind+p.links != "" && m.run == "" {
 			m.run = "^TestRings$"

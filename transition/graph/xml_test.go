@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 const small = `<transition_graph cluster-delay="60s" fencing-timeout="60s" transition_id="1">
@@ -87,7 +89,7 @@ func TestTransitionAndOperationKeysRoundTrip(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(small))
-	files, _ := filepath.Glob("../../../shared/conformance/scheduler/exp/*simple*.exp")
+	files, _ := filepath.Glob(filepath.Join(tier.CorpusPath("scheduler"), "exp/*simple*.exp"))
 	for _, name := range files {
 		if b, err := os.ReadFile(name); err == nil {
 			f.Add(b)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/bench"
 )
 
@@ -20,13 +21,11 @@ const root = "../../.."
 // findPacemaker returns the path of Pacemaker's crm_simulate, or skips the benchmark.
 func findPacemaker(b *testing.B) string {
 	b.Helper()
-	path := os.Getenv("QUORATE_REAL_SIMULATE")
-	if path == "" {
-		found, err := exec.LookPath("crm_simulate")
-		if err != nil {
-			b.Skip("Pacemaker's crm_simulate was not found in QUORATE_REAL_SIMULATE or PATH")
+	path := tier.Software("pacemaker/sbin/crm_simulate")
+	if _, err := os.Stat(path); err != nil {
+		if path, err = exec.LookPath("crm_simulate"); err != nil {
+			b.Skipf("Pacemaker's crm_simulate is neither in PATH nor installed with the prefix %s", tier.Software("pacemaker"))
 		}
-		path = found
 	}
 	version, err := exec.CommandContext(b.Context(), path, "--version").CombinedOutput()
 	if err != nil || bytes.Contains(version, []byte("Quorate")) {

@@ -7,7 +7,7 @@
 // package mutate) and runs both programs on them. It needs the crm_simulate of the Pacemaker
 // version that the corpus comes from. No part of that program is included in this project.
 //
-//	QUORATE_REAL_SIMULATE=/path/to/crm_simulate QUORATE_MUTATIONS=20000 \
+//	QUORATE_TEST_TIER=full QUORATE_MUTATIONS=20000 \
 //		go test ./test/conformance/mutants -run TestMutatedCIBsMatchPacemaker -v
 //
 // These environment variables control the test:

@@ -15,11 +15,12 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/iso8601"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/conformance/mutate"
 )
 
 // corpusDir is the location of the optional conformance corpus, outside the module.
-const corpusDir = "../../../../shared/conformance/scheduler"
+var corpusDir = tier.CorpusPath("scheduler")
 
 const (
 	// runLimit is the timeout for one run of Pacemaker's crm_simulate.
@@ -54,13 +55,7 @@ type base struct {
 }
 
 func TestMutatedCIBsMatchPacemaker(t *testing.T) {
-	real := os.Getenv("QUORATE_REAL_SIMULATE")
-	if real == "" {
-		t.Skip("QUORATE_REAL_SIMULATE is not set to the path of Pacemaker's crm_simulate")
-	}
-	if _, err := os.Stat(real); err != nil {
-		t.Skipf("cannot find Pacemaker's crm_simulate: %v", err)
-	}
+	real := tier.PacemakerSimulator(t)
 	h := &comparison{
 		real: externalProgram(real), ours: runOurs, bases: readBases(t), keep: os.Getenv("QUORATE_KEEP"), tmp: memoryTempDir(t), differ: map[string]int{},
 		maxChanges: int(envNumber("QUORATE_CHANGES", mutate.DefaultSteps)), rounds: int(envNumber("QUORATE_ROUNDS", 1)), //nolint:gosec // small numbers
@@ -100,9 +95,9 @@ func envNumber(name string, fallback uint64) uint64 {
 }
 
 func readBases(t *testing.T) []*base {
-	text, err := os.ReadFile(filepath.Join(corpusDir, "tests.json"))
+	text, err := os.ReadFile(filepath.Join(tier.Corpus(t, "scheduler"), "tests.json"))
 	if err != nil {
-		t.Skipf("the conformance corpus is not available: %v", err)
+		t.Fatal(err)
 	}
 	var out []*base
 	if err := json.Unmarshal(text, &out); err != nil {

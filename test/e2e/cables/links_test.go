@@ -4,15 +4,16 @@
 package cables
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // isLongRun reports whether to run the long variants of the tests, which cover all
 // link modes and both IP versions.
-func isLongRun() bool { return os.Getenv("QUORATE_CABLES_LONG") != "" }
+func isLongRun() bool { return tier.IsFull() }
 
 // A ring must form on each transport, over both IPv4 and IPv6, and must deliver large messages. A
 // node must leave the ring when its cable is unplugged, and rejoin when the cable is plugged in

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // awaitSize waits until a node reports the given MTU for its link to a peer.
@@ -23,9 +25,7 @@ func awaitSize(t *testing.T, n *Node, peer, want int) {
 // shrinks. The test first drops large packets to simulate a switch without jumbo frames, a tunnel, and an MTU
 // black hole. It then lowers the MTU of the sender's own interface.
 func TestLargeMessagesAreDeliveredAfterPathMTUShrinks(t *testing.T) {
-	if !isLongRun() {
-		t.Skip("QUORATE_CABLES_LONG is not set")
-	}
+	tier.RequireFull(t)
 	for name, six := range map[string]bool{"ipv4": false, "ipv6": true} {
 		t.Run(name, func(t *testing.T) {
 			c := startCluster(t, Options{Nodes: 3, Links: 1, Six: six, Totem: "\tnetmtu: 9000\n\tknet_pmtud_interval: 1\n"})

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -37,7 +38,7 @@ colocation report-with-db inf: report db:Promoted
 rsc_defaults resource-stickiness=100
 `
 
-var everything = os.Getenv("CONSOLE_ALL") != ""
+var everything = tier.IsFull()
 
 func TestMain(m *testing.M) {
 	lab.Reap()
@@ -65,9 +66,9 @@ func newCluster(t *testing.T) *cluster {
 	t.Cleanup(func() { c.must(l.Down()) })
 	c.probe = c.file("testdata/probe.js")
 	t.Run("axe-core", func(t *testing.T) {
-		text, err := os.ReadFile(os.Getenv("AXE_CORE"))
+		text, err := os.ReadFile(tier.Software("axe-core/axe.min.js"))
 		if c.axe = string(text); err != nil {
-			t.Skip("accessibility is not checked, because AXE_CORE is not the path of axe.min.js")
+			tier.Missing(t, "accessibility is not checked; put axe.min.js from the npm package axe-core in %s", tier.Software("axe-core"))
 		}
 	})
 	key := string(lab.NewKey())
@@ -192,10 +193,10 @@ func TestWebConsoleUserScenarios(t *testing.T) {
 		{"06 timer", true, timer},
 		{"23 many services", false, manyServices},
 	} {
-		if !j.always && !everything {
-			continue
-		}
 		t.Run(j.name, func(t *testing.T) {
+			if !j.always {
+				tier.RequireFull(t)
+			}
 			c := *shared
 			c.t = t
 			defer func() {

@@ -4,6 +4,7 @@
 package debian
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 	"github.com/quorate/quorate/test/release"
 )
@@ -32,6 +34,15 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// downloadDirectory returns the directory in which image.sh keeps Debian's cluster packages. It returns "" in the quick
+// tier, which does not download them.
+func downloadDirectory() string {
+	if tier.IsFull() {
+		return tier.Software("debian-packages")
+	}
+	return ""
+}
+
 func TestScripts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lab tests do not run with -short")
@@ -43,7 +54,9 @@ func TestScripts(t *testing.T) {
 		t.Skip(err)
 	}
 	image := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), "sh", "testdata/image.sh", image).CombinedOutput(); err != nil {
+	cmd := exec.CommandContext(t.Context(), "sh", "testdata/image.sh", image)
+	cmd.Env = append(os.Environ(), "E2E_DEBIAN="+downloadDirectory())
+	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	l, err := lab.Start(t.Context(), lab.Options{Nodes: 3, Image: image})
@@ -59,6 +72,10 @@ func TestScripts(t *testing.T) {
 	for _, file := range scripts {
 		// Use one subtest per script, because testscript would otherwise run the scripts in parallel.
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
+			// The summary of a test run can report this reason for a skip, but not a reason in the script's log.
+			if script, _ := os.ReadFile(file); bytes.HasPrefix(script, []byte("[!debian] skip")) {
+				tier.RequireFull(t)
+			}
 			s := &session{t: t, lab: l}
 			testscript.Run(t, testscript.Params{
 				Files: []string{file}, Cmds: s.commands(), ContinueOnError: os.Getenv("E2E_CONTINUE") != "",
@@ -66,7 +83,7 @@ func TestScripts(t *testing.T) {
 					if name != "debian" {
 						return false, fmt.Errorf("unknown condition %q", name)
 					}
-					return os.Getenv("E2E_DEBIAN") != "", nil
+					return tier.IsFull(), nil
 				},
 			})
 		})

@@ -7,6 +7,5 @@
 //
 // Each script in testdata runs on three freshly booted nodes without Quorate. The nodes'
 // only apt sources are directories under /srv/apt. Scripts that need Debian's packages run
-// only if $E2E_DEBIAN names a directory for the downloads. Nothing is installed on the
-// host.
+// only in the full tier, which downloads those packages. Nothing is installed on the host.
 package debian

@@ -8,6 +8,8 @@
 # DIRECTORY/upper. The script must run in its own mount namespace.
 set -eu
 mkdir -p "$1" && cd "$1" && shift
+exec 9>lock
+flock 9
 [ "$(cat installed 2>/dev/null)" != "$*" ] || exit 0
 mkdir -p upper work root
 mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
@@ -32,6 +34,10 @@ Provides: pacemaker
 Description: placeholder for the stack that the lab installs
 END
 dpkg-deb --build root/tmp/stack
-DEBIAN_FRONTEND=noninteractive chroot root apt-get -qy --no-install-recommends -o Dpkg::Options::=--force-unsafe-io install /tmp/stack.deb "$@"
+install() {
+	DEBIAN_FRONTEND=noninteractive chroot root apt-get -qy --no-install-recommends -o Dpkg::Options::=--force-unsafe-io install /tmp/stack.deb "$@"
+}
+# The package lists may be missing or out of date.
+install "$@" || { chroot root apt-get -qq update && install "$@"; }
 chroot root apt-get clean
 echo "$*" >installed

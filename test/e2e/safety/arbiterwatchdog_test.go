@@ -114,7 +114,7 @@ func TestQuorateSiteSurvivesOneWayLinkFailure(t *testing.T) {
 		"the second site is deaf": "ip saddr " + first + " ip daddr " + second,
 	} {
 		t.Run(title, func(t *testing.T) {
-			c := newClusterWithArbiter(t, 4, os.Getenv("QUORATE_SAFETY"))
+			c := newClusterWithArbiter(t, 4, currentPrograms(t))
 			for n := 1; n <= 4; n++ {
 				file := name(n) + "/etc/corosync/corosync.conf"
 				c.write(file, 0o644, strings.Replace(c.read(file), "token: 3000", "token: 10000", 1))

@@ -5,7 +5,6 @@ package safety
 
 import (
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -135,7 +134,7 @@ func TestAttributeIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
 // the current release or an older one. A node has the current tool and an older cibd if its package has been
 // upgraded but its daemons have not been restarted yet.
 func TestAttributeUpdateIsAppliedOnceInMixedVersionCluster(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, first := range map[string]string{"one new node": present, "only older nodes": old} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000")

@@ -47,10 +47,7 @@ func name(node int) string { return fmt.Sprintf("node%d", node) }
 // newCluster creates the files of a cluster of the given size. Nothing runs yet.
 func newCluster(t *testing.T, size int, totem ...string) *cluster {
 	t.Helper()
-	bin := os.Getenv("QUORATE_SAFETY")
-	if bin == "" {
-		t.Skip("run it with make test-full SUITE=safety")
-	}
+	bin := currentPrograms(t)
 	t.Parallel()
 	c := &cluster{t: t, bin: bin, running: map[supervisor]*exec.Cmd{}}
 	ns, err := lab.NewNamespace()

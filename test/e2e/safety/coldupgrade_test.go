@@ -5,7 +5,6 @@ package safety
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -18,7 +17,7 @@ import (
 // change is made. Node1 and node2 then stop, all nodes are upgraded, and node3 starts first. No administrator
 // writes to the outdated CIB of node3, so that CIB must not win the merge.
 func TestWriteSurvivesUpgradeIfOutdatedNodeStartsFirst(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, tc := range map[string]struct {
 		before, policy string
 	}{

@@ -5,6 +5,6 @@
 // broke a safety guarantee, for example by running a service twice or losing a write.
 //
 // Each test runs its nodes under --root in a network namespace of its own, so the
-// tests need root, nsenter and nft. They run only if $QUORATE_SAFETY names the
-// directory of the built programs: make test-full SUITE=safety.
+// tests need root, nsenter and nft. They run only in the full tier:
+// make test-full SUITE=safety.
 package safety

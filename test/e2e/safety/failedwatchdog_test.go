@@ -16,7 +16,7 @@ import (
 // in the node's root directory.
 const buildFakeDriver = `set -e
 cd ../../..
-cp $QUORATE_SAFETY/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT
+cp $CURRENT/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT
 cat >$OUT/fake.go <<'END'
 package reset
 

@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -41,7 +40,7 @@ esac
 // upgrade because it belongs to a remote node. A start entry does not show the role, so the only evidence of the
 // promotion is the monitor's history entry. Maintenance mode deletes that entry.
 func TestUpgradeDoesNotDemoteReloadedInstanceOnRemoteNode(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, tc := range map[string]struct {
 		cluster, remote string
 		refresh         bool
@@ -109,7 +108,7 @@ clone dbs db meta promotable=true`)
 // the digest that was recorded for the disabled device. Otherwise that DC would unfence the nodes again, and all
 // their resources would restart.
 func TestDisabledUnfencingDeviceCausesNoRestarts(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, tc := range map[string]struct{ dc, others string }{
 		"from this build to the older release": {present, old},
 		"within the older release":             {old, old},

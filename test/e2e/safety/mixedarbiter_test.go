@@ -53,7 +53,7 @@ func (c *cluster) startInOrder(bins ...string) {
 // depends on a ticket, and must stop only on the node that is being replaced. The other node accepts a CIB write during
 // the replacement, and that write must survive.
 func TestRollingUpgradeAndDowngradeWithArbiter(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {
 		t.Run(title, func(t *testing.T) {
 			c := newClusterWithArbiter(t, 2, bins[0])
@@ -89,7 +89,7 @@ func TestRollingUpgradeAndDowngradeWithArbiter(t *testing.T) {
 // the arbitration server gives its vote to node1. The service must not start on node1 until node2 has been fenced.
 // A write that node1 accepts in the meantime must survive the return of node2.
 func TestNetworkSplitIsSafeWithArbiterAndMixedReleases(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, bins := range map[string][2]string{"older winner": {old, present}, "newer winner": {present, old}} {
 		t.Run(title, func(t *testing.T) {
 			c := newClusterWithArbiter(t, 2, bins[1])
@@ -128,7 +128,7 @@ const linkOfTwo = "ip saddr 127.0.0.11 ip daddr 127.0.0.12 drop; ip saddr 127.0.
 // node2 are paused. Node1 gets the vote of the arbitration server and acknowledges a write. The CIB daemon of
 // node1 then crashes, and node2 resumes before it is fenced.
 func TestCIBChangeIsNotLostWhenNodeWithOlderReleaseResumes(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, bin := range map[string]string{"control with an older survivor": old, "newer survivor": present} {
 		t.Run(title, func(t *testing.T) {
 			c := newClusterWithArbiter(t, 2, present)

@@ -43,7 +43,7 @@ func (c *cluster) addLargeSets(node int, id string) {
 // After each restart, the node receives the CIB from its peer, which runs a different release. Finally, node2
 // switches back to its original release, which must be able to read the CIB that is stored on disk.
 func TestLargeCIBIsTransferredBetweenReleases(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 2, "token: 5000")
@@ -89,7 +89,7 @@ func TestLargeCIBIsTransferredBetweenReleases(t *testing.T) {
 // sender or the receiver crashes during the transfer. A write that was made while node3 was stopped must survive,
 // and the service must keep running.
 func TestInterruptedCIBTransferBetweenReleasesLosesNothing(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, bins := range map[string][2]string{"older sender": {old, present}, "newer sender": {present, old}} {
 		for victim, n := range map[string]int{"sender": 1, "receiver": 3} {
 			t.Run(title+"/crash of the "+victim, func(t *testing.T) {

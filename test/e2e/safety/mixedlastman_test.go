@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +14,7 @@ import (
 // node3 as a voter. Finally, the network splits into two partitions: node1 and node2 on one side, and node3 and
 // node4 on the other. Only node1 and node2 may have quorum, so node3 must not count its own vote.
 func TestLastManStandingIsSafeWithMixedReleases(t *testing.T) {
-	older, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	older, current := releasePrograms(t), currentPrograms(t)
 	c := newCluster(t, 4)
 	for n := 1; n <= 4; n++ {
 		file := name(n) + "/etc/corosync/corosync.conf"

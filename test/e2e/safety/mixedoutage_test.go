@@ -18,7 +18,7 @@ import (
 // build. In the second cluster, the idle node3 runs the latest release instead. When the function is called, node1
 // is the DC, node2 runs an unmanaged service, and the CIB daemon of node2 has just been killed.
 func afterCIBOutageBegins(t *testing.T, test func(t *testing.T, c *cluster)) {
-	bins := map[string]string{"all upgraded": os.Getenv("QUORATE_SAFETY"), "one idle older node": releasePrograms(t)}
+	bins := map[string]string{"all upgraded": currentPrograms(t), "one idle older node": releasePrograms(t)}
 	t.Parallel()
 	for title, bin := range bins {
 		t.Run(title, func(t *testing.T) {

@@ -5,7 +5,6 @@ package safety
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -34,7 +33,7 @@ esac
 // takes three minutes.
 func TestOlderDCWaitsForQueuedStops(t *testing.T) {
 	const services, drainTime, timeout = 8, 85, 90 // The times are in seconds.
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	t.Parallel()
 	for title, test := range map[string]struct{ firstDC, others string }{"scenario": {present, old}, "control": {present, present}} {
 		t.Run(title, func(t *testing.T) {

@@ -34,7 +34,7 @@ echo "end $1 $id" >>holding.log
 // is starting, and an administrator then puts node2 in standby. Until db has stopped, fs must keep running, and the
 // group must not start elsewhere.
 func TestOlderDCWaitsUntilInterruptedStartIsUndone(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, tc := range map[string]struct{ dc, others string }{
 		"older DC and upgraded node": {old, present},
 		"only this build":            {present, present},

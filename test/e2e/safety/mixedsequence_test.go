@@ -18,7 +18,7 @@ import (
 // the remote node then moves to a node of the older release, and the service fails again. The
 // service must be recovered. In the control cases, all nodes run the same release.
 func TestOlderReleaseDetectsRepeatedRemoteMonitorFailure(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, tc := range map[string]struct{ first, last, upgraded string }{
 		"control older":   {old, old, ""},
 		"control present": {present, present, ""},

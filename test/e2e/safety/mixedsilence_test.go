@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +13,7 @@ import (
 // use different timeouts to detect a silent node. Node5 stops receiving packets. While the
 // ring is removing node5, node4 loses power. The service on node1 must keep running.
 func TestMixedReleasesAgreeOnMembershipAfterTwoFailures(t *testing.T) {
-	old, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, current := releasePrograms(t), currentPrograms(t)
 	t.Parallel()
 	for title, programs := range map[string][2]string{"older node1": {old, current}, "upgraded node1": {current, old}} {
 		t.Run(title, func(t *testing.T) {

@@ -35,7 +35,7 @@ var stepAbbreviations = strings.NewReplacer(
 // has one letter for each of node1 to node3 and the remote node node4: "o" for the latest release, or "n" for this
 // build. The first DC is node1.
 func runMixedSteps(t *testing.T, layout, steps string) {
-	bins := map[byte]string{'o': releasePrograms(t), 'n': os.Getenv("QUORATE_SAFETY")}
+	bins := map[byte]string{'o': releasePrograms(t), 'n': currentPrograms(t)}
 	c, key, up := newCluster(t, 3, "token: 2000"), string(lab.NewKey()), map[int]bool{}
 	start := func(n int, release byte) {
 		if up[n] = true; n < 4 {

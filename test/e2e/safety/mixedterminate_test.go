@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"os"
 	"testing"
 	"time"
 )
@@ -18,7 +17,7 @@ import (
 // ends the maintenance. The service must not start elsewhere before the fence device has
 // answered. All cases except "mixed releases" are control cases.
 func TestTerminateAttributeSurvivesDowngradeOfDC(t *testing.T) {
-	old, current := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, current := releasePrograms(t), currentPrograms(t)
 	for title, tc := range map[string]struct {
 		from, to  string // the programs before and after the downgrade
 		terminate bool

@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -17,7 +16,7 @@ import (
 // service's monitor reads an attribute, but does not depend on the answer. The token timeout is 30 s, which is common
 // on cloud machines. In the control cases, the tools and the remote daemon belong to the same release.
 func TestLossOfHolderDoesNotTimeOutAMonitorUnderOlderRemoteDaemon(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	t.Parallel()
 	for title, bins := range map[string]struct{ daemon, tools string }{
 		"control before the upgrade": {old, old},

@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,7 +17,7 @@ import (
 // limitation (see docs/design/cib.md). The status must report the loss, and "cib restore" must bring the write
 // back.
 func TestCIBChangeOverwrittenByOlderReleaseCanBeRestored(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	upperDaemons := strings.TrimPrefix(allDaemons, "messagingd,")
 	c := newCluster(t, 3, "token: 3000")
 	c.bin = old

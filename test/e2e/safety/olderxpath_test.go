@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +12,7 @@ import (
 // This test checks that the revocation of a ticket is not lost in a cluster with mixed releases. The request uses an
 // XPath function that the older release does not support. The revocation must either fail or stay in effect.
 func TestTicketRevocationWithUnsupportedXPathIsNotLost(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, tc := range map[string]struct{ first, others, function string }{
 		"scenario":                       {present, old, "ends-with"},
 		"control with XPath 1.0":         {present, old, "contains"},

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 	"github.com/quorate/quorate/test/release"
 )
@@ -29,10 +30,16 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
+// currentPrograms returns the directory of the programs under test. The test runs only in the full tier.
+func currentPrograms(t *testing.T) string {
+	t.Helper()
+	return tier.Programs(t)
+}
+
 // A programVariant is an alternative build of the programs, such as an older release. A variant is built once,
 // when a test first needs it.
 type programVariant struct {
-	build func(dir string) error
+	build func(dir, current string) error
 	once  sync.Once
 	dir   string
 	err   error
@@ -40,18 +47,19 @@ type programVariant struct {
 
 var variants []*programVariant
 
-func newProgramVariant(build func(dir string) error) *programVariant {
+func newProgramVariant(build func(dir, current string) error) *programVariant {
 	v := &programVariant{build: build}
 	variants = append(variants, v)
 	return v
 }
 
 // variantFromScript returns a variant that is built by a shell script. The script must write the programs to the
-// directory $OUT. The variable $COMMIT holds the commit of the latest release.
+// directory $OUT. The variable $COMMIT holds the commit of the latest release, and $CURRENT is the directory of the
+// current programs.
 func variantFromScript(script string) *programVariant {
-	return newProgramVariant(func(dir string) error {
+	return newProgramVariant(func(dir, current string) error {
 		cmd := exec.Command("bash", "-c", script)
-		cmd.Env = append(os.Environ(), "OUT="+dir, "COMMIT="+release.Latest)
+		cmd.Env = append(os.Environ(), "OUT="+dir, "CURRENT="+current, "COMMIT="+release.Latest)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("%w\n%s", err, out)
 		}
@@ -62,12 +70,10 @@ func variantFromScript(script string) *programVariant {
 // programs returns the directory of the programs. All tests share it, so they must not change it.
 func (v *programVariant) programs(t *testing.T) string {
 	t.Helper()
-	if os.Getenv("QUORATE_SAFETY") == "" {
-		t.Skip("run it with make test-full SUITE=safety")
-	}
+	current := currentPrograms(t)
 	v.once.Do(func() {
 		if v.dir, v.err = os.MkdirTemp("", "quorate-programs-"); v.err == nil {
-			v.err = errors.Join(os.Chmod(v.dir, 0o755), v.build(v.dir))
+			v.err = errors.Join(os.Chmod(v.dir, 0o755), v.build(v.dir, current))
 		}
 	})
 	if v.err != nil {
@@ -79,7 +85,7 @@ func (v *programVariant) programs(t *testing.T) string {
 // latestRelease is an installation of the latest release. The tests expect all programs to be
 // in one directory, so the quorate program is hard-linked into the directory that holds the
 // daemons.
-var latestRelease = newProgramVariant(func(image string) error {
+var latestRelease = newProgramVariant(func(image, _ string) error {
 	if err := release.Install(context.Background(), "../../..", release.Latest, image); err != nil {
 		return err
 	}
@@ -88,12 +94,8 @@ var latestRelease = newProgramVariant(func(image string) error {
 
 const daemonDir = "usr/libexec/quorate"
 
-// releasePrograms returns a directory with the programs of the latest release. It builds them, unless
-// QUORATE_SAFETY_OLD names such a directory.
+// releasePrograms returns a directory with the programs of the latest release.
 func releasePrograms(t *testing.T) string {
 	t.Helper()
-	if dir := os.Getenv("QUORATE_SAFETY_OLD"); dir != "" {
-		return dir
-	}
 	return filepath.Join(latestRelease.programs(t), daemonDir)
 }

@@ -13,7 +13,7 @@ import (
 // reinstalled, and starts before it can reach the other nodes. An administrator restores a backup on node3 and
 // puts node3 in standby. Node3 has not had quorum since the reinstallation, so its CIB must not win the merge.
 func TestReinstalledNodeDoesNotOverwriteTheClusterCIB(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, tc := range map[string]struct {
 		others, before, after string
 		writesMeanwhile       bool

@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +15,7 @@ import (
 // the history entry of the start has an empty op-force-restart list. The entry of the promotion must have the empty
 // list too, because a missing list means that no parameter is reloadable.
 func TestUnrelatedChangeDoesNotRestartReloadableClone(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	allReloadable := strings.Replace(reloadableAgent, restartParameter, "", 1)
 	noneUnique := strings.NewReplacer("1.1", "1.0", "reload-agent", "reload", ` reloadable="1"`, "").Replace(allReloadable)
 	for title, tc := range map[string]struct{ bin, agent string }{

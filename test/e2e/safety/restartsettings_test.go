@@ -37,7 +37,7 @@ func (c *cluster) hasQuorum(node int) bool {
 // then changes a setting in corosync.conf on both nodes, reloads the configuration, and restarts node1. The setting is
 // cluster_name if the argument "renames" is true, and netmtu otherwise.
 func restartNode1WithNewSetting(t *testing.T, bin, fencing string, renames bool) *cluster {
-	c := newClusterWithArbiter(t, 2, os.Getenv("QUORATE_SAFETY"))
+	c := newClusterWithArbiter(t, 2, currentPrograms(t))
 	c.bin = bin
 	c.start(1, 2)
 	c.awaitOnline(1, 2)
@@ -62,7 +62,7 @@ func restartNode1WithNewSetting(t *testing.T, bin, fencing string, renames bool)
 // service, so it must not be fenced.
 func TestClusterRenameDoesNotCreateSecondQuorumWithArbiter(t *testing.T) {
 	withControl(t, func(t *testing.T, renames bool) {
-		c := restartNode1WithNewSetting(t, os.Getenv("QUORATE_SAFETY"), fenceDevice, renames)
+		c := restartNode1WithNewSetting(t, currentPrograms(t), fenceDevice, renames)
 		c.checkNoSecondQuorumFences(40 * time.Second)
 		c.stop(2)
 		c.start(2)

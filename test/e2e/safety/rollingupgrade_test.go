@@ -72,7 +72,7 @@ location vm-away vm -inf: node4`)
 // This test upgrades or downgrades the nodes one at a time. It checks that resources stop only on the node that is
 // currently being upgraded or downgraded. In maintenance mode, no resource may be affected at all.
 func TestRollingUpgradeAffectsOnlyTheRestartedNode(t *testing.T) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, bins := range map[string][2]string{"upgrade": {old, present}, "downgrade": {present, old}} {
 		for _, maintenance := range []string{"never", "each", "whole"} {
 			t.Run(title+" "+maintenance, func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 // cannot reset the test machine, because lrmd refuses to reset a machine when the node has its own root directory.
 const buildFakeWatchdog = `set -e
 cd ../../..
-cp $QUORATE_SAFETY/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT
+cp $CURRENT/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT
 sed 's/dog.Feed(timeout)/"a fake watchdog", error(nil)/' cmd/internal/lrmd/guard.go >$OUT/guard.go
 echo "{\"Replace\": {\"cmd/internal/lrmd/guard.go\": \"$OUT/guard.go\"}}" >$OUT/overlay.json
 go build -overlay $OUT/overlay.json -o $OUT/lrmd ./cmd/lrmd`

@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +12,7 @@ import (
 // forReleaseLayouts runs a test on several clusters of three nodes with different releases. It passes the node on
 // which the test must write.
 func forReleaseLayouts(t *testing.T, test func(t *testing.T, c *cluster, writer int)) {
-	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
+	old, present := releasePrograms(t), currentPrograms(t)
 	for title, tc := range map[string]struct {
 		bins   []string
 		writer int

@@ -155,7 +155,7 @@
 //	go test ./test/internal/stack -run Random -timeout 0 -seeds 50000 -first 1
 //	go test ./test/internal/stack -run Replay -replay 1234           # a seed or a file, with a trace
 //	go test ./test/internal/stack -run Replay -replay fencing:1234   # a seed of GenerateFencing; TestReplayScenarioFromCommandLine lists the other prefixes
-//	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
+//	QUORATE_TEST_TIER=full go test ./test/internal/stack -run Mutants -timeout 0
 //
 // When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for
 // each group. Save that text in testdata to keep it as a regression test.

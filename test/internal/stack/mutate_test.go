@@ -18,6 +18,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 var keepMutants = flag.String("keep-mutants", "",
@@ -121,9 +123,7 @@ func replayMutant(t *testing.T, program, mutant, scenario string) string {
 }
 
 func TestMutantsAreCaught(t *testing.T) {
-	if os.Getenv("QUORATE_SIM_MUTANTS") == "" {
-		t.Skip("QUORATE_SIM_MUTANTS is not set")
-	}
+	tier.RequireFull(t)
 	program := buildMutants(t)
 	for _, name := range slices.Sorted(maps.Keys(mutants)) {
 		t.Run(name, func(t *testing.T) {

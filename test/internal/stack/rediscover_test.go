@@ -4,14 +4,13 @@
 package stack
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"slices"
 	"testing"
-)
 
-var rediscover = flag.Bool("rediscover", false, "check how many mutants the recorded random seeds rediscover")
+	"github.com/quorate/quorate/internal/testkit/tier"
+)
 
 // minRediscovered is the minimum number of mutants that randomly generated scenarios must catch.
 const minRediscovered = 20
@@ -47,9 +46,7 @@ var rediscoveringSeeds = map[string]uint64{
 }
 
 func TestRecordedSeedsRediscoverPastBugs(t *testing.T) {
-	if !*rediscover {
-		t.Skip("-rediscover is not set")
-	}
+	tier.RequireFull(t)
 	program, count := buildMutants(t), 0
 	for _, name := range slices.Sorted(maps.Keys(mutants)) {
 		seed, ok := rediscoveringSeeds[name]
