@@ -14,7 +14,8 @@
 // [Upgrade] upgrades a CIB one schema version at a time. Most versions only add features, so the CIB needs no
 // change. Three upgrades (from 1.3, 2.10 and 3.10) are transformations, which replace the constructs that the next
 // major version dropped. A transformation runs only if the CIB needs it, so a CIB without obsolete constructs
-// keeps its content.
+// keeps its content. An obsolete setting keeps its effective value, including the rule and the precedence under
+// which it applied.
 //
 // [Advise] reports dangling references that the schemas allow.
 //

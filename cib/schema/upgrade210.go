@@ -165,6 +165,8 @@ func upgrade210(root *etree.Element, note func(string)) error {
 	})
 	for _, r := range resources {
 		u.upgradeOperations(r)
+		u.demoteSuperseded(r, "instance_attributes", params210)
+		u.demoteSuperseded(r, "meta_attributes", meta210)
 		for _, set := range r.ChildElements() {
 			switch set.Tag {
 			case "instance_attributes":
@@ -207,7 +209,7 @@ func (u *upgrader210) applyRenamings(set *etree.Element, table []renaming) {
 			continue
 		}
 		u.noteRenaming(set, p, r)
-		if r.name == "" || r.where != "" {
+		if r.name == "" {
 			drop(p)
 			continue
 		}
@@ -255,65 +257,13 @@ func dedupeTargetRole(set *etree.Element) {
 // upgradeProperties renames or drops obsolete cluster properties, or moves them to the
 // defaults sections.
 func (u *upgrader210) upgradeProperties() {
-	config := document.Child(u.root, "configuration")
-	moved := map[string][]*etree.Element{}
-	for _, set := range document.Section(u.root, "crm_config").ChildElements() {
-		for _, p := range set.ChildElements() {
-			r := find(properties210, p)
-			if r == nil || r.where == "" || p.Tag != "nvpair" || document.Child(set, "rule") != nil {
-				continue
-			}
-			c := document.Clone(p)
-			renamePair(c, r)
-			moved[r.where] = append(moved[r.where], c)
-		}
+	u.moveToDefaults("op_defaults")
+	u.moveToDefaults("rsc_defaults")
+	properties := document.Section(u.root, "crm_config")
+	u.demoteSuperseded(properties, "cluster_property_set", properties210)
+	for _, set := range properties.ChildElements() {
 		u.applyRenamings(set, properties210)
 		dropEmpty(set)
-	}
-	for _, where := range []string{"op_defaults", "rsc_defaults"} {
-		list := moved[where]
-		if len(list) == 0 {
-			continue
-		}
-		defaults := document.Child(config, where)
-		if defaults == nil {
-			defaults = document.Add(config, where)
-		}
-		addMissing(defaults, list)
-	}
-}
-
-// addMissing adds the nvpairs in list to a defaults section. It puts them into the first meta_attributes set that
-// has no rule, and creates such a set if necessary. It skips an nvpair whose name already occurs in any set
-// without a rule.
-func addMissing(defaults *etree.Element, list []*etree.Element) {
-	var first *etree.Element
-	has := map[string]bool{}
-	for set := range document.Children(defaults, "meta_attributes") {
-		if document.Child(set, "rule") != nil {
-			continue
-		}
-		if first == nil {
-			first = set
-		}
-		for p := range document.Children(set, "nvpair") {
-			has[document.Get(p, "name")] = true
-		}
-	}
-	if first == nil {
-		// The nvpairs to add were cluster properties in the old schema. The existing sets in this defaults section all
-		// have rules. In the old schema, those sets took precedence over the cluster properties. Give the new set the
-		// lowest score, so that the existing sets still take precedence.
-		hasOthers := document.Child(defaults, "meta_attributes") != nil
-		first = document.Add(defaults, "meta_attributes", "id", prefix210+"-"+strings.ReplaceAll(defaults.Tag, "_", "-"))
-		if hasOthers {
-			document.Set(first, "score", "-INFINITY")
-		}
-	}
-	for _, p := range list {
-		if !has[document.Get(p, "name")] {
-			first.AddChild(p)
-		}
 	}
 }
 

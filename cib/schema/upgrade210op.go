@@ -168,7 +168,7 @@ func (u *upgrader210) moveOpOptions(op *etree.Element, taken map[string]bool) {
 		}
 	}
 	if len(plain) > 0 {
-		into := unconditionalMetaSet(op)
+		into := unconditionalSet(op, "meta_attributes", prefix210+document.ID(op)+"-meta")
 		for _, p := range plain {
 			into.AddChild(p)
 		}
@@ -176,15 +176,4 @@ func (u *upgrader210) moveOpOptions(op *etree.Element, taken map[string]bool) {
 	for _, meta := range ruled {
 		op.AddChild(meta)
 	}
-}
-
-// unconditionalMetaSet returns the operation's first meta_attributes set without a rule,
-// creating one if necessary.
-func unconditionalMetaSet(op *etree.Element) *etree.Element {
-	for set := range document.Children(op, "meta_attributes") {
-		if document.Child(set, "rule") == nil {
-			return set
-		}
-	}
-	return document.Add(op, "meta_attributes", "id", prefix210+document.ID(op)+"-meta")
 }

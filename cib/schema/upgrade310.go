@@ -175,11 +175,16 @@ func (u *upgrader310) sortSets(e *etree.Element) {
 		return
 	}
 	slices.SortStableFunc(sets, func(a, b etree.Token) int {
-		x, y := setRank(a.(*etree.Element)), setRank(b.(*etree.Element)) //nolint:forcetypeassert // sets contains only elements
-		return slices.Compare(x[:], y[:])
+		return compareSets(a.(*etree.Element), b.(*etree.Element)) //nolint:forcetypeassert // sets contains only elements
 	})
 	e.Child = append(other, sets...)
 	e.ReindexChildren()
+}
+
+// compareSets orders two attribute sets by [setRank].
+func compareSets(a, b *etree.Element) int {
+	x, y := setRank(a), setRank(b)
+	return slices.Compare(x[:], y[:])
 }
 
 // setRank returns the sort key of a set: cib-bootstrap-options comes first, then the others by descending score.
