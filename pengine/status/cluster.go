@@ -175,6 +175,7 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 	c.resourcesXML = document.Child(config, "resources")
 	c.statusXML = document.Child(c.Root, "status")
 	c.unpackConfig(document.Child(config, "crm_config"))
+	c.supplyExitCodes()
 	c.unpackNodes(document.Child(config, "nodes"))
 	c.unpackRemoteNodes(set.LocationOnly)
 	c.unpackResources(set.LocationOnly)

@@ -4,6 +4,7 @@
 package status
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -45,6 +46,37 @@ func normalize(root *etree.Element) *etree.Element {
 		constraints.AddChild(t)
 	}
 	return root
+}
+
+// supplyExitCodes gives an exit code to each history entry that lacks one. Pacemaker 2.1 reads a missing rc-code as
+// 0, and CIBs that were written by hand rely on that. The status section is copied first, because it may be shared.
+//
+// Quorate's controllers always record the exit code. In their CIB, an entry without it is damaged and must not pass
+// for a success, so it stays as it is and [Cluster.newEntry] rejects it.
+func (c *Cluster) supplyExitCodes() {
+	if c.IsRunByQuorate() || len(entriesWithoutExitCode(c.statusXML)) == 0 {
+		return
+	}
+	at := slices.Index(c.Root.Child, etree.Token(c.statusXML))
+	c.Root.Child = slices.Delete(c.Root.Child, at, at+1) // RemoveChild would modify the shared element
+	c.statusXML = document.Clone(c.statusXML)
+	c.Root.AddChild(c.statusXML)
+	for _, op := range entriesWithoutExitCode(c.statusXML) {
+		code := ExitOK
+		if isPendingEntry(op) {
+			code = ExitUnknown
+		}
+		document.Set(op, "rc-code", strconv.Itoa(int(code)))
+	}
+}
+
+func entriesWithoutExitCode(status *etree.Element) (found []*etree.Element) {
+	for op := range document.All(status, "lrm_rsc_op") {
+		if _, ok := document.Lookup(op, "rc-code"); !ok {
+			found = append(found, op)
+		}
+	}
+	return found
 }
 
 // convertToPromotableClone converts a legacy master element to a promotable clone.
