@@ -71,6 +71,10 @@ func (sh *shell) noAgent(ctx context.Context, a lrmd.Agent) error {
 	if why := options.Unsupported(a.Class, a.Provider, a.Type); why != "" {
 		return wordErrorf(a.Type, "%s", why)
 	}
+	if a.Class == "stonith" && slices.Contains([]string{"external/sbd", "fence_sbd"}, a.Type) {
+		return wordErrorf(a.Type, "%s: got no meta-data, does this RA exist? For SBD, use stonith:fence_quorate_sbd, "+
+			"which is included and uses the disks of SBD_DEVICE", agentName(a))
+	}
 	return wordErrorf(a.Type, "%s: got no meta-data, does this RA exist?%s", agentName(a), sh.suggestAgent(ctx, a))
 }
 
