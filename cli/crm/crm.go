@@ -53,7 +53,7 @@ Options:
   -o, --opt NAME=VALUE
                       set an option for this run; 'crm help options' lists the options
   -d, --debug         print the tools that each command runs
-      --version       print the version
+      --version       print the release of crmsh that this shell is compatible with
   -h, --help          print this help
 `
 
@@ -120,7 +120,9 @@ func run(ctx context.Context, io *cli.IO, o Options, args []string) int {
 		return 2
 	case c.help:
 		io.Printf("%s", usage)
-	case c.version, argument(c.rest, 0) == "version":
+	case c.version:
+		io.Printf("crm %s (Quorate)\n", crmshVersion)
+	case argument(c.rest, 0) == "version":
 		io.Printf("crm (Quorate) %s\n", cli.Release)
 	case c.compgen:
 		sh.compgen(ctx, c.rest)
@@ -144,15 +146,17 @@ func (sh *shell) runCommandLine(ctx context.Context, c commandLine) int {
 	if c.report != "" {
 		sh.reportError(sh.dispatch(ctx, []string{"history", "source", c.report}))
 	}
+	command, err := sh.readArguments(c.rest)
+	sh.reportError(err)
 	if sh.failed {
 		return sh.code()
 	}
-	if len(c.rest) > 0 {
+	if len(command) > 0 {
 		sh.oneShot = true
 		if isTerminal(sh.io.Stdin) {
 			sh.ask = func(question string) string { return sh.readAnswer(ctx, question) }
 		}
-		sh.reportError(underlineBadWord(sh.dispatch(ctx, c.rest), c.rest))
+		sh.reportError(underlineBadWord(sh.dispatch(ctx, command), command))
 		if len(sh.levels) == 1 || sh.quit {
 			return sh.code()
 		}

@@ -15,7 +15,7 @@ import (
 // Script is a shell script that prints facts about a node, one "NAME VALUE" pair per line.
 const Script = `cd "$QUORATE_ROOT/"
 echo clock $(date +%s)
-echo release $(quorate crm --version)
+echo release $(quorate crm version)
 echo corosync.conf $(sha256sum <etc/corosync/corosync.conf)
 echo authkey $(sha256sum <etc/corosync/authkey)
 echo stopped $(for d in messagingd cibd lrmd pengined transitiond crmd; do systemctl is-active --quiet quorate-$d || echo $d; done)

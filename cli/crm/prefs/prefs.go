@@ -106,8 +106,7 @@ func All() []Option {
 			Key:     "core.add_quotes",
 			Default: "yes",
 			Values:  yesNo,
-			Text:    "accepted for compatibility with crmsh",
-			Idle:    "crm never splits a command-line argument into words, so quotes are not needed",
+			Text:    "whether a command-line argument that contains spaces is one word",
 		},
 	}
 }

@@ -6,5 +6,5 @@
 //
 // A command is one line, and a trailing backslash continues it. Words are separated by whitespace
 // and may be quoted as in a POSIX shell, but variables and globs are not expanded. A line that
-// starts with # is a comment.
+// starts with # is a comment. [FromArguments] applies the same quoting to a program's arguments.
 package words
