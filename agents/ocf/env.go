@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/value"
 )
 
 // daemonOnlyVars lists the environment variables that are meant only for the daemon and are
@@ -48,6 +50,10 @@ func BaseEnv(daemon []string) []string {
 		}
 	}
 	set("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
+	if on, ok := value.Bool(have["PCMK_debug"]); !ok || !on {
+		// Agents log debug messages for any value but 0, including "no" and a list of Pacemaker's daemons.
+		set("HA_debug", "0")
+	}
 	for _, o := range clusterEnvDefaults {
 		set("PCMK_"+o.name, o.value)
 		set("HA_"+o.name, have["PCMK_"+o.name])
@@ -76,14 +82,14 @@ func passableParams(params map[string]string) (kept map[string]string, left []st
 	kept = make(map[string]string, len(params))
 	total := 0
 	for _, name := range slices.Sorted(maps.Keys(params)) {
-		value := params[name]
-		size := len("OCF_RESKEY_") + len(name) + len("=") + len(value) + 1
+		text := params[name]
+		size := len("OCF_RESKEY_") + len(name) + len("=") + len(text) + 1
 		switch {
 		case name == "" || strings.ContainsAny(name, "=\x00"):
-		case strings.ContainsRune(value, 0) || size > maxEntry || total+size > maxParams:
+		case strings.ContainsRune(text, 0) || size > maxEntry || total+size > maxParams:
 			left = append(left, name)
 		default:
-			kept[name] = value
+			kept[name] = text
 			total += size
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/envfile"
 	"github.com/quorate/quorate/internal/value"
 )
 
@@ -28,14 +29,9 @@ type Settings struct {
 // Variables holds the variables that are set in a file such as /etc/default/sbd.
 type Variables map[string]string
 
-// ParseVariables parses lines of the form NAME=VALUE. Values may be quoted.
+// ParseVariables returns the variables that a shell would set if it ran the text. It skips all other statements.
 func ParseVariables(text string) Variables {
-	v := Variables{}
-	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", "")) {
-		if name, val, ok := strings.Cut(line, "="); ok {
-			v[strings.TrimSpace(name)] = strings.Trim(val, "\"' \t\r\n")
-		}
-	}
+	v, _ := envfile.Parse([]byte(text), func(string) string { return "" }) // lrmd logs the skipped statements
 	return v
 }
 

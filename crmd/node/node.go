@@ -26,6 +26,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/internal/envfile"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/internal/ipc/ping"
 	"github.com/quorate/quorate/internal/realtime"
@@ -68,7 +69,8 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	lazy := &engine.Lazy{Node: host}
 	serveCtx, stopServing := context.WithCancel(context.WithoutCancel(ctx))
 	served := make(chan error, 1)
-	kept := newKeeper(env, cfg, below.executor)
+	settings := envfile.Load(env.Paths, os.Environ(), env.Log)
+	kept := newKeeper(env, cfg, below.executor, settings)
 	go func() { served <- serve(serveCtx, env, lazy, kept, lis) }()
 	defer func() {
 		stopServing()
@@ -90,7 +92,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	cfg.Core.Lease, cfg.KeepLease = lease.load(), lease.store
 	devices := &lrmdclient.Devices{
 		Client: below.executor, Clock: env.Clock, Log: env.Log,
-		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}),
+		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}),
 	}
 	cfg.Fencer = &fencer.Fencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name}
 	cfg.Alert, cfg.Feed = below.executor.Alert, below.executor.Feed
@@ -101,7 +103,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	cfg.Panic = func() error { return resetMachine(env.Paths.Root, devices) }
 	cfg.Remotes = remote.Host{
 		Name: cfg.Core.Name, Log: env.Log,
-		Dialer: link.Dialer{Files: link.FilesOf(env.Paths, os.Getenv), Resolver: &link.Resolver{Dir: env.Paths.RemoteAddressDir()}},
+		Dialer: link.Dialer{Files: link.FilesOf(env.Paths, settings.Get), Resolver: &link.Resolver{Dir: env.Paths.RemoteAddressDir()}},
 		Store:  func(user string) cib.Store { return below.store.As(user) }, Controller: lazy.As,
 	}.Prepare
 	e := engine.New(cfg)

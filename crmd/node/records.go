@@ -6,7 +6,6 @@ package node
 import (
 	"context"
 	"net"
-	"os"
 	"sync"
 
 	"github.com/quorate/quorate/crmd/engine"
@@ -14,15 +13,16 @@ import (
 	recordsserver "github.com/quorate/quorate/crmd/records/server"
 	crmdserver "github.com/quorate/quorate/crmd/server"
 	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/internal/envfile"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/lrmd/classes"
 	lrmdclient "github.com/quorate/quorate/lrmd/client"
 )
 
-func newKeeper(env *daemon.Env, cfg engine.Config, executor *lrmdclient.Client) *keeper.Keeper {
+func newKeeper(env *daemon.Env, cfg engine.Config, executor *lrmdclient.Client, settings envfile.Environment) *keeper.Keeper {
 	devices := &lrmdclient.Devices{
 		Client: executor, Clock: env.Clock, Log: env.Log,
-		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}),
+		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}),
 	}
 	return keeper.New(keeper.Config{
 		Bus:   cfg.Bus,

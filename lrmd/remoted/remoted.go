@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/internal/envfile"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/internal/paths"
 	"github.com/quorate/quorate/lrmd"
@@ -82,7 +83,10 @@ func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
 		Busy:     func() bool { return m.mayRunResources(life) },
 		Log:      env.Log,
 	})
-	programs := classes.Config{Paths: env.Paths, Env: append(os.Environ(), paths.RepeatsMonitorsVariable+"=1"), Clock: env.Clock, Log: env.Log}
+	settings := envfile.Load(env.Paths, os.Environ(), env.Log)
+	settings.WarnOfUnusedSettings(env.Log, "PCMK_authkey_location", "PCMK_remote_address", "PCMK_remote_port")
+	settings[paths.RepeatsMonitorsVariable] = "1"
+	programs := classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}
 	var err error
 	m.executor, err = runner.New(runner.Config{
 		Classes: classes.New(programs).Wrapped(m.runAttached), Queue: queue.DefaultConfig(runtime.NumCPU()), CloseGrace: closeGrace,

@@ -10,23 +10,28 @@ import (
 	"os"
 
 	"github.com/quorate/quorate/agents/sbd"
+	"github.com/quorate/quorate/internal/envfile"
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// The Ours function returns the SBD variables from Quorate's configuration file.
-func Ours(node paths.Tree) (sbd.Variables, error) { return readVariables(node, "/etc/default/quorate") }
+// The Ours function returns the SBD variables from Quorate's configuration file, as systemd passes them to lrmd.
+func Ours(node paths.Tree) (sbd.Variables, error) {
+	text, err := readFirst(node, "/etc/default/quorate")
+	return envfile.ParseAsSystemd(text), err
+}
 
 // The Theirs function returns the variables from the sbd daemon's configuration file.
 func Theirs(node paths.Tree) (sbd.Variables, error) {
-	return readVariables(node, "/etc/default/sbd", "/etc/sysconfig/sbd")
+	text, err := readFirst(node, "/etc/default/sbd", "/etc/sysconfig/sbd")
+	return sbd.ParseVariables(string(text)), err
 }
 
-// readVariables parses the SBD variables in the first configuration file that exists.
-func readVariables(node paths.Tree, files ...string) (sbd.Variables, error) {
+// readFirst reads the first of the given files that exists.
+func readFirst(node paths.Tree, files ...string) ([]byte, error) {
 	for _, file := range files {
 		text, err := os.ReadFile(node.Abs(file))
 		if !errors.Is(err, fs.ErrNotExist) {
-			return sbd.ParseVariables(string(text)), err
+			return text, err
 		}
 	}
 	return nil, nil

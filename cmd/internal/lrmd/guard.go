@@ -6,13 +6,13 @@ package lrmd
 import (
 	"context"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/agents/sbd"
 	"github.com/quorate/quorate/crmd/client"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/internal/envfile"
 	"github.com/quorate/quorate/internal/realtime"
 	"github.com/quorate/quorate/lrmd/reset"
 )
@@ -36,7 +36,7 @@ func startGuard(ctx context.Context, env *daemon.Env, protector *realtime.Protec
 	g.InService = func() bool { return hasControllerStarted(ctx, env.Paths.Socket("crmd")) }
 	// Report startup progress to systemd, which then extends the unit's start timeout. The function env.Stopping
 	// sends these reports. Despite its name, the function also works during startup.
-	stop, err = g.Watch(ctx, sbd.ParseVariables(strings.Join(os.Environ(), "\n")), env.Stopping)
+	stop, err = g.Watch(ctx, sbd.Variables(envfile.FromList(os.Environ())), env.Stopping)
 	if err != nil && ctx.Err() == nil {
 		env.Stopping(err.Error())
 		err = daemon.Final(err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/internal/envfile"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/internal/realtime"
 	"github.com/quorate/quorate/lrmd"
@@ -53,7 +54,10 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 			return err
 		}
 		defer unguard()
-		cfg := config(env)
+		settings := envfile.Load(env.Paths, os.Environ(), env.Log)
+		settings.WarnOfUnusedSettings(env.Log, "PCMK_authkey_location", "PCMK_node_start_state")
+		programs := classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}
+		cfg := config(env, programs)
 		cfg.CloseGrace = *grace
 		executor, err := runner.New(cfg)
 		if err != nil {
@@ -61,11 +65,11 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		}
 		defer func() { _ = executor.Close() }()
 		power := server.Power{
-			Devices: classes.Fence(agentConfig(env)), Env: executor.FenceEnv(), Reset: func() error {
+			Devices: classes.Fence(programs), Env: executor.FenceEnv(), Reset: func() error {
 				return reset.Machine(env.Paths.Root)
 			},
 			Feed: guard.Feed, Vouch: guard.Vouch,
-			Alert: alert.New(os.Environ(), env.Clock, env.Log).Start,
+			Alert: alert.New(programs.Env, env.Clock, env.Log).Start,
 		}
 		defer executor.EndFencing()
 		lis, err := ipc.Listen(env.Paths.Socket("lrmd"))
@@ -87,17 +91,12 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	}
 }
 
-func config(env *daemon.Env) runner.Config {
+func config(env *daemon.Env, programs classes.Config) runner.Config {
 	guard := cibRestartGuard{socket: env.Paths.Socket("cibd"), log: env.Log, ping: pingDaemon}
 	return runner.Config{
-		Classes: classes.New(agentConfig(env)).Wrapped(guard.run),
+		Classes: classes.New(programs).Wrapped(guard.run),
 		Queue:   queue.DefaultConfig(runtime.NumCPU()),
 		Dir:     filepath.Join(env.Paths.RunDir(), "lrmd"),
 		Clock:   env.Clock, Log: env.Log, Metrics: env.Metrics,
 	}
-}
-
-// agentConfig returns the configuration of the agent classes.
-func agentConfig(env *daemon.Env) classes.Config {
-	return classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}
 }
