@@ -95,6 +95,11 @@ func ParseOptions(params map[string]string) (Options, error) {
 			bad(name)
 		}
 	}
+	// Old configurations set action=off to keep a fenced machine off. Pacemaker also substitutes any other value, but
+	// an action such as "status" would then count as a fencing.
+	if params["action"] == "off" && o.verbs["reboot"] == "" {
+		o.verbs["reboot"] = "off"
+	}
 	return o, errors.Join(errs...)
 }
 

@@ -11,9 +11,9 @@ import (
 )
 
 // This test checks that the device parameter action=off causes a warning that recommends pcmk_reboot_action. Old
-// configurations set action=off to keep a fenced machine switched off, but the cluster ignores that parameter.
-func TestIgnoredActionParameterCausesWarning(t *testing.T) {
-	for action, want := range map[string]bool{"off": true, "reboot": false, "": false} {
+// configurations set action=off to keep a fenced machine switched off.
+func TestActionParameterCausesWarning(t *testing.T) {
+	for action, want := range map[string]bool{"off": true, "status": true, "reboot": false, "": false} {
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config/><nodes/><resources>
 <primitive id="f" class="stonith" type="fence_x"><instance_attributes id="i">
 <nvpair id="a" name="action" value="` + action + `"/></instance_attributes></primitive>

@@ -50,7 +50,10 @@ func (d *Device) problems(c *status.Cluster) []string {
 				"which are treated as part of the node names; remove the quotation marks")
 		}
 	}
-	if action := d.Params["action"]; action != "" && action != "reboot" {
+	switch action := d.Params["action"]; {
+	case action == "off" && d.Options.Verb("reboot") == "off":
+		list = append(list, d.ID+": action=off is deprecated; use pcmk_reboot_action=off")
+	case action != "" && action != "reboot":
 		list = append(list, d.ID+": the 'action' parameter is ignored; use pcmk_reboot_action or pcmk_off_action")
 	}
 	plugs := append(slices.Sorted(maps.Values(d.Options.HostMap)), d.Params["plug"], d.Params["port"])
