@@ -9,7 +9,8 @@ import "errors"
 type Cause string
 
 // These constants are the known causes of a device failure. If a failure has no known cause, the node that ran the
-// device might be at fault. The coordinator therefore tries the same device on another node.
+// device might be at fault. The coordinator therefore tries the same device on another node, but only after the
+// remaining levels have failed too.
 const (
 	// TimedOut means that the device did not answer in time. The coordinator tries the next
 	// fencing level before it retries the device on another node.

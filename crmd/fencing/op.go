@@ -44,6 +44,8 @@ type level struct {
 	undone bool
 	// hasStartedOver is set if a missed quorum has restarted the level.
 	hasStartedOver bool
+	// isPostponed is set if the level would probably fail on every node; see [op.postponeLevel].
+	isPostponed bool
 }
 
 func newLevel(steps []step) *level { return &level{steps: steps, tried: map[string]bool{}} }
@@ -274,6 +276,8 @@ func (o *op) recordAnswer(a Answer) {
 	}
 	st := l.currentStep()
 	switch a.Cause {
+	case "":
+		o.yieldToNextLevel()
 	case TimedOut:
 		o.postponeLevel()
 	case NotItsTarget:
@@ -317,7 +321,28 @@ func (o *op) postponeLevel() {
 		l.advance()
 		return
 	}
+	l.isPostponed = true
 	o.levels = append(o.levels[1:], l)
+}
+
+// yieldToNextLevel lets the remaining levels run before another node repeats the step that has just failed. A device
+// such as fence_kdump fails only after a long wait, which every node would otherwise repeat. A level that has already
+// acted keeps its place, so that it leaves no outlet off.
+func (o *op) yieldToNextLevel() {
+	l, rest := o.levels[0], o.levels[1:]
+	if l.hasActed() {
+		return
+	}
+	at := slices.IndexFunc(rest, (*level).isLastResort)
+	if at < 0 {
+		at = len(rest)
+	}
+	o.levels = slices.Concat(rest[:at], []*level{l}, rest[at:])
+}
+
+// isLastResort reports whether the level should wait until the other levels have failed on every node.
+func (l *level) isLastResort() bool {
+	return l.isPostponed || slices.ContainsFunc(l.steps, func(st step) bool { return st.device.Agent == WatchdogAgent })
 }
 
 // skipStep abandons the current step. It is called when there are no more nodes that could try the step. If the
