@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/messaging"
 )
@@ -103,14 +104,20 @@ func (b *builder) checkNodes() {
 			b.addError(n.Line, "name %q is used by the node at line %d too", n.Name, at)
 		}
 		names[n.Name] = n.Line
-		for _, a := range n.Addrs {
+		for _, link := range slices.Sorted(maps.Keys(n.Addrs)) {
+			a := n.Addrs[link]
 			if fault := c.addressProblem(a); fault != "" {
 				b.addError(n.Line, "the node's address %s %s", a, fault)
 			}
-			if at, ok := addrs[a]; ok {
+			key := a
+			if plain, _, hasZone := strings.Cut(a, "%"); hasZone {
+				// A link-local address has to be unique only on its link, whatever the nodes call their interfaces.
+				key = fmt.Sprint(plain, " on link ", link)
+			}
+			if at, ok := addrs[key]; ok {
 				b.addError(n.Line, "address %s is used by the node at line %d too", a, at)
 			}
-			addrs[a] = n.Line
+			addrs[key] = n.Line
 		}
 	}
 }
@@ -127,10 +134,12 @@ func (c *Config) addressProblem(addr string) string {
 		version = 4
 	}
 	switch {
-	case a.Zone() != "" || a.IsLinkLocalUnicast():
-		return "is link-local, so its interface differs on each machine; use a global or unique local address (fd00::/8)"
 	case a.Is4In6():
 		return "is an IPv4-mapped IPv6 address: use " + a.Unmap().String()
+	case version == 6 && a.IsLinkLocalUnicast() && a.Zone() == "":
+		return "is link-local, so it needs the name of that node's interface, as in " + addr + "%eth1"
+	case a.Zone() != "" && !a.IsLinkLocalUnicast():
+		return "names an interface, but is not link-local: use " + a.WithZone("").String()
 	case a.IsUnspecified() || a.IsMulticast():
 		return "is not a unicast address"
 	case !slices.Contains(c.Families(), version):

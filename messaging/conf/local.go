@@ -37,10 +37,11 @@ func (m *Machine) Has(a netip.Addr) bool {
 	return false
 }
 
-// Addresses resolves an address or host name from corosync.conf.
+// Addresses resolves an address or host name from corosync.conf. It omits the interface of a link-local address,
+// because that name means nothing on other machines.
 func (m *Machine) Addresses(addr string) ([]netip.Addr, error) {
 	if a, err := netip.ParseAddr(addr); err == nil {
-		return []netip.Addr{a.Unmap()}, nil
+		return []netip.Addr{a.Unmap().WithZone("")}, nil
 	}
 	if m.Resolve == nil {
 		return nil, fmt.Errorf("conf: address %q is not an IP address", addr)

@@ -16,7 +16,7 @@ import (
 
 // This test checks that all host names in the nodelist resolve to addresses of the same IP version. An IP version
 // is usable only if every node has an address of that version. If both versions are usable, the preferred version
-// must be chosen. A link-local address must never be chosen.
+// must be chosen. A link-local address is chosen only if the link has no other kind.
 func TestHostNamesResolveToSameIPVersion(t *testing.T) {
 	hosts := map[string]string{
 		"both1": "fe80::1 2001:db8::1 192.0.2.1", "both2": "192.0.2.2 2001:db8::2", "four": "192.0.2.3", "six": "2001:db8::3", "local": "fe80::4 169.254.0.4",
@@ -32,6 +32,7 @@ func TestHostNamesResolveToSameIPVersion(t *testing.T) {
 		{"ipv6", "udp", "both1", "both2", "2001:db8::1 2001:db8::2"},
 		{"ipv6", "udpu", "four", "both2", `"four" has no IPv6 address`},
 		{"", "udpu", "four", "six", `"four" has no IPv6 address, "six" has no IPv4 address`},
+		{"", "udpu", "local", "169.254.0.5", "169.254.0.4 169.254.0.5"},
 		{"", "udpu", "local", "both2", `"local" has no IPv6 address`},
 	} {
 		text := "totem {\n version: 2\n transport: " + tc.transport + "\n"
@@ -105,5 +106,24 @@ func TestMulticastGroupMustMatchIPVersion(t *testing.T) {
 	}
 	if _, err := Build(s, c); err == nil || !strings.Contains(err.Error(), "different IP versions") {
 		t.Errorf("an IPv6 group at an IPv4 address: %v", err)
+	}
+}
+
+func TestOnlyTheSocketKnowsTheInterfaceOfALinkLocalAddress(t *testing.T) {
+	const text = "totem {\n version: 2\n}\nnodelist {\n" +
+		" node {\n ring0_addr: fe80::1%eth1\n nodeid: 1\n name: node1\n }\n" +
+		" node {\n ring0_addr: fe80::2%eno2\n nodeid: 2\n name: node2\n }\n}\n"
+	s := newTestSource(t, t.TempDir(), "node2", text, 1)
+	c, err := Load(s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg, err := Build(s, c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := fmt.Sprint(cfg.Nodes[0].Addrs[0], " ", cfg.Nodes[1].Addrs[0], " ", wireLinks(c, &cfg)[0].Bind)
+	if want := "fe80::1 fe80::2 [fe80::2%eno2]:5405"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

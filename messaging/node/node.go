@@ -194,8 +194,8 @@ func configureFromBindNet(s Source, c *conf.Config, cfg *engine.Config) error {
 		if err != nil {
 			return err
 		}
-		if a.IsLinkLocalUnicast() {
-			return fmt.Errorf("conf: bindnetaddr %s is link-local: use a global or unique local address (fd00::/8)", a)
+		if a.Is6() && a.IsLinkLocalUnicast() {
+			return fmt.Errorf("conf: bindnetaddr %s is link-local: use a nodelist, or a global or unique local address (fd00::/8)", a)
 		}
 		cfg.Links = append(cfg.Links, newLink(c, l, a, true))
 	}
@@ -228,6 +228,7 @@ func resolveNodelist(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]
 			}
 			all[i] = as
 		}
+		dropAccidentalAddresses(c, l, all)
 		family, err := commonFamily(c, l, all)
 		if err != nil {
 			return nil, err
@@ -248,6 +249,20 @@ func resolveNodelist(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]
 		}
 	}
 	return out, nil
+}
+
+// dropAccidentalAddresses removes the link-local addresses to which host names have resolved, because a machine may
+// have assigned itself such an address. It keeps the IPv4 ones if no node has any other kind, as on a direct cable.
+func dropAccidentalAddresses(c *conf.Config, l int, all map[int][]netip.Addr) {
+	isRoutable := func(a netip.Addr) bool { return !a.IsLinkLocalUnicast() }
+	isCable := !slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(all))...), isRoutable)
+	for i, as := range all {
+		if _, err := netip.ParseAddr(c.Nodes[i].Addrs[l]); err != nil {
+			all[i] = slices.DeleteFunc(slices.Clone(as), func(a netip.Addr) bool {
+				return a.IsLinkLocalUnicast() && (!isCable || a.Unmap().Is6())
+			})
+		}
+	}
 }
 
 // commonFamily returns the most preferred IP version for which every node has an
@@ -272,11 +287,11 @@ func commonFamily(c *conf.Config, l int, all map[int][]netip.Addr) (int, error) 
 		l, strings.Join(lacks, ", "))
 }
 
-// firstAddrOfFamily returns the first usable address of the given IP version.
+// firstAddrOfFamily returns the first address of the given IP version.
 func firstAddrOfFamily(as []netip.Addr, family int) (netip.Addr, bool) {
 	for _, a := range as {
 		a = a.Unmap()
-		if a.Is6() == (family == 6) && !a.IsLinkLocalUnicast() {
+		if a.Is6() == (family == 6) {
 			return a, true
 		}
 	}
@@ -288,13 +303,23 @@ func wireLinks(c *conf.Config, cfg *engine.Config) []transport.LinkConfig {
 	for _, l := range cfg.Links {
 		out = append(out, transport.LinkConfig{
 			Link:  l.Number,
-			Bind:  netip.AddrPortFrom(l.Local, l.Port),
+			Bind:  netip.AddrPortFrom(l.Local.WithZone(zoneOf(c, cfg.Self, l.Number)), l.Port),
 			Group: l.Group,
 			TTL:   max(c.Interfaces[l.Number].TTL, 1),
 			DSCP:  c.DSCP,
 		})
 	}
 	return out
+}
+
+// zoneOf returns the interface that a node's link-local IPv6 address names, or "". Only the socket needs it.
+func zoneOf(c *conf.Config, id messaging.NodeID, link int) string {
+	for _, n := range c.Nodes {
+		if a, err := netip.ParseAddr(n.Addrs[link]); n.ID == id && err == nil {
+			return a.Zone()
+		}
+	}
+	return ""
 }
 
 // ipUDPHeaders is the combined size of the IPv6 and UDP headers. The IPv4 header is smaller, so the value is safe

@@ -5,9 +5,7 @@ package transport
 
 import (
 	"encoding/binary"
-	"net"
 	"net/netip"
-	"strconv"
 	"syscall"
 	"unsafe"
 
@@ -149,14 +147,13 @@ type receiver struct {
 	errno unix.Errno
 	long  bool                  // the last call returned more than maxShortReceiveBytes
 	call  func(fd uintptr) bool // r.try, stored to avoid an allocation per call
-	zones map[uint32]string
 }
 
 // newReceiver allocates buffers for count messages of up to size bytes.
 func newReceiver(raw syscall.RawConn, count, size int) *receiver {
 	r := &receiver{
 		raw: raw, hdrs: make([]mmsghdr, count), iovs: make([]unix.Iovec, count), names: make([]sockaddr, count),
-		ctl: make([]byte, count*controlSize), data: make([][]byte, count), zones: map[uint32]string{},
+		ctl: make([]byte, count*controlSize), data: make([][]byte, count),
 	}
 	for i := range r.hdrs {
 		r.data[i] = make([]byte, size)
@@ -199,15 +196,7 @@ func (r *receiver) receive() (int, error) {
 // until the next call to receive.
 func (r *receiver) message(i int) (data, control []byte, src netip.AddrPort) {
 	h := &r.hdrs[i]
-	return r.data[i][:h.n], r.ctl[i*controlSize:][:h.hdr.Controllen], r.source(&r.names[i])
-}
-
-func (r *receiver) source(n *sockaddr) netip.AddrPort {
-	a := n.addrPort()
-	if scope := binary.NativeEndian.Uint32(n[24:]); a.Addr().Is6() && scope != 0 && a.Addr().IsLinkLocalUnicast() {
-		return netip.AddrPortFrom(a.Addr().WithZone(r.zone(scope)), a.Port())
-	}
-	return a
+	return r.data[i][:h.n], r.ctl[i*controlSize:][:h.hdr.Controllen], r.names[i].addrPort()
 }
 
 // addrPort returns the address without its zone. A socket address starts with the
@@ -223,19 +212,6 @@ func (n *sockaddr) addrPort() netip.AddrPort {
 	return netip.AddrPort{}
 }
 
-// zone returns the name of the interface with the given index.
-func (r *receiver) zone(index uint32) string {
-	z, ok := r.zones[index]
-	if !ok {
-		z = strconv.Itoa(int(index))
-		if ifi, err := net.InterfaceByIndex(int(index)); err == nil {
-			z = ifi.Name
-		}
-		r.zones[index] = z
-	}
-	return z
-}
-
 // sockaddrOf returns the socket address of a destination and its size.
 func sockaddrOf(to netip.AddrPort) (*sockaddr, uint32) {
 	n := &sockaddr{}
@@ -249,14 +225,8 @@ func sockaddrOf(to netip.AddrPort) (*sockaddr, uint32) {
 	binary.NativeEndian.PutUint16(n[:], unix.AF_INET6)
 	a := to.Addr().As16()
 	copy(n[8:], a[:])
-	if z := to.Addr().Zone(); z != "" {
-		index, err := strconv.Atoi(z)
-		if ifi, found := net.InterfaceByName(z); found == nil {
-			index, err = ifi.Index, nil
-		}
-		if err == nil {
-			binary.NativeEndian.PutUint32(n[24:], uint32(index))
-		}
+	if index, err := zoneIndex(to.Addr().Zone()); err == nil {
+		binary.NativeEndian.PutUint32(n[24:], index)
 	}
 	return n, unix.SizeofSockaddrInet6
 }

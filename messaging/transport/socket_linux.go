@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strconv"
 
 	"golang.org/x/net/ipv4"
 	"golang.org/x/net/ipv6"
@@ -22,7 +23,11 @@ import (
 func bindUDP(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 	family, sa := unix.AF_INET, unix.Sockaddr(&unix.SockaddrInet4{Port: int(at.Port()), Addr: v4of(at.Addr())})
 	if at.Addr().Is6() {
-		family, sa = unix.AF_INET6, &unix.SockaddrInet6{Port: int(at.Port()), Addr: at.Addr().As16()}
+		zone, err := zoneIndex(at.Addr().Zone())
+		if err != nil {
+			return nil, err
+		}
+		family, sa = unix.AF_INET6, &unix.SockaddrInet6{Port: int(at.Port()), Addr: at.Addr().As16(), ZoneId: zone}
 	}
 	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.IPPROTO_UDP)
 	if err != nil {
@@ -42,6 +47,18 @@ func bindUDP(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 		return nil, err
 	}
 	return net.FilePacketConn(f)
+}
+
+// zoneIndex returns the index of the interface that an IPv6 zone names, or 0 for no zone.
+func zoneIndex(zone string) (uint32, error) {
+	if index, err := strconv.ParseUint(zone, 10, 32); err == nil || zone == "" {
+		return uint32(index), nil
+	}
+	ifi, err := net.InterfaceByName(zone)
+	if err != nil {
+		return 0, fmt.Errorf("interface %s must exist before the daemon starts: %w", zone, err)
+	}
+	return uint32(ifi.Index), nil
 }
 
 // reuseUDP creates a connection from a socket that systemd has kept open from the daemon's previous run. It closes
@@ -120,6 +137,13 @@ func enlargeBuffers(c *net.UDPConn) {
 
 // interfaceOf finds the interface that has an address.
 func interfaceOf(a netip.Addr) (*net.Interface, error) {
+	if a.Zone() != "" {
+		index, err := zoneIndex(a.Zone())
+		if err != nil {
+			return nil, err
+		}
+		return net.InterfaceByIndex(int(index))
+	}
 	ifs, err := net.Interfaces()
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@
 package transport
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -279,7 +280,9 @@ func (s *socket) addr(to netip.AddrPort) socketName {
 		if len(s.addrs) >= maxAddrs {
 			clear(s.addrs)
 		}
-		a.name, a.size = sockaddrOf(to)
+		// A link-local peer is reached through the interface to which the socket is bound.
+		zone := cmp.Or(to.Addr().Zone(), s.cfg.Bind.Addr().Zone())
+		a.name, a.size = sockaddrOf(netip.AddrPortFrom(to.Addr().WithZone(zone), to.Port()))
 		s.addrs[to] = a
 	}
 	return a
