@@ -80,6 +80,9 @@ func (t *transitions) maybeRunScheduler() {
 	if members := t.membersToEvacuate(); len(members) > 0 {
 		root, t.notBefore = withStandby(root, members), t.Now.Mono+evacuationInterval
 	}
+	if members := t.joins.applyStartStates(); len(members) > 0 {
+		root = withStandby(root, members)
+	}
 	root = t.starts.show(t.withProbeArrivals(root))
 	if t.DistrustsCIB() {
 		root = frozen(root)

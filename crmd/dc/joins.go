@@ -34,6 +34,8 @@ type joins struct {
 	registering map[messaging.MemberID]int               // the join ID of each member whose CIB entry is being written
 	unwritten   map[messaging.MemberID]*wire.JoinConfirm // histories that were reported, but are not in the CIB yet
 	onOffer     func()                                   // called after new members were invited
+
+	startStandby map[messaging.MemberID]string // the value of "standby" that a member has requested, until it is stored
 }
 
 // A lateState says how the DC treats a member that has not joined in time.
@@ -91,6 +93,8 @@ func newJoins(c *view.Cluster, onOffer func()) *joins {
 		registering: map[messaging.MemberID]int{},
 		unwritten:   map[messaging.MemberID]*wire.JoinConfirm{},
 		onOffer:     onOffer,
+
+		startStandby: map[messaging.MemberID]string{},
 	}
 }
 
@@ -181,4 +185,5 @@ func (j *joins) forgetMember(m messaging.MemberID) {
 	delete(j.recorded, m)
 	delete(j.registering, m)
 	delete(j.unwritten, m)
+	delete(j.startStandby, m)
 }

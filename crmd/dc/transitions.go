@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/messaging"
@@ -90,6 +91,7 @@ type transitionFencer interface {
 // transitionJoins lists the methods of [joins] that [transitions] calls.
 type transitionJoins interface {
 	allOffered() bool
+	applyStartStates() (standby []*peer.Node)
 	electionSettled() bool
 	joinsSettled() bool
 	phase(m messaging.MemberID) join.Phase

@@ -71,6 +71,8 @@ type Config struct {
 	// allowed to feed its watchdog. If the controller restarts, it can then keep feeding the
 	// watchdog until the saved lease expires. KeepLease may be nil.
 	KeepLease func(step.Lease)
+	// StartStateDone records that a restarted controller must not apply Core.StartStandby again. It may be nil.
+	StartStateDone func()
 	// Feed feeds the watchdog and returns the watchdog's name. A timeout of 0 disarms the
 	// watchdog.
 	Feed func(ctx context.Context, timeout time.Duration) (string, error)
@@ -293,6 +295,10 @@ func (e *Engine) executeAction(a step.Action) {
 		e.wg.Go(func() { e.vouch(x) })
 	case step.Feed:
 		e.wg.Go(func() { e.feed(x) })
+	case step.StartStateDone:
+		if e.cfg.StartStateDone != nil {
+			e.wg.Go(e.cfg.StartStateDone)
+		}
 	case step.Alert:
 		e.wg.Go(func() { e.alert(x) })
 	case step.SetTimer:

@@ -67,6 +67,7 @@ func (l *Node) Proceed() {
 	l.continueDeparture()
 	l.checkAccess()
 	l.syncKeys()
+	l.checkStartState()
 	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced || l.joinAwaitsAccess() {
 		return
 	}
@@ -125,7 +126,7 @@ func (l *Node) dropOutdatedBootID() {
 func (l *Node) sendConfirm(id int, written bool, v cib.Version) {
 	l.Send(&wire.Message{JoinConfirm: &wire.JoinConfirm{
 		JoinID: id, LRM: document.Compact(l.history.LRM()), Shutdown: l.isShuttingDown(), Written: written, Version: v.String(),
-		Unfenced: l.verifiableUnfencing(), CutOff: l.access.isLost,
+		Unfenced: l.verifiableUnfencing(), CutOff: l.access.isLost, Standby: l.startStandby,
 	}})
 }
 

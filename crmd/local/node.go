@@ -52,6 +52,8 @@ type Node struct {
 	ackedBy   int  // the ID of an accepted join that this node has yet to confirm, or 0
 	toWrite   bool // this node must write its history before it confirms
 	writesFor int  // the ID of the join for which the history is being written, or 0
+	// startStandby is the value of the attribute "standby" that this node requests when it joins, or "".
+	startStandby string
 
 	// The state of a shutdown, and of stops without a DC.
 	shutdown                []step.Token  // API calls that wait for this node to leave
@@ -73,6 +75,7 @@ type Node struct {
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, running: map[string]delayedRun{}}
 	l.handovers, l.released = map[string]handover{}, map[string]releasedRemote{}
+	l.startStandby = c.Cfg.StartStandby
 	l.keys.pending = map[string]diskkeys.Use{}
 	l.unmanaged.unseen = map[string]bool{}
 	l.records = selfFencing{reliedOn: map[method]bool{}, hasRetracted: map[method]bool{}, writes: map[recordKey]*recordWrite{}}

@@ -44,6 +44,9 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 			l.ack(m.Key, "refused: "+why, cib.Version{})
 			return
 		}
+		if a.Operation == "start" {
+			l.dropStartStateAtStart()
+		}
 		if a.OfConnection() {
 			l.detachBeforeAction(a.Primitive.ID, a.Operation)
 		}

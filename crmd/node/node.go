@@ -106,6 +106,8 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 		Dialer: link.Dialer{Files: link.FilesOf(env.Paths, settings.Get), Resolver: &link.Resolver{Dir: env.Paths.RemoteAddressDir()}},
 		Store:  func(user string) cib.Store { return below.store.As(user) }, Controller: lazy.As,
 	}.Prepare
+	start := startState{path: filepath.Join(env.Paths.RunDir(), "controller-started"), log: env.Log}
+	cfg.Core.StartStandby, cfg.StartStateDone = start.standby(settings.Get("PCMK_node_start_state")), start.markDone
 	e := engine.New(cfg)
 	lazy.Set(e)
 	env.Metrics.MustRegister(e.Readiness(), haexporter.New(haexporter.Config{
@@ -115,6 +117,9 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	defer stopped()
 	defer context.AfterFunc(ctx, func() { shutDown(running, env, e) })()
 	err = e.Run(context.WithoutCancel(ctx))
+	if err == nil || errors.Is(err, local.ErrFenced) || ctx.Err() != nil {
+		start.reset() // The service manager does not restart the controller.
+	}
 	if errors.Is(err, local.ErrFenced) {
 		return daemon.Final(err)
 	}

@@ -178,6 +178,9 @@ type (
 		// until the next reboot, so that a restarted controller process can use the rest of the lease.
 		Lease Lease
 	}
+	// StartStateDone reports that the node's start state has been applied, and must not be applied again if the
+	// controller restarts.
+	StartStateDone struct{}
 	// Alert runs an alert agent in the background.
 	Alert struct{ Call alerts.Call }
 	// SetTimer requests a [TimerFired] event at a time on the monotonic clock. It replaces any earlier timer with
@@ -222,39 +225,40 @@ type (
 	Exit struct{ Err error }
 )
 
-func (JoinGroup) action()     {}
-func (LeaveGroup) action()    {}
-func (Send) action()          {}
-func (Write) action()         {}
-func (Attr) action()          {}
-func (StopCompute) action()   {}
-func (Compute) action()       {}
-func (Begin) action()         {}
-func (Confirm) action()       {}
-func (Abort) action()         {}
-func (Execute) action()       {}
-func (CancelOp) action()      {}
-func (ForgetRsc) action()     {}
-func (ExpectArrival) action() {}
-func (SetUnits) action()      {}
-func (Metadata) action()      {}
-func (RunFence) action()      {}
-func (Alert) action()         {}
-func (SetTimer) action()      {}
-func (StopTimer) action()     {}
-func (Reply) action()         {}
-func (Log) action()           {}
-func (StateChanged) action()  {}
-func (RunEnded) action()      {}
-func (Note) action()          {}
-func (Draining) action()      {}
-func (Panic) action()         {}
-func (Exit) action()          {}
-func (Attach) action()        {}
-func (Detach) action()        {}
-func (CheckFence) action()    {}
-func (CheckAccess) action()   {}
-func (Feed) action()          {}
+func (JoinGroup) action()      {}
+func (LeaveGroup) action()     {}
+func (Send) action()           {}
+func (Write) action()          {}
+func (Attr) action()           {}
+func (StopCompute) action()    {}
+func (Compute) action()        {}
+func (Begin) action()          {}
+func (Confirm) action()        {}
+func (Abort) action()          {}
+func (Execute) action()        {}
+func (CancelOp) action()       {}
+func (ForgetRsc) action()      {}
+func (ExpectArrival) action()  {}
+func (SetUnits) action()       {}
+func (Metadata) action()       {}
+func (RunFence) action()       {}
+func (StartStateDone) action() {}
+func (Alert) action()          {}
+func (SetTimer) action()       {}
+func (StopTimer) action()      {}
+func (Reply) action()          {}
+func (Log) action()            {}
+func (StateChanged) action()   {}
+func (RunEnded) action()       {}
+func (Note) action()           {}
+func (Draining) action()       {}
+func (Panic) action()          {}
+func (Exit) action()           {}
+func (Attach) action()         {}
+func (Detach) action()         {}
+func (CheckFence) action()     {}
+func (CheckAccess) action()    {}
+func (Feed) action()           {}
 
 func (DescribeFence) action() {}
 

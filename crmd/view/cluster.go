@@ -38,6 +38,9 @@ type Config struct {
 	// Lease is the watchdog lease that the previous controller process on this machine stored. The field is zero
 	// if the previous controller disarmed the watchdog, or if no lease has been stored during the current boot.
 	Lease step.Lease
+	// StartStandby is the value that this node's permanent attribute "standby" must get before the node runs
+	// resources. It is "on", "off", or "" to leave the attribute unchanged.
+	StartStandby string
 	// NewID returns a new UUID in its 36-character form.
 	NewID func() string
 	// Grace is how long the DC waits for a lost controller to restart if the controller's node is still in the

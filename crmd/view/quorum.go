@@ -7,3 +7,6 @@ package view
 // controllers' process group reported last. Just after a ring change, the quorum information can still describe
 // the previous ring, and the result is then false.
 func (c *Cluster) HasCurrentQuorum() bool { return c.Quorum.Quorate && c.Quorum.Ring.Seq >= c.Ring.Seq }
+
+// MayRunResources reports whether this partition has quorum, or is configured to do without it.
+func (c *Cluster) MayRunResources() bool { return c.HasCurrentQuorum() || c.ignoresQuorum() }

@@ -27,6 +27,9 @@ type JoinConfirm struct {
 	// CutOff is set if a fence device has told the member that it is cut off. The member also records that in the CIB,
 	// but a merge can discard the record.
 	CutOff bool `codec:",omitempty"`
+	// Standby is the value that the member's permanent attribute "standby" must get before the member runs resources,
+	// or "". Earlier releases ignore it.
+	Standby string `codec:",omitempty"`
 }
 
 // An Unfencing holds the values of the transient attributes that record the unfencing of a node.

@@ -68,6 +68,9 @@ func startController(p *process) *controller {
 		if !c.m.oldRelease {
 			cfg.BootID, cfg.BootAge, cfg.Lease = c.m.bootID(), c.w.now-c.m.bootedAt, c.m.lease
 		}
+		if c.m.name == c.w.cfg.line.text("start-standby", "") && c.m.startStateDoneAt != c.m.bootID() {
+			cfg.StartStandby = "on"
+		}
 		c.core = core.New(cfg, c.time())
 		c.deliver(quorumStream, step.RingTimeouts{Token: c.w.cfg.token, Consensus: c.w.cfg.token * 6 / 5})
 		c.watchQuorum()
@@ -257,6 +260,8 @@ func (c *controller) act(a step.Action) {
 	case step.Exit:
 		c.w.noteFencingCause(c.m, "its controller gave up")
 		c.end(a.Err)
+	case step.StartStateDone:
+		c.m.startStateDoneAt = c.m.bootID()
 	case step.RunEnded, step.Note, step.Draining, step.Alert:
 	default:
 		c.delegateAction(a)
@@ -395,6 +400,9 @@ func (c *controller) leave(a step.LeaveGroup, deadline time.Duration) {
 func (c *controller) end(err error) {
 	c.w.logf(c.m, "crmd exits: %v", err)
 	c.exit()
+	if c.m.stopping || err == nil || errors.Is(err, local.ErrFenced) {
+		c.m.startStateDoneAt = ""
+	}
 	switch {
 	case c.m.stopping:
 		c.m.stopDaemons()

@@ -52,6 +52,7 @@
 //
 //	cluster   nodes token fencing=device|watchdog|none fence-time fence-lag boot-time
 //	          start-spread compute-time latency small=NODE unplugged=MACHINE timing=SEED,
+//	          start-standby=NODE for a node that joins in standby whenever its stack starts,
 //	          auto-tie-breaker=yes, faults=none if no fencing is justified, and the cluster
 //	          options no-quorum-policy, batch-limit, node-action-limit and stonith-action
 //	device    kind=switch|strips|fabric|reservation level time delay action-limit, and paths=2 for a fabric

@@ -58,17 +58,19 @@ type machine struct {
 	controller *controller
 	remote     *remoteSide // nil for cluster nodes
 
-	disk          cibDisk
-	snapshot      cibSnapshot
-	journal       journalFile
-	lease         step.Lease  // the watchdog lease, which survives a controller restart but not a reboot
-	watchdog      int         // how often the watchdog was fed or disarmed
-	agents        []*agentRun // the running agents, including those whose executor has died
-	services      map[string]*service
-	holds         map[string]bool // the remote connections and fence devices that were started here
-	fencingStatus fencingStatus
-	storage       storageStatus
-	limits        limitStatus
+	disk     cibDisk
+	snapshot cibSnapshot
+	journal  journalFile
+	lease    step.Lease // the watchdog lease, which survives a controller restart but not a reboot
+	// startStateDoneAt is the ID of the last boot in which the start state was applied.
+	startStateDoneAt string
+	watchdog         int         // how often the watchdog was fed or disarmed
+	agents           []*agentRun // the running agents, including those whose executor has died
+	services         map[string]*service
+	holds            map[string]bool // the remote connections and fence devices that were started here
+	fencingStatus    fencingStatus
+	storage          storageStatus
+	limits           limitStatus
 }
 
 // A crashLoop describes a daemon that crashes repeatedly. The daemon is killed a fixed time after each start, and
