@@ -31,7 +31,7 @@ type Client struct {
 	retryLimit time.Duration // see [Client.WithRetries]
 	batcher    *updateBatcher
 	reads      *callStream[cibv1.Store_QueriesClient]
-	writes     *callStream[cibv1.Store_WritesClient]
+	writes     *callStream[cibv1.Writer_WritesClient]
 }
 
 var (
@@ -45,14 +45,14 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client: dial cibd: %w", err)
 	}
-	api := cibv1.NewStoreClient(conn)
+	api, writer := cibv1.NewStoreClient(conn), cibv1.NewWriterClient(conn)
 	return &Client{
 		conn:    conn,
 		api:     api,
 		errs:    wire.Errors(),
 		batcher: &updateBatcher{},
 		reads:   newCallStream(func(ctx context.Context) (cibv1.Store_QueriesClient, error) { return api.Queries(ctx) }),
-		writes:  newCallStream(func(ctx context.Context) (cibv1.Store_WritesClient, error) { return openWrites(ctx, api) }),
+		writes:  newCallStream(func(ctx context.Context) (cibv1.Writer_WritesClient, error) { return openWrites(ctx, writer) }),
 	}, nil
 }
 

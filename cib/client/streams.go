@@ -94,7 +94,7 @@ func (c *Client) streamQuery(ctx context.Context, query *cibv1.DoRequest) (*cibv
 
 // openWrites opens a write stream and tests it with an empty request. A daemon that is too old or too busy for the stream
 // refuses it only after the first request, and the outcome of a real write would then be unknown.
-func openWrites(ctx context.Context, api cibv1.StoreClient) (cibv1.Store_WritesClient, error) {
+func openWrites(ctx context.Context, api cibv1.WriterClient) (cibv1.Writer_WritesClient, error) {
 	stream, err := api.Writes(ctx)
 	if err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ func openWrites(ctx context.Context, api cibv1.StoreClient) (cibv1.Store_WritesC
 // request again as an ordinary call. streamWrite therefore returns that error only if it is certain that the
 // daemon has not executed the request.
 func (c *Client) streamWrite(ctx context.Context, write *cibv1.DoRequest) (*cibv1.DoResponse, error) {
-	return c.writes.use(ctx, func(stream cibv1.Store_WritesClient) (*cibv1.DoResponse, error) {
+	return c.writes.use(ctx, func(stream cibv1.Writer_WritesClient) (*cibv1.DoResponse, error) {
 		req := &cibv1.WritesRequest{Write: write}
 		if deadline, ok := ctx.Deadline(); ok {
 			req.Timeout = durationpb.New(time.Until(deadline))

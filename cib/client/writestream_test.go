@@ -135,7 +135,7 @@ func (s *olderService) Do(context.Context, *cibv1.DoRequest) (*cibv1.DoResponse,
 // A fake daemon does not offer the write stream, so the client must use ordinary calls.
 func TestClientFallsBackToOrdinaryCalls(t *testing.T) {
 	methods := server.Methods()
-	delete(methods, cibv1.Store_Writes_FullMethodName)
+	delete(methods, cibv1.Writer_Writes_FullMethodName)
 	srv := ipc.NewServer(methods, wire.Errors(), slog.New(slog.DiscardHandler))
 	older := &olderService{}
 	cibv1.RegisterStoreServer(srv, older)

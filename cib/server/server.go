@@ -27,7 +27,7 @@ func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
 		cibv1.Store_Do_FullMethodName:       ipc.AccessWrite,
 		cibv1.Store_Queries_FullMethodName:  ipc.AccessRead,
-		cibv1.Store_Writes_FullMethodName:   ipc.AccessWrite,
+		cibv1.Writer_Writes_FullMethodName:  ipc.AccessWrite,
 		cibv1.Store_Watch_FullMethodName:    ipc.AccessRead,
 		cibv1.Store_SetAttr_FullMethodName:  ipc.AccessWrite,
 		cibv1.Store_SetAttrs_FullMethodName: ipc.AccessWrite,
@@ -38,7 +38,9 @@ func Methods() ipc.MethodTable {
 // New returns a gRPC server for the store.
 func New(s Store, log *slog.Logger) *ipc.Server {
 	srv := ipc.NewServer(Methods(), wire.Errors(), log)
-	cibv1.RegisterStoreServer(srv, &service{s: s})
+	impl := &service{s: s}
+	cibv1.RegisterStoreServer(srv, impl)
+	cibv1.RegisterWriterServer(srv, impl)
 	return srv
 }
 
@@ -49,6 +51,7 @@ type Store interface {
 
 type service struct {
 	cibv1.UnimplementedStoreServer
+	cibv1.UnimplementedWriterServer
 	s Store
 }
 

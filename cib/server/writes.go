@@ -13,7 +13,7 @@ import (
 
 // Writes executes the requests of a stream in order. It keeps receiving while a write waits, because only a failed
 // receive shows that the client of a direct stream has gone, and the write must then be withdrawn.
-func (s *service) Writes(stream cibv1.Store_WritesServer) error {
+func (s *service) Writes(stream cibv1.Writer_WritesServer) error {
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
 	requests := make(chan *cibv1.WritesRequest)
@@ -36,7 +36,7 @@ func (s *service) Writes(stream cibv1.Store_WritesServer) error {
 }
 
 // receiveWrites passes the requests of a stream to a channel. It returns nil when the client has sent its last request.
-func receiveWrites(ctx context.Context, stream cibv1.Store_WritesServer, requests chan<- *cibv1.WritesRequest) error {
+func receiveWrites(ctx context.Context, stream cibv1.Writer_WritesServer, requests chan<- *cibv1.WritesRequest) error {
 	for {
 		in, err := stream.Recv()
 		if errors.Is(err, io.EOF) {

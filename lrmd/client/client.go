@@ -20,9 +20,10 @@ import (
 
 // A Client implements [lrmd.Executor] over a socket.
 type Client struct {
-	conn *grpc.ClientConn
-	api  lrmdv1.ExecutorClient
-	errs ipc.ErrorTable
+	conn    *grpc.ClientConn
+	api     lrmdv1.ExecutorClient
+	notices lrmdv1.NoticesClient
+	errs    ipc.ErrorTable
 }
 
 var (
@@ -38,7 +39,7 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client: dial lrmd: %w", err)
 	}
-	return &Client{conn: conn, api: lrmdv1.NewExecutorClient(conn), errs: wire.Errors()}, nil
+	return &Client{conn: conn, api: lrmdv1.NewExecutorClient(conn), notices: lrmdv1.NewNoticesClient(conn), errs: wire.Errors()}, nil
 }
 
 // Execute implements [lrmd.Executor].
@@ -71,13 +72,13 @@ func (c *Client) Disown(ctx context.Context, resource string) error {
 
 // ExpectArrival implements [lrmd.MigrationTarget].
 func (c *Client) ExpectArrival(ctx context.Context, resource string) error {
-	_, err := c.api.ExpectArrival(ctx, &lrmdv1.ExpectArrivalRequest{Resource: resource})
+	_, err := c.notices.ExpectArrival(ctx, &lrmdv1.ExpectArrivalRequest{Resource: resource})
 	return c.errs.FromStatus(err)
 }
 
 // SetUnits implements [lrmd.UnitSetter].
 func (c *Client) SetUnits(ctx context.Context, types []string) error {
-	_, err := c.api.SetUnits(ctx, &lrmdv1.SetUnitsRequest{Types: types})
+	_, err := c.notices.SetUnits(ctx, &lrmdv1.SetUnitsRequest{Types: types})
 	return c.errs.FromStatus(err)
 }
 

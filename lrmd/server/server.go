@@ -20,28 +20,28 @@ import (
 // programs as root or reveals the parameters of such programs.
 func Methods() ipc.MethodTable {
 	return ipc.MethodTable{
-		lrmdv1.Executor_Execute_FullMethodName:       ipc.AccessAdmin,
-		lrmdv1.Executor_Cancel_FullMethodName:        ipc.AccessAdmin,
-		lrmdv1.Executor_Forget_FullMethodName:        ipc.AccessAdmin,
-		lrmdv1.Executor_ExpectArrival_FullMethodName: ipc.AccessAdmin,
-		lrmdv1.Executor_SetUnits_FullMethodName:      ipc.AccessAdmin,
-		lrmdv1.Executor_Watch_FullMethodName:         ipc.AccessAdmin,
-		lrmdv1.Executor_Fence_FullMethodName:         ipc.AccessAdmin,
-		lrmdv1.Executor_Reset_FullMethodName:         ipc.AccessAdmin,
-		lrmdv1.Executor_Alert_FullMethodName:         ipc.AccessAdmin,
-		lrmdv1.Executor_Feed_FullMethodName:          ipc.AccessAdmin,
-		lrmdv1.Executor_Vouch_FullMethodName:         ipc.AccessAdmin,
-		lrmdv1.Executor_Metadata_FullMethodName:      ipc.AccessRead,
-		lrmdv1.Executor_Agents_FullMethodName:        ipc.AccessRead,
-		lrmdv1.Executor_Providers_FullMethodName:     ipc.AccessRead,
-		lrmdv1.Executor_Classes_FullMethodName:       ipc.AccessRead,
+		lrmdv1.Executor_Execute_FullMethodName:      ipc.AccessAdmin,
+		lrmdv1.Executor_Cancel_FullMethodName:       ipc.AccessAdmin,
+		lrmdv1.Executor_Forget_FullMethodName:       ipc.AccessAdmin,
+		lrmdv1.Notices_ExpectArrival_FullMethodName: ipc.AccessAdmin,
+		lrmdv1.Notices_SetUnits_FullMethodName:      ipc.AccessAdmin,
+		lrmdv1.Executor_Watch_FullMethodName:        ipc.AccessAdmin,
+		lrmdv1.Executor_Fence_FullMethodName:        ipc.AccessAdmin,
+		lrmdv1.Executor_Reset_FullMethodName:        ipc.AccessAdmin,
+		lrmdv1.Executor_Alert_FullMethodName:        ipc.AccessAdmin,
+		lrmdv1.Executor_Feed_FullMethodName:         ipc.AccessAdmin,
+		lrmdv1.Executor_Vouch_FullMethodName:        ipc.AccessAdmin,
+		lrmdv1.Executor_Metadata_FullMethodName:     ipc.AccessRead,
+		lrmdv1.Executor_Agents_FullMethodName:       ipc.AccessRead,
+		lrmdv1.Executor_Providers_FullMethodName:    ipc.AccessRead,
+		lrmdv1.Executor_Classes_FullMethodName:      ipc.AccessRead,
 	}
 }
 
 // New returns a gRPC server for the executor and the services in p.
 func New(e lrmd.Executor, p Power, log *slog.Logger) *ipc.Server {
 	s := ipc.NewServer(Methods(), wire.Errors(), log)
-	lrmdv1.RegisterExecutorServer(s, &service{e: e, power: newPower(p)})
+	register(s, &service{e: e, power: newPower(p)})
 	return s
 }
 
@@ -59,12 +59,18 @@ func NewRemote(e lrmd.Executor, log *slog.Logger) *ipc.Server {
 		delete(methods, m)
 	}
 	s := ipc.NewServer(methods, wire.Errors(), log)
-	lrmdv1.RegisterExecutorServer(s, &service{e: e})
+	register(s, &service{e: e})
 	return s
+}
+
+func register(s *ipc.Server, impl *service) {
+	lrmdv1.RegisterExecutorServer(s, impl)
+	lrmdv1.RegisterNoticesServer(s, impl)
 }
 
 type service struct {
 	lrmdv1.UnimplementedExecutorServer
+	lrmdv1.UnimplementedNoticesServer
 	e     lrmd.Executor
 	power power
 }

@@ -1508,15 +1508,16 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rOUTCOME_LATER\x10\x01\x12\x10\n" +
 	"\fOUTCOME_OPEN\x10\x02\x12\x10\n" +
-	"\fOUTCOME_MADE\x10\x032\x9a\x03\n" +
+	"\fOUTCOME_MADE\x10\x032\xdd\x02\n" +
 	"\x05Store\x12+\n" +
 	"\x02Do\x12\x11.cib.v1.DoRequest\x1a\x12.cib.v1.DoResponse\x12>\n" +
-	"\aQueries\x12\x16.cib.v1.QueriesRequest\x1a\x17.cib.v1.QueriesResponse(\x010\x01\x12;\n" +
-	"\x06Writes\x12\x15.cib.v1.WritesRequest\x1a\x16.cib.v1.WritesResponse(\x010\x01\x126\n" +
+	"\aQueries\x12\x16.cib.v1.QueriesRequest\x1a\x17.cib.v1.QueriesResponse(\x010\x01\x126\n" +
 	"\x05Watch\x12\x14.cib.v1.WatchRequest\x1a\x15.cib.v1.WatchResponse0\x01\x12:\n" +
 	"\aSetAttr\x12\x16.cib.v1.SetAttrRequest\x1a\x17.cib.v1.SetAttrResponse\x12=\n" +
 	"\bSetAttrs\x12\x17.cib.v1.SetAttrsRequest\x1a\x18.cib.v1.SetAttrsResponse\x124\n" +
-	"\x05Attrs\x12\x14.cib.v1.AttrsRequest\x1a\x15.cib.v1.AttrsResponseB/Z-github.com/quorate/quorate/proto/cib/v1;cibv1b\x06proto3"
+	"\x05Attrs\x12\x14.cib.v1.AttrsRequest\x1a\x15.cib.v1.AttrsResponse2E\n" +
+	"\x06Writer\x12;\n" +
+	"\x06Writes\x12\x15.cib.v1.WritesRequest\x1a\x16.cib.v1.WritesResponse(\x010\x01B/Z-github.com/quorate/quorate/proto/cib/v1;cibv1b\x06proto3"
 
 var (
 	file_cib_v1_cib_proto_rawDescOnce sync.Once
@@ -1574,18 +1575,18 @@ var file_cib_v1_cib_proto_depIdxs = []int32{
 	18, // 16: cib.v1.AttrsResponse.attrs:type_name -> cib.v1.Attr
 	1,  // 17: cib.v1.Store.Do:input_type -> cib.v1.DoRequest
 	3,  // 18: cib.v1.Store.Queries:input_type -> cib.v1.QueriesRequest
-	5,  // 19: cib.v1.Store.Writes:input_type -> cib.v1.WritesRequest
-	10, // 20: cib.v1.Store.Watch:input_type -> cib.v1.WatchRequest
-	12, // 21: cib.v1.Store.SetAttr:input_type -> cib.v1.SetAttrRequest
-	14, // 22: cib.v1.Store.SetAttrs:input_type -> cib.v1.SetAttrsRequest
-	16, // 23: cib.v1.Store.Attrs:input_type -> cib.v1.AttrsRequest
+	10, // 19: cib.v1.Store.Watch:input_type -> cib.v1.WatchRequest
+	12, // 20: cib.v1.Store.SetAttr:input_type -> cib.v1.SetAttrRequest
+	14, // 21: cib.v1.Store.SetAttrs:input_type -> cib.v1.SetAttrsRequest
+	16, // 22: cib.v1.Store.Attrs:input_type -> cib.v1.AttrsRequest
+	5,  // 23: cib.v1.Writer.Writes:input_type -> cib.v1.WritesRequest
 	2,  // 24: cib.v1.Store.Do:output_type -> cib.v1.DoResponse
 	4,  // 25: cib.v1.Store.Queries:output_type -> cib.v1.QueriesResponse
-	6,  // 26: cib.v1.Store.Writes:output_type -> cib.v1.WritesResponse
-	11, // 27: cib.v1.Store.Watch:output_type -> cib.v1.WatchResponse
-	13, // 28: cib.v1.Store.SetAttr:output_type -> cib.v1.SetAttrResponse
-	15, // 29: cib.v1.Store.SetAttrs:output_type -> cib.v1.SetAttrsResponse
-	17, // 30: cib.v1.Store.Attrs:output_type -> cib.v1.AttrsResponse
+	11, // 26: cib.v1.Store.Watch:output_type -> cib.v1.WatchResponse
+	13, // 27: cib.v1.Store.SetAttr:output_type -> cib.v1.SetAttrResponse
+	15, // 28: cib.v1.Store.SetAttrs:output_type -> cib.v1.SetAttrsResponse
+	17, // 29: cib.v1.Store.Attrs:output_type -> cib.v1.AttrsResponse
+	6,  // 30: cib.v1.Writer.Writes:output_type -> cib.v1.WritesResponse
 	24, // [24:31] is the sub-list for method output_type
 	17, // [17:24] is the sub-list for method input_type
 	17, // [17:17] is the sub-list for extension type_name
@@ -1610,7 +1611,7 @@ func file_cib_v1_cib_proto_init() {
 			NumEnums:      1,
 			NumMessages:   18,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_cib_v1_cib_proto_goTypes,
 		DependencyIndexes: file_cib_v1_cib_proto_depIdxs,

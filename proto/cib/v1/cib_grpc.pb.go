@@ -27,7 +27,6 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Store_Do_FullMethodName       = "/cib.v1.Store/Do"
 	Store_Queries_FullMethodName  = "/cib.v1.Store/Queries"
-	Store_Writes_FullMethodName   = "/cib.v1.Store/Writes"
 	Store_Watch_FullMethodName    = "/cib.v1.Store/Watch"
 	Store_SetAttr_FullMethodName  = "/cib.v1.Store/SetAttr"
 	Store_SetAttrs_FullMethodName = "/cib.v1.Store/SetAttrs"
@@ -47,9 +46,6 @@ type StoreClient interface {
 	// Queries executes cib_query requests one after another, as Do would, at half the cost
 	// of a separate call for each. Any other operation ends the stream.
 	Queries(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[QueriesRequest, QueriesResponse], error)
-	// Writes executes requests one after another, as Do would, without the cost of a
-	// separate call for each. An error ends the stream. Errors: CLOSED.
-	Writes(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WritesRequest, WritesResponse], error)
 	// Watch sends a snapshot and then each change in order. A slow reader is disconnected
 	// with CUT_OFF and must start a new watch. A user who is subject to ACLs receives only
 	// what the ACLs allow, possibly with several changes combined, or DENIED if they allow
@@ -97,22 +93,9 @@ func (c *storeClient) Queries(ctx context.Context, opts ...grpc.CallOption) (grp
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Store_QueriesClient = grpc.BidiStreamingClient[QueriesRequest, QueriesResponse]
 
-func (c *storeClient) Writes(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WritesRequest, WritesResponse], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Store_ServiceDesc.Streams[1], Store_Writes_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[WritesRequest, WritesResponse]{ClientStream: stream}
-	return x, nil
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Store_WritesClient = grpc.BidiStreamingClient[WritesRequest, WritesResponse]
-
 func (c *storeClient) Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Store_ServiceDesc.Streams[2], Store_Watch_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Store_ServiceDesc.Streams[1], Store_Watch_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -172,9 +155,6 @@ type StoreServer interface {
 	// Queries executes cib_query requests one after another, as Do would, at half the cost
 	// of a separate call for each. Any other operation ends the stream.
 	Queries(grpc.BidiStreamingServer[QueriesRequest, QueriesResponse]) error
-	// Writes executes requests one after another, as Do would, without the cost of a
-	// separate call for each. An error ends the stream. Errors: CLOSED.
-	Writes(grpc.BidiStreamingServer[WritesRequest, WritesResponse]) error
 	// Watch sends a snapshot and then each change in order. A slow reader is disconnected
 	// with CUT_OFF and must start a new watch. A user who is subject to ACLs receives only
 	// what the ACLs allow, possibly with several changes combined, or DENIED if they allow
@@ -204,9 +184,6 @@ func (UnimplementedStoreServer) Do(context.Context, *DoRequest) (*DoResponse, er
 }
 func (UnimplementedStoreServer) Queries(grpc.BidiStreamingServer[QueriesRequest, QueriesResponse]) error {
 	return status.Error(codes.Unimplemented, "method Queries not implemented")
-}
-func (UnimplementedStoreServer) Writes(grpc.BidiStreamingServer[WritesRequest, WritesResponse]) error {
-	return status.Error(codes.Unimplemented, "method Writes not implemented")
 }
 func (UnimplementedStoreServer) Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error {
 	return status.Error(codes.Unimplemented, "method Watch not implemented")
@@ -265,13 +242,6 @@ func _Store_Queries_Handler(srv interface{}, stream grpc.ServerStream) error {
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Store_QueriesServer = grpc.BidiStreamingServer[QueriesRequest, QueriesResponse]
-
-func _Store_Writes_Handler(srv interface{}, stream grpc.ServerStream) error {
-	return srv.(StoreServer).Writes(&grpc.GenericServerStream[WritesRequest, WritesResponse]{ServerStream: stream})
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Store_WritesServer = grpc.BidiStreamingServer[WritesRequest, WritesResponse]
 
 func _Store_Watch_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(WatchRequest)
@@ -370,15 +340,113 @@ var Store_ServiceDesc = grpc.ServiceDesc{
 			ClientStreams: true,
 		},
 		{
-			StreamName:    "Writes",
-			Handler:       _Store_Writes_Handler,
-			ServerStreams: true,
-			ClientStreams: true,
-		},
-		{
 			StreamName:    "Watch",
 			Handler:       _Store_Watch_Handler,
 			ServerStreams: true,
+		},
+	},
+	Metadata: "cib/v1/cib.proto",
+}
+
+const (
+	Writer_Writes_FullMethodName = "/cib.v1.Writer/Writes"
+)
+
+// WriterClient is the client API for Writer service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Writer is served on the same socket as Store. Older daemons do not offer it.
+type WriterClient interface {
+	// Writes executes requests one after another, as Store.Do would, without the cost of
+	// a separate call for each. An error ends the stream. Errors: CLOSED.
+	Writes(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WritesRequest, WritesResponse], error)
+}
+
+type writerClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewWriterClient(cc grpc.ClientConnInterface) WriterClient {
+	return &writerClient{cc}
+}
+
+func (c *writerClient) Writes(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WritesRequest, WritesResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Writer_ServiceDesc.Streams[0], Writer_Writes_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[WritesRequest, WritesResponse]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Writer_WritesClient = grpc.BidiStreamingClient[WritesRequest, WritesResponse]
+
+// WriterServer is the server API for Writer service.
+// All implementations must embed UnimplementedWriterServer
+// for forward compatibility.
+//
+// Writer is served on the same socket as Store. Older daemons do not offer it.
+type WriterServer interface {
+	// Writes executes requests one after another, as Store.Do would, without the cost of
+	// a separate call for each. An error ends the stream. Errors: CLOSED.
+	Writes(grpc.BidiStreamingServer[WritesRequest, WritesResponse]) error
+	mustEmbedUnimplementedWriterServer()
+}
+
+// UnimplementedWriterServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedWriterServer struct{}
+
+func (UnimplementedWriterServer) Writes(grpc.BidiStreamingServer[WritesRequest, WritesResponse]) error {
+	return status.Error(codes.Unimplemented, "method Writes not implemented")
+}
+func (UnimplementedWriterServer) mustEmbedUnimplementedWriterServer() {}
+func (UnimplementedWriterServer) testEmbeddedByValue()                {}
+
+// UnsafeWriterServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to WriterServer will
+// result in compilation errors.
+type UnsafeWriterServer interface {
+	mustEmbedUnimplementedWriterServer()
+}
+
+func RegisterWriterServer(s grpc.ServiceRegistrar, srv WriterServer) {
+	// If the following call panics, it indicates UnimplementedWriterServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Writer_ServiceDesc, srv)
+}
+
+func _Writer_Writes_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(WriterServer).Writes(&grpc.GenericServerStream[WritesRequest, WritesResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Writer_WritesServer = grpc.BidiStreamingServer[WritesRequest, WritesResponse]
+
+// Writer_ServiceDesc is the grpc.ServiceDesc for Writer service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Writer_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "cib.v1.Writer",
+	HandlerType: (*WriterServer)(nil),
+	Methods:     []grpc.MethodDesc{},
+	Streams: []grpc.StreamDesc{
+		{
+			StreamName:    "Writes",
+			Handler:       _Writer_Writes_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
 		},
 	},
 	Metadata: "cib/v1/cib.proto",

@@ -2113,13 +2113,11 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x04slot\x18\x04 \x01(\tR\x04slot\x12\x1a\n" +
 	"\bdetached\x18\x05 \x01(\bR\bdetached\")\n" +
 	"\rVouchResponse\x12\x18\n" +
-	"\awatcher\x18\x01 \x01(\tR\awatcher2\x95\a\n" +
+	"\awatcher\x18\x01 \x01(\tR\awatcher2\x84\x06\n" +
 	"\bExecutor\x12<\n" +
 	"\aExecute\x12\x17.lrmd.v1.ExecuteRequest\x1a\x18.lrmd.v1.ExecuteResponse\x129\n" +
 	"\x06Cancel\x12\x16.lrmd.v1.CancelRequest\x1a\x17.lrmd.v1.CancelResponse\x129\n" +
-	"\x06Forget\x12\x16.lrmd.v1.ForgetRequest\x1a\x17.lrmd.v1.ForgetResponse\x12N\n" +
-	"\rExpectArrival\x12\x1d.lrmd.v1.ExpectArrivalRequest\x1a\x1e.lrmd.v1.ExpectArrivalResponse\x12?\n" +
-	"\bSetUnits\x12\x18.lrmd.v1.SetUnitsRequest\x1a\x19.lrmd.v1.SetUnitsResponse\x128\n" +
+	"\x06Forget\x12\x16.lrmd.v1.ForgetRequest\x1a\x17.lrmd.v1.ForgetResponse\x128\n" +
 	"\x05Watch\x12\x15.lrmd.v1.WatchRequest\x1a\x16.lrmd.v1.WatchResponse0\x01\x12?\n" +
 	"\bMetadata\x12\x18.lrmd.v1.MetadataRequest\x1a\x19.lrmd.v1.MetadataResponse\x128\n" +
 	"\x06Agents\x12\x16.lrmd.v1.AgentsRequest\x1a\x16.lrmd.v1.NamesResponse\x12>\n" +
@@ -2129,7 +2127,10 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x05Reset\x12\x15.lrmd.v1.ResetRequest\x1a\x16.lrmd.v1.ResetResponse\x126\n" +
 	"\x05Alert\x12\x15.lrmd.v1.AlertRequest\x1a\x16.lrmd.v1.AlertResponse\x123\n" +
 	"\x04Feed\x12\x14.lrmd.v1.FeedRequest\x1a\x15.lrmd.v1.FeedResponse\x126\n" +
-	"\x05Vouch\x12\x15.lrmd.v1.VouchRequest\x1a\x16.lrmd.v1.VouchResponseB1Z/github.com/quorate/quorate/proto/lrmd/v1;lrmdv1b\x06proto3"
+	"\x05Vouch\x12\x15.lrmd.v1.VouchRequest\x1a\x16.lrmd.v1.VouchResponse2\x9a\x01\n" +
+	"\aNotices\x12N\n" +
+	"\rExpectArrival\x12\x1d.lrmd.v1.ExpectArrivalRequest\x1a\x1e.lrmd.v1.ExpectArrivalResponse\x12?\n" +
+	"\bSetUnits\x12\x18.lrmd.v1.SetUnitsRequest\x1a\x19.lrmd.v1.SetUnitsResponseB1Z/github.com/quorate/quorate/proto/lrmd/v1;lrmdv1b\x06proto3"
 
 var (
 	file_lrmd_v1_lrmd_proto_rawDescOnce sync.Once
@@ -2222,33 +2223,33 @@ var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	5,  // 31: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
 	7,  // 32: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
 	9,  // 33: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	11, // 34: lrmd.v1.Executor.ExpectArrival:input_type -> lrmd.v1.ExpectArrivalRequest
-	13, // 35: lrmd.v1.Executor.SetUnits:input_type -> lrmd.v1.SetUnitsRequest
-	15, // 36: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	17, // 37: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	19, // 38: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	20, // 39: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	21, // 40: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	23, // 41: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	25, // 42: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	27, // 43: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	29, // 44: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	31, // 45: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	15, // 34: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	17, // 35: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	19, // 36: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	20, // 37: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	21, // 38: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	23, // 39: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	25, // 40: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	27, // 41: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	29, // 42: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	31, // 43: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	11, // 44: lrmd.v1.Notices.ExpectArrival:input_type -> lrmd.v1.ExpectArrivalRequest
+	13, // 45: lrmd.v1.Notices.SetUnits:input_type -> lrmd.v1.SetUnitsRequest
 	6,  // 46: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
 	8,  // 47: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
 	10, // 48: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	12, // 49: lrmd.v1.Executor.ExpectArrival:output_type -> lrmd.v1.ExpectArrivalResponse
-	14, // 50: lrmd.v1.Executor.SetUnits:output_type -> lrmd.v1.SetUnitsResponse
-	16, // 51: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	18, // 52: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	22, // 53: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	22, // 54: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	22, // 55: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	24, // 56: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	26, // 57: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	28, // 58: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	30, // 59: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	32, // 60: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	16, // 49: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	18, // 50: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	22, // 51: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	22, // 52: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	22, // 53: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	24, // 54: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	26, // 55: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	28, // 56: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	30, // 57: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	32, // 58: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	12, // 59: lrmd.v1.Notices.ExpectArrival:output_type -> lrmd.v1.ExpectArrivalResponse
+	14, // 60: lrmd.v1.Notices.SetUnits:output_type -> lrmd.v1.SetUnitsResponse
 	46, // [46:61] is the sub-list for method output_type
 	31, // [31:46] is the sub-list for method input_type
 	31, // [31:31] is the sub-list for extension type_name
@@ -2273,7 +2274,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 			NumEnums:      0,
 			NumMessages:   39,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_lrmd_v1_lrmd_proto_goTypes,
 		DependencyIndexes: file_lrmd_v1_lrmd_proto_depIdxs,

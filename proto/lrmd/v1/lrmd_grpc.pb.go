@@ -26,21 +26,19 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Executor_Execute_FullMethodName       = "/lrmd.v1.Executor/Execute"
-	Executor_Cancel_FullMethodName        = "/lrmd.v1.Executor/Cancel"
-	Executor_Forget_FullMethodName        = "/lrmd.v1.Executor/Forget"
-	Executor_ExpectArrival_FullMethodName = "/lrmd.v1.Executor/ExpectArrival"
-	Executor_SetUnits_FullMethodName      = "/lrmd.v1.Executor/SetUnits"
-	Executor_Watch_FullMethodName         = "/lrmd.v1.Executor/Watch"
-	Executor_Metadata_FullMethodName      = "/lrmd.v1.Executor/Metadata"
-	Executor_Agents_FullMethodName        = "/lrmd.v1.Executor/Agents"
-	Executor_Providers_FullMethodName     = "/lrmd.v1.Executor/Providers"
-	Executor_Classes_FullMethodName       = "/lrmd.v1.Executor/Classes"
-	Executor_Fence_FullMethodName         = "/lrmd.v1.Executor/Fence"
-	Executor_Reset_FullMethodName         = "/lrmd.v1.Executor/Reset"
-	Executor_Alert_FullMethodName         = "/lrmd.v1.Executor/Alert"
-	Executor_Feed_FullMethodName          = "/lrmd.v1.Executor/Feed"
-	Executor_Vouch_FullMethodName         = "/lrmd.v1.Executor/Vouch"
+	Executor_Execute_FullMethodName   = "/lrmd.v1.Executor/Execute"
+	Executor_Cancel_FullMethodName    = "/lrmd.v1.Executor/Cancel"
+	Executor_Forget_FullMethodName    = "/lrmd.v1.Executor/Forget"
+	Executor_Watch_FullMethodName     = "/lrmd.v1.Executor/Watch"
+	Executor_Metadata_FullMethodName  = "/lrmd.v1.Executor/Metadata"
+	Executor_Agents_FullMethodName    = "/lrmd.v1.Executor/Agents"
+	Executor_Providers_FullMethodName = "/lrmd.v1.Executor/Providers"
+	Executor_Classes_FullMethodName   = "/lrmd.v1.Executor/Classes"
+	Executor_Fence_FullMethodName     = "/lrmd.v1.Executor/Fence"
+	Executor_Reset_FullMethodName     = "/lrmd.v1.Executor/Reset"
+	Executor_Alert_FullMethodName     = "/lrmd.v1.Executor/Alert"
+	Executor_Feed_FullMethodName      = "/lrmd.v1.Executor/Feed"
+	Executor_Vouch_FullMethodName     = "/lrmd.v1.Executor/Vouch"
 )
 
 // ExecutorClient is the client API for Executor service.
@@ -61,12 +59,6 @@ type ExecutorClient interface {
 	// Forget cancels all recurring operations of a resource and deletes its history. An
 	// empty name selects all resources. It is safe to retry.
 	Forget(ctx context.Context, in *ForgetRequest, opts ...grpc.CallOption) (*ForgetResponse, error)
-	// ExpectArrival records that a live migration may bring a resource to this node. The resource
-	// is listed as an instance until a new result shows its state. It is safe to retry.
-	ExpectArrival(ctx context.Context, in *ExpectArrivalRequest, opts ...grpc.CallOption) (*ExpectArrivalResponse, error)
-	// SetUnits replaces the list of the configured resources that can be systemd units. The
-	// executor keeps the list until it exits. It is safe to retry.
-	SetUnits(ctx context.Context, in *SetUnitsRequest, opts ...grpc.CallOption) (*SetUnitsResponse, error)
 	// Watch sends a snapshot and then each result. A reader that falls too far behind is
 	// disconnected with CUT_OFF and must start a new watch.
 	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error)
@@ -128,26 +120,6 @@ func (c *executorClient) Forget(ctx context.Context, in *ForgetRequest, opts ...
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ForgetResponse)
 	err := c.cc.Invoke(ctx, Executor_Forget_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *executorClient) ExpectArrival(ctx context.Context, in *ExpectArrivalRequest, opts ...grpc.CallOption) (*ExpectArrivalResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(ExpectArrivalResponse)
-	err := c.cc.Invoke(ctx, Executor_ExpectArrival_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *executorClient) SetUnits(ctx context.Context, in *SetUnitsRequest, opts ...grpc.CallOption) (*SetUnitsResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(SetUnitsResponse)
-	err := c.cc.Invoke(ctx, Executor_SetUnits_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -281,12 +253,6 @@ type ExecutorServer interface {
 	// Forget cancels all recurring operations of a resource and deletes its history. An
 	// empty name selects all resources. It is safe to retry.
 	Forget(context.Context, *ForgetRequest) (*ForgetResponse, error)
-	// ExpectArrival records that a live migration may bring a resource to this node. The resource
-	// is listed as an instance until a new result shows its state. It is safe to retry.
-	ExpectArrival(context.Context, *ExpectArrivalRequest) (*ExpectArrivalResponse, error)
-	// SetUnits replaces the list of the configured resources that can be systemd units. The
-	// executor keeps the list until it exits. It is safe to retry.
-	SetUnits(context.Context, *SetUnitsRequest) (*SetUnitsResponse, error)
 	// Watch sends a snapshot and then each result. A reader that falls too far behind is
 	// disconnected with CUT_OFF and must start a new watch.
 	Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error
@@ -332,12 +298,6 @@ func (UnimplementedExecutorServer) Cancel(context.Context, *CancelRequest) (*Can
 }
 func (UnimplementedExecutorServer) Forget(context.Context, *ForgetRequest) (*ForgetResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Forget not implemented")
-}
-func (UnimplementedExecutorServer) ExpectArrival(context.Context, *ExpectArrivalRequest) (*ExpectArrivalResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method ExpectArrival not implemented")
-}
-func (UnimplementedExecutorServer) SetUnits(context.Context, *SetUnitsRequest) (*SetUnitsResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method SetUnits not implemented")
 }
 func (UnimplementedExecutorServer) Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error {
 	return status.Error(codes.Unimplemented, "method Watch not implemented")
@@ -440,42 +400,6 @@ func _Executor_Forget_Handler(srv interface{}, ctx context.Context, dec func(int
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(ExecutorServer).Forget(ctx, req.(*ForgetRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Executor_ExpectArrival_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(ExpectArrivalRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(ExecutorServer).ExpectArrival(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Executor_ExpectArrival_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(ExecutorServer).ExpectArrival(ctx, req.(*ExpectArrivalRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Executor_SetUnits_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(SetUnitsRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(ExecutorServer).SetUnits(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Executor_SetUnits_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(ExecutorServer).SetUnits(ctx, req.(*SetUnitsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -673,14 +597,6 @@ var Executor_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Executor_Forget_Handler,
 		},
 		{
-			MethodName: "ExpectArrival",
-			Handler:    _Executor_ExpectArrival_Handler,
-		},
-		{
-			MethodName: "SetUnits",
-			Handler:    _Executor_SetUnits_Handler,
-		},
-		{
 			MethodName: "Metadata",
 			Handler:    _Executor_Metadata_Handler,
 		},
@@ -724,5 +640,159 @@ var Executor_ServiceDesc = grpc.ServiceDesc{
 			ServerStreams: true,
 		},
 	},
+	Metadata: "lrmd/v1/lrmd.proto",
+}
+
+const (
+	Notices_ExpectArrival_FullMethodName = "/lrmd.v1.Notices/ExpectArrival"
+	Notices_SetUnits_FullMethodName      = "/lrmd.v1.Notices/SetUnits"
+)
+
+// NoticesClient is the client API for Notices service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Notices tells the executor about resources for which it has run no operation yet. It is
+// served on the same socket as Executor. Older daemons do not offer it.
+type NoticesClient interface {
+	// ExpectArrival records that a live migration may bring a resource to this node. The resource
+	// is listed as an instance until a new result shows its state. It is safe to retry.
+	ExpectArrival(ctx context.Context, in *ExpectArrivalRequest, opts ...grpc.CallOption) (*ExpectArrivalResponse, error)
+	// SetUnits replaces the list of the configured resources that can be systemd units. The
+	// executor keeps the list until it exits. It is safe to retry.
+	SetUnits(ctx context.Context, in *SetUnitsRequest, opts ...grpc.CallOption) (*SetUnitsResponse, error)
+}
+
+type noticesClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewNoticesClient(cc grpc.ClientConnInterface) NoticesClient {
+	return &noticesClient{cc}
+}
+
+func (c *noticesClient) ExpectArrival(ctx context.Context, in *ExpectArrivalRequest, opts ...grpc.CallOption) (*ExpectArrivalResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ExpectArrivalResponse)
+	err := c.cc.Invoke(ctx, Notices_ExpectArrival_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *noticesClient) SetUnits(ctx context.Context, in *SetUnitsRequest, opts ...grpc.CallOption) (*SetUnitsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetUnitsResponse)
+	err := c.cc.Invoke(ctx, Notices_SetUnits_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// NoticesServer is the server API for Notices service.
+// All implementations must embed UnimplementedNoticesServer
+// for forward compatibility.
+//
+// Notices tells the executor about resources for which it has run no operation yet. It is
+// served on the same socket as Executor. Older daemons do not offer it.
+type NoticesServer interface {
+	// ExpectArrival records that a live migration may bring a resource to this node. The resource
+	// is listed as an instance until a new result shows its state. It is safe to retry.
+	ExpectArrival(context.Context, *ExpectArrivalRequest) (*ExpectArrivalResponse, error)
+	// SetUnits replaces the list of the configured resources that can be systemd units. The
+	// executor keeps the list until it exits. It is safe to retry.
+	SetUnits(context.Context, *SetUnitsRequest) (*SetUnitsResponse, error)
+	mustEmbedUnimplementedNoticesServer()
+}
+
+// UnimplementedNoticesServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedNoticesServer struct{}
+
+func (UnimplementedNoticesServer) ExpectArrival(context.Context, *ExpectArrivalRequest) (*ExpectArrivalResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ExpectArrival not implemented")
+}
+func (UnimplementedNoticesServer) SetUnits(context.Context, *SetUnitsRequest) (*SetUnitsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetUnits not implemented")
+}
+func (UnimplementedNoticesServer) mustEmbedUnimplementedNoticesServer() {}
+func (UnimplementedNoticesServer) testEmbeddedByValue()                 {}
+
+// UnsafeNoticesServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to NoticesServer will
+// result in compilation errors.
+type UnsafeNoticesServer interface {
+	mustEmbedUnimplementedNoticesServer()
+}
+
+func RegisterNoticesServer(s grpc.ServiceRegistrar, srv NoticesServer) {
+	// If the following call panics, it indicates UnimplementedNoticesServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Notices_ServiceDesc, srv)
+}
+
+func _Notices_ExpectArrival_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ExpectArrivalRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(NoticesServer).ExpectArrival(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Notices_ExpectArrival_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(NoticesServer).ExpectArrival(ctx, req.(*ExpectArrivalRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Notices_SetUnits_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetUnitsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(NoticesServer).SetUnits(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Notices_SetUnits_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(NoticesServer).SetUnits(ctx, req.(*SetUnitsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Notices_ServiceDesc is the grpc.ServiceDesc for Notices service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Notices_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "lrmd.v1.Notices",
+	HandlerType: (*NoticesServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "ExpectArrival",
+			Handler:    _Notices_ExpectArrival_Handler,
+		},
+		{
+			MethodName: "SetUnits",
+			Handler:    _Notices_SetUnits_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
 	Metadata: "lrmd/v1/lrmd.proto",
 }
