@@ -10,18 +10,18 @@ import (
 )
 
 // functionCosts maps each allowed XPath function to its cost per byte of text. The map has the functions of XPath
-// 1.0 and four functions from later versions. The XPath library also supports the functions replace() and
-// string-join(). Those two are not allowed, because they can produce very long strings from short ones.
-var functionCosts = map[string]int{
+// 1.0 and the six functions from later versions that the XPath library supports. The functions replace() and
+// string-join() have further costs; see [callCost.addGrowth].
+var functionCosts = map[string]int64{
 	"boolean": 0, "ceiling": 0, "count": 0, "false": 0, "floor": 0, "last": 0, "local-name": 0, "name": 0,
 	"namespace-uri": 0, "not": 0, "number": 1, "position": 0, "round": 0, "sum": 1, "true": 0,
 	"concat": 8, "contains": 1, "normalize-space": 8, "starts-with": 0, "string": 0, "string-length": 1,
 	"substring": 8, "substring-after": 1, "substring-before": 1, "translate": 16,
-	"ends-with": 0, "lower-case": 8, "matches": 64, "reverse": 0,
+	"ends-with": 0, "lower-case": 8, "matches": 64, "replace": 32, "reverse": 0, "string-join": 8,
 }
 
 // laterFunctions lists the allowed functions that are not part of XPath 1.0.
-var laterFunctions = []string{"ends-with", "lower-case", "matches", "reverse"}
+var laterFunctions = []string{"ends-with", "lower-case", "matches", "replace", "reverse", "string-join"}
 
 // LaterFunction looks in an expression for a call to a function that is newer than XPath 1.0, and returns the
 // function's name. It returns "" if there is no such call. It also returns "" if the expression calls any function
@@ -50,8 +50,10 @@ const bytesPerCall = 8
 // A callCost is the cost of the function calls in an expression. It is charged in addition
 // to the cost of visiting nodes.
 type callCost struct {
-	value int // cost per byte of a value, for the most expensive chain of nested calls
-	fixed int // cost per evaluation, for the calls and their string literals
+	value int64 // cost per byte of a value, for the most expensive chain of nested calls
+	fixed int64 // cost per evaluation, for the calls and their string literals
+	// searches has an entry for each call of replace().
+	searches []search
 	// If the expression calls any of the functions in laterFunctions, the field "later" holds the name of one of
 	// them. Otherwise the field is empty.
 	later string
@@ -62,8 +64,9 @@ type callCost struct {
 // errors to the XPath compiler.
 func checkFunctions(expr string) (callCost, error) {
 	var p callCost
-	var open []int // cost per byte inside each open parenthesis
-	cost := func() int {
+	var growing []growingCall
+	var open []int64 // cost per byte inside each open parenthesis
+	cost := func() int64 {
 		if len(open) == 0 {
 			return 0
 		}
@@ -75,9 +78,10 @@ func checkFunctions(expr string) (callCost, error) {
 		case c == '\'' || c == '"':
 			n := strings.IndexByte(expr[i+1:], c)
 			if n < 0 {
-				return p, nil
+				err := p.addGrowth(growing)
+				return p, err
 			}
-			p.fixed += n * cost()
+			p.fixed += int64(n) * cost()
 			i += n + 1
 			word = ""
 		case c == '(':
@@ -89,7 +93,10 @@ func checkFunctions(expr string) (callCost, error) {
 				p.later = word
 			}
 			if word == "matches" {
-				own *= 1 + len(expr)/32 // the cost of matching also grows with the pattern length
+				own *= int64(1 + len(expr)/32) // the cost of matching also grows with the pattern length
+			}
+			if word == "replace" || word == "string-join" {
+				growing = append(growing, growingCall{name: word, start: i + 1, args: splitArguments(expr[i+1:])})
 			}
 			p.fixed += own * bytesPerCall
 			open = append(open, cost()+own)
@@ -98,7 +105,7 @@ func checkFunctions(expr string) (callCost, error) {
 		case c == ')':
 			open = open[:max(0, len(open)-1)]
 			word = ""
-		case strings.IndexByte(" \t\r\n", c) >= 0:
+		case strings.IndexByte(whiteSpace, c) >= 0:
 			// White space may separate a function name from its parenthesis.
 		case nameByte(c):
 			if i > 0 && !nameByte(expr[i-1]) {
@@ -109,8 +116,11 @@ func checkFunctions(expr string) (callCost, error) {
 			word = ""
 		}
 	}
-	return p, nil
+	err := p.addGrowth(growing)
+	return p, err
 }
+
+const whiteSpace = " \t\r\n"
 
 func nameByte(c byte) bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_' || c == '.' || c >= 0x80

@@ -44,12 +44,12 @@ func (s *node) trail() document.Trail {
 // A budget limits the work of one evaluation.
 type budget struct {
 	nodes []node // preallocated and still unused
-	left  int
-	step  int // cost of one navigator step
+	left  int64
+	step  int64 // cost of one navigator step
 	price callCost
 }
 
-func (b *budget) spend(n int) {
+func (b *budget) spend(n int64) {
 	b.left -= n
 	if b.left < 0 {
 		panic(budgetExceeded{})
@@ -72,7 +72,16 @@ func (n *navigator) step() { n.budget.spend(n.budget.step) }
 // chargeForText returns s unchanged. It charges the budget for the XPath functions that
 // may process s.
 func (n *navigator) chargeForText(s string) string {
-	n.budget.spend(len(s) * (1 + n.budget.price.value) / bytesPerStep)
+	n.budget.spend(int64(len(s)) * (1 + n.budget.price.value) / bytesPerStep)
+	return s
+}
+
+// chargeForSearches returns s unchanged. It charges the budget for the calls of replace() that may search s. That cost
+// is not linear, so s must be a whole name or value.
+func (n *navigator) chargeForSearches(s string) string {
+	for _, search := range n.budget.price.searches {
+		n.budget.spend(search.cost(len(s)) / bytesPerStep)
+	}
 	return s
 }
 
@@ -107,7 +116,9 @@ func (n *navigator) NodeType() xpath.NodeType {
 }
 
 // LocalName implements xpath.NodeNavigator.
-func (n *navigator) LocalName() string {
+func (n *navigator) LocalName() string { return n.chargeForSearches(n.localName()) }
+
+func (n *navigator) localName() string {
 	switch {
 	case n.at == nil || n.text != onElement:
 		return ""
@@ -118,7 +129,9 @@ func (n *navigator) LocalName() string {
 }
 
 // Prefix implements xpath.NodeNavigator.
-func (n *navigator) Prefix() string {
+func (n *navigator) Prefix() string { return n.chargeForSearches(n.prefix()) }
+
+func (n *navigator) prefix() string {
 	switch {
 	case n.at == nil || n.text != onElement:
 		return ""
@@ -129,7 +142,9 @@ func (n *navigator) Prefix() string {
 }
 
 // Value implements xpath.NodeNavigator.
-func (n *navigator) Value() string {
+func (n *navigator) Value() string { return n.chargeForSearches(n.value()) }
+
+func (n *navigator) value() string {
 	n.step()
 	switch {
 	case n.at == nil:

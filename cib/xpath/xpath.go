@@ -124,8 +124,11 @@ func selectBounded(root *etree.Element, expr string, steps int) (found []Match, 
 		return nil, fmt.Errorf("%w: %w", ErrSyntax, err)
 	}
 	top := &navigator{root: root, attr: onElement, text: onElement, budget: &budget{
-		left: steps, step: 1 + price.fixed/bytesPerStep, price: price,
+		left: int64(steps), step: 1 + price.fixed/bytesPerStep, price: price,
 	}}
+	if len(price.searches) > 0 {
+		top.step() // A call whose arguments are all literals runs before the first step.
+	}
 	it, ok := compiled.Evaluate(top).(*xpath.NodeIterator)
 	if !ok {
 		return nil, fmt.Errorf("%w: it selects no nodes", ErrSyntax)

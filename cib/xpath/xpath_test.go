@@ -118,7 +118,7 @@ func TestOnlyAllowedFunctionsAreAccepted(t *testing.T) {
 		}
 	}
 	for _, expr := range []string{
-		`//*[replace(@id,'.','aaaa')='x']`, `//*[fn:string-join(//@id, ',')='x']`,
+		`//*[upper-case(@id)='X']`, `//*[fn:tokenize(@id, ',')='x']`,
 	} {
 		if _, err := Select(root, expr); !errors.Is(err, ErrSyntax) || !strings.Contains(err.Error(), "not a function of XPath 1.0") {
 			t.Errorf("%s: %v", expr, err)
@@ -162,6 +162,7 @@ func FuzzSelect(f *testing.F) {
 	for _, s := range []string{`//primitive[@class='ocf']/..`, `//*[starts-with(@id,'cib-')]`, `//a | //b[1]/@c`, `count(//x) > 1`} {
 		f.Add(s)
 	}
+	f.Add(`//*[replace(string-join(*/@id, ','), '(i)p', "$1") = 'i']`)
 	root := parse(f, sample)
 	f.Fuzz(func(t *testing.T, expr string) {
 		matches, err := selectBounded(root, expr, 100_000)
@@ -180,6 +181,8 @@ func TestFunctionsNewerThanXPath1AreDetected(t *testing.T) {
 	for expr, want := range map[string]string{
 		"//a[ends-with (@id, 'x')]":      "ends-with",
 		"//a[contains(@id, 'matches(')]": "",
+		"//a[replace(@id, 'x', '')]":     "replace",
+		"//a[string-join(b, ',')]":       "string-join",
 		"//reverse[@matches]":            "",
 	} {
 		if got := LaterFunction(expr); got != want {
