@@ -32,18 +32,16 @@ type Digest struct {
 	All, Restart, Secure string
 	restart              bool // the Restart field has been computed
 	// pacemakerDigests translates Pacemaker's digests to Quorate's. The two can compute different
-	// digests for the same parameters.
-	pacemakerDigests map[string]string
+	// digests for the same parameters. The field holds entries of the form "theirs=ours;". It is not a map, because
+	// a Digest must be comparable.
+	pacemakerDigests string
 }
 
 // sum returns the digest of the parameters and records the equivalent Pacemaker digests.
 func (d *Digest) sum(params map[string]string) string {
 	own := opdigest.Sum(params)
 	for _, other := range opdigest.Foreign(params) {
-		if d.pacemakerDigests == nil {
-			d.pacemakerDigests = map[string]string{}
-		}
-		d.pacemakerDigests[other] = own
+		d.pacemakerDigests += other + "=" + own + ";"
 	}
 	return own
 }
@@ -51,7 +49,8 @@ func (d *Digest) sum(params map[string]string) string {
 // Same reports whether a digest recorded in the history matches a current digest. The argument "now" is
 // the current digest, and must be d.All, d.Restart or d.Secure.
 func (d *Digest) Same(recorded, now string) bool {
-	return recorded == now || d.pacemakerDigests[recorded] == now && now != ""
+	return recorded == now ||
+		d.pacemakerDigests != "" && len(recorded) == len(now) && strings.Contains(d.pacemakerDigests, recorded+"="+now+";")
 }
 
 // digestKey is the key of the digest cache.
