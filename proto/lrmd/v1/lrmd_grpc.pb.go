@@ -652,7 +652,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Notices tells the executor about resources for which it has run no operation yet. It is
+// Notices informs the executor of resources for which it has run no operation yet. It is
 // served on the same socket as Executor. Older daemons do not offer it.
 type NoticesClient interface {
 	// ExpectArrival records that a live migration may bring a resource to this node. The resource
@@ -695,7 +695,7 @@ func (c *noticesClient) SetUnits(ctx context.Context, in *SetUnitsRequest, opts 
 // All implementations must embed UnimplementedNoticesServer
 // for forward compatibility.
 //
-// Notices tells the executor about resources for which it has run no operation yet. It is
+// Notices informs the executor of resources for which it has run no operation yet. It is
 // served on the same socket as Executor. Older daemons do not offer it.
 type NoticesServer interface {
 	// ExpectArrival records that a live migration may bring a resource to this node. The resource
