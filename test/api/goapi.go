@@ -5,6 +5,7 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"go/types"
 	"maps"
@@ -49,10 +50,21 @@ func packageChanges(released, current *types.Package, exposed map[*types.TypeNam
 	for _, c := range apidiff.Changes(released, current).Changes {
 		typeName, _ := released.Scope().Lookup(subject(c.Message)).(*types.TypeName)
 		if !c.Compatible && (!internal || exposed[typeName]) {
-			changes = append(changes, c.Message)
+			changes = append(changes, exactMessage(c.Message, current))
 		}
 	}
 	return changes
+}
+
+// exactMessage replaces a message in which apidiff has shortened the new value of a constant. The new message has a
+// digest of the whole value. Otherwise an accepted change would hide all later changes to that constant.
+func exactMessage(message string, current *types.Package) string {
+	c, ok := current.Scope().Lookup(subject(message)).(*types.Const)
+	if !ok || !strings.Contains(message, ": value changed from ") || c.Val().String() == c.Val().ExactString() {
+		return message
+	}
+	digest := sha256.Sum256([]byte(c.Val().ExactString()))
+	return fmt.Sprintf("%s: value changed to one with the digest %x", c.Name(), digest[:8])
 }
 
 // subject returns the package-level name that a message of apidiff is about. For example, it returns "T" for both

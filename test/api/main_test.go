@@ -141,6 +141,24 @@ func TestAcceptedChangeNeedsAReasonAndMustBeExact(t *testing.T) {
 	p.expect(exitIncompatible, "no longer exist")
 }
 
+func TestAcceptedChangeToALongConstantDoesNotHideTheNext(t *testing.T) {
+	p := newProject(t)
+	setScript := func(end string) {
+		p.write("extra/extra.go", `package extra; const Script = "`+strings.Repeat("x", 100)+end+`"`)
+	}
+	setScript("a")
+	p.release = p.commit()
+	setScript("b")
+	findings, err := compare(t.Context(), p.config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.write(acceptedFile, "# The script was wrong.\n"+strings.Join(findings[0].lines, "\n"))
+	p.expect(0, "")
+	setScript("c")
+	p.expect(exitIncompatible, "Script: value changed")
+}
+
 func TestShallowCloneIsExplained(t *testing.T) {
 	p := newProject(t)
 	p.commit()
