@@ -7,7 +7,8 @@ DESTDIR ?=
 PREFIX  ?= /usr
 
 # The tests of a package are assumed to hang if they take longer than this.
-TEST_TIMEOUT ?= 35m
+TEST_TIMEOUT  ?= 35m
+SUITE_TIMEOUT ?= 90m
 
 # Programs, tests and the linter use the same settings, so that they share the build
 # cache.
@@ -32,7 +33,7 @@ COMMIT  := $(shell git -c safe.directory='*' describe --always --abbrev=7 --dirt
 TAG     := $(shell git -c safe.directory='*' describe --tags --abbrev=0 --match='v[0-9]*' 2>/dev/null)
 LDFLAGS := -s -w
 
-.PHONY: all build install uninstall deb docs demo test test-full soak check bench fuzz generate verify clean tools vuln
+.PHONY: all build install uninstall deb docs demo runner test-deps test test-full suites soak check bench fuzz generate verify clean tools vuln
 
 all: build
 
@@ -61,49 +62,26 @@ uninstall:
 demo: build
 	@test/demo/demo.sh
 
-# test runs the quick tests. Unit tests and simulations come first. The tests that start
-# real daemons follow, one package at a time. They bypass Go's test cache, because it does
-# not notice changes to the programs that these tests build. The slowest packages begin
-# first, so that no core is idle while they finish.
-SLOWEST = ./test/internal/stack ./crmd/core ./messaging/engine
-test:
-	$(GO_TEST) -timeout $(TEST_TIMEOUT) $(SLOWEST) $$($(GO) list ./... | grep -v -e /test/e2e -e '/test/faults$$' -e '/test/sim$$')
-	$(GO_TEST) -timeout $(TEST_TIMEOUT) -short ./test/sim
-	$(GO_TEST) -count=1 -p 1 -timeout $(TEST_TIMEOUT) ./test/e2e/... ./test/faults
+# The runner calls "go test" and summarizes the results; see docs/testing.md.
+RUNNER = $(BIN)/test/runner -go '$(GO)' -logs $(BIN)/test/logs
+runner:
+	@$(GO) build -o $(BIN)/test/runner ./test/internal/runner
 
-# test-full runs the longer suites, or those that SUITE names. A failed suite does not
-# keep the others from running. All but simulation, fencing, mutants and corpora need root.
-SUITE ?= upgrade watchdog guests safety simulation fencing mutants corpora soak
-LONG_TEST = QUORATE_TEST_TIER=full $(GO) test -vet=off -count=1 -timeout 4h
-test-full:
-	@$(MAKE) --no-print-directory -j1 -k $(addprefix suite-,$(SUITE))
+# test-deps obtains what the tests need on this machine.
+test-deps:
+	@test/dependencies.sh
 
-.PHONY: suite-upgrade suite-watchdog suite-guests suite-safety suite-simulation suite-fencing suite-mutants suite-corpora suite-soak
-suite-upgrade:
-	$(LONG_TEST) -v ./test/e2e -run TestUpgrade
-suite-watchdog:
-	$(LONG_TEST) -v ./test/e2e -run 'Watchdog|SBD|SafeMode'
-suite-guests: build
-	$(LONG_TEST) -v -parallel 2 ./lrmd/reset
-suite-safety: build
-	$(LONG_TEST) -timeout 16h -v -parallel 4 ./test/e2e/safety
-	$(LONG_TEST) -v ./test/e2e
-suite-simulation:
-	$(LONG_TEST) ./test/sim
-	$(LONG_TEST) ./messaging/engine
-	$(LONG_TEST) ./crmd/core -run Random -sim.seeds=2400
-	$(LONG_TEST) ./test/internal/stack -run RandomScenarios -seeds 5000
-	$(LONG_TEST) ./test/internal/stack -run RandomRoutine -seeds 500
-suite-fencing:
-	$(LONG_TEST) ./test/internal/stack -run RandomFencing -seeds 5000
-	$(LONG_TEST) ./test/internal/stack -run RandomLate -seeds 2000
-suite-mutants:
-	$(LONG_TEST) ./crmd/core ./test/sim ./test/internal/stack -run Mutants
-suite-corpora: build
-	$(LONG_TEST) -v ./test/conformance -run TheirCorpora
-suite-soak:
-	$(MAKE) --no-print-directory soak PROVE=1
-	$(MAKE) --no-print-directory soak MINUTES=5
+# test runs the quick tier.
+test: test-deps runner
+	@$(RUNNER) -timeout $(TEST_TIMEOUT) quick
+
+# test-full runs the full tier, or the suites that SUITE names. A skipped test counts as failed.
+test-full: test-deps runner
+	@$(RUNNER) -timeout $(SUITE_TIMEOUT) full $(SUITE)
+
+# suites lists the suites of the full tier, or the tests of those that SUITE names.
+suites: runner
+	@$(RUNNER) list $(SUITE)
 
 # soak injects random faults into a running cluster, and needs root. SCRIPT='...' replays
 # the rounds that an earlier run printed. PROVE=1 sabotages the cluster to verify that the
@@ -112,7 +90,7 @@ SEED    ?= 1
 MINUTES ?= 15
 OVERLAP ?= 0.6
 soak:
-	$(GO) test -vet=off -count=1 -v -timeout 0 ./test/internal/soak -run $(if $(PROVE),TestSabotage,TestSoak) \
+	QUORATE_TEST_TIER=full $(GO) test -vet=off -count=1 -v -timeout 0 ./test/internal/soak -run $(if $(PROVE),TestSabotage,TestSoak) \
 	  -soak.seed=$(SEED) -soak.minutes=$(MINUTES) -soak.overlap=$(OVERLAP) -soak.script='$(SCRIPT)'
 
 # CONCURRENT lists the packages that use goroutines or synchronization, apart from lazy

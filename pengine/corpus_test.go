@@ -61,7 +61,7 @@ func TestSchedulerMatchesExpectedOutputOfRegressionCases(t *testing.T) {
 			case !known && len(wrong) == 0 && os.Getenv("CORPUS_UPDATE") == "":
 				t.Errorf("passes now: add it to %s (or run with CORPUS_UPDATE=1)", passingList)
 			case len(wrong) > 0:
-				t.Skipf("deviates (see docs/design/pengine.md): %s", strings.Join(wrong, ", "))
+				t.Logf("known deviation (see docs/design/pengine.md): %s", strings.Join(wrong, ", "))
 			}
 		})
 	}

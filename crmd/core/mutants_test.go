@@ -77,10 +77,15 @@ func TestMutantsStillApply(t *testing.T) {
 	}
 }
 
+var mutantPart = tier.PartFlag()
+
 func TestClusterSimulationsDetectMutants(t *testing.T) {
 	tier.RequireFull(t)
 	complaint := regexp.MustCompile(`--- FAIL: (\S+)(?s:.*?)((seed \d+|panic): .*|$)`)
-	for _, m := range mutants {
+	for i, m := range mutants {
+		if !mutantPart.Includes(i) {
+			continue
+		}
 		t.Run(m.name, func(t *testing.T) {
 			bin := testkit.Plant(t, ".", filepath.Join("..", "..", m.file), m.old, m.planted)
 			out, _ := exec.CommandContext(t.Context(), bin, "-test.skip=Mutants", "-test.failfast", "-test.timeout=5m").CombinedOutput()

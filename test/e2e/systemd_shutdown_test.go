@@ -16,8 +16,7 @@ import (
 
 const idleService = "[Service]\nExecStart=/bin/sleep infinity\n"
 
-// quickUnitTests lists the systemd test cases that "make test" runs. The other cases run only in the safety suite,
-// which selects them with NODE_SAFETY_TESTS in the Makefile.
+// quickUnitTests lists the systemd test cases that "make test" runs. The other cases run only in the full tier.
 var quickUnitTests = []string{
 	"TestShutdownWithHealthyUnitsCausesNoFencing/socket_at_poweroff",
 	"TestMachineShutdownStopsUnitsInOrder/service_class",
@@ -26,7 +25,7 @@ var quickUnitTests = []string{
 
 // clusterWithUnits starts two nodes with fencing and installs the given files on them. A file with an absolute path
 // is installed as an executable, and any other file as a systemd unit. The test is skipped unless it is listed in
-// quickUnitTests or the safety suite is running.
+// quickUnitTests or the full tier is selected.
 func clusterWithUnits(t *testing.T, files map[string]string) *cluster {
 	t.Helper()
 	if !slices.Contains(quickUnitTests, t.Name()) {

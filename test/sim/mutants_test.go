@@ -336,11 +336,16 @@ var mutants = []mutant{
 
 const mutantSeeds = "1000"
 
+var mutantPart = tier.PartFlag()
+
 // TestCheckersCatchMutants builds each mutant and requires the simulation to fail on
 // it. It is slow, so it runs only in the full tier.
 func TestCheckersCatchMutants(t *testing.T) {
 	tier.RequireFull(t)
-	for _, m := range mutants {
+	for i, m := range mutants {
+		if !mutantPart.Includes(i) {
+			continue
+		}
 		if p := plans[m.name]; p.kind+p.links != "" && m.run == "" {
 			m.run = "^TestRings$"
 		}
@@ -348,8 +353,8 @@ func TestCheckersCatchMutants(t *testing.T) {
 	}
 	slices.Sort(caughtAfter)
 	if n := len(caughtAfter); n > 0 {
-		t.Logf("%d mutants; random seeds caught %d of them, which took a median of %d seeds and at most %d",
-			len(mutants), n, caughtAfter[n/2], caughtAfter[n-1])
+		t.Logf("part %v of %d mutants; random seeds caught %d, which took a median of %d seeds and at most %d",
+			mutantPart, len(mutants), n, caughtAfter[n/2], caughtAfter[n-1])
 	}
 }
 

@@ -16,13 +16,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 	"github.com/quorate/quorate/test/internal/soak/judge"
 )
 
 var (
 	seed    = flag.Uint64("soak.seed", 1, "seed of the random rounds")
-	minutes = flag.Float64("soak.minutes", 0, "how long to begin new rounds; 0 skips the soak")
+	minutes = flag.Float64("soak.minutes", 5, "how long to begin new rounds")
 	overlap = flag.Float64("soak.overlap", 0.6, "probability that another step joins a round")
 	script  = flag.String("soak.script", "", "play these rounds instead of random ones")
 )
@@ -50,9 +51,7 @@ func TestSoakScriptRoundTrip(t *testing.T) {
 
 func startLab(t *testing.T) *lab.Lab {
 	t.Helper()
-	if *minutes == 0 {
-		t.Skip("run this test with make soak")
-	}
+	tier.RequireFull(t)
 	if why := lab.Missing(); why != "" {
 		t.Fatal(why)
 	}

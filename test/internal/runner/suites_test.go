@@ -1,0 +1,123 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// This test checks the table of suites against the tests of this module.
+func TestEveryTestBelongsToOneSuite(t *testing.T) {
+	packages, err := listPackages(t.Context(), "go", "../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range packages {
+		// Reading the directory makes Go's test cache notice a new file.
+		if _, err := os.ReadDir(p.Dir); err != nil {
+			t.Fatal(err)
+		}
+		for _, file := range p.IgnoredGoFiles {
+			if strings.HasSuffix(file, "_test.go") {
+				t.Errorf("a build constraint keeps %s out of every suite; use tier.RequireFull instead", filepath.Join(p.Dir, file))
+			}
+		}
+	}
+	tests, err := findTests(packages)
+	if err != nil {
+		t.Fatal(err)
+	}
+	suites := planSuites(rules, exceptions, tests)
+	homes := map[testKey][]string{}
+	for _, s := range suites {
+		// The parts of a divided test count as one suite.
+		if s.repeats || slices.ContainsFunc(s.flags, isLaterPart) {
+			continue
+		}
+		for _, member := range s.tests {
+			homes[member.key()] = append(homes[member.key()], s.name)
+		}
+	}
+	for _, e := range exceptions {
+		i := slices.IndexFunc(tests, e.matches)
+		if i < 0 {
+			t.Fatalf("the exception for %s %s names no test", e.dir, e.test)
+		}
+		homes[tests[i].key()] = append(homes[tests[i].key()], "the exceptions")
+	}
+	for _, member := range tests {
+		if got := homes[member.key()]; len(got) != 1 {
+			t.Errorf("%s in %s belongs to %q, want one suite", member.name, member.pkg.relativeDir(), got)
+		}
+	}
+	for _, r := range rules {
+		if _, err := selectSuites(suites, []string{r.name}); err != nil {
+			t.Errorf("the rule %s matches no test", r.name)
+		}
+	}
+}
+
+func isLaterPart(flag string) bool {
+	return strings.HasPrefix(flag, "-part=") && !strings.HasPrefix(flag, "-part=1/")
+}
+
+func TestTestsAreAssignedByRuleOrByDirectory(t *testing.T) {
+	r := sampleModule(t, map[string]string{
+		"lib": `func TestPlain(t *testing.T) {}
+func TestTool(t *testing.T) {}
+func Testify() {}
+func FuzzInput(f *testing.F) {}
+func TestMain(m *testing.M) { m.Run() }
+func Example() {
+	// Output:
+}
+func Example_unchecked() {}`,
+		"test/nodes": `func TestA(t *testing.T) {}
+func TestB(t *testing.T) { helper() }
+func TestC(t *testing.T) {}
+func TestD(t *testing.T) { t.Log(t.needServers) }
+func helper() { helper(); needServers() }`,
+		"test/novel/sub": `func TestNew(t *testing.T) { testing.Short() }
+func TestNewer(t *testing.T) {}`,
+	})
+	tests, err := findTests(r.packages)
+	if err != nil {
+		t.Fatal(err)
+	}
+	table := []rule{
+		{name: "again", tests: "Plain", repeats: true},
+		{name: "servers", uses: []string{"needServers"}},
+		{name: "short", uses: []string{"testing.Short"}, parts: parts(2)},
+		{name: "nodes", dirs: []string{"test/nodes"}, shardSize: 2},
+	}
+	suites := planSuites(table, []exception{{dir: "lib", test: "TestTool"}}, tests)
+	var got strings.Builder
+	printTests(&got, suites)
+	const want = `again lib TestPlain
+servers test/nodes TestB
+short-1 test/novel/sub TestNew
+short-2 test/novel/sub TestNew
+nodes-1 test/nodes TestA
+nodes-1 test/nodes TestD
+nodes-2 test/nodes TestC
+unit lib TestPlain
+unit lib FuzzInput
+unit lib Example
+novel test/novel/sub TestNewer
+`
+	if diff := cmp.Diff(want, got.String()); diff != "" {
+		t.Errorf("(-want +got)\n%s", diff)
+	}
+	for name, want := range map[string]int{"nodes": 2, "nodes-2": 1, "node": 0, "nodes-3": 0} {
+		if got, err := selectSuites(suites, []string{name}); len(got) != want || (err != nil) != (want == 0) {
+			t.Errorf("%q selects %d suites with the error %v, want %d suites", name, len(got), err, want)
+		}
+	}
+}
