@@ -27,7 +27,7 @@ type messageDifference struct {
 }
 
 // messageDifferences lists all messages that intentionally differ from Pacemaker's. Some of
-// Pacemaker's cts-cli tests check these messages; docs/testing.md explains how such tests are
+// Pacemaker's cts-cli tests check these messages; docs/design/testing.md explains how such tests are
 // counted.
 var messageDifferences = []messageDifference{
 	{

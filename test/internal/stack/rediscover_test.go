@@ -17,7 +17,7 @@ const minRediscovered = 20
 
 // rediscoveringSeeds maps each mutant to a random seed. The seed's scenario fails with the mutant and passes without
 // it. Entries become stale after any change to the generator, and after some changes to the product's timing. The test
-// that uses this map therefore runs only on request. docs/testing.md describes how to find a new seed.
+// that uses this map therefore runs only in the full tier. docs/design/testing.md describes how to find a new seed.
 var rediscoveringSeeds = map[string]uint64{
 	"cib-of-the-last-node-restarts":                  1549,
 	"controller-in-a-crash-loop":                     164,
