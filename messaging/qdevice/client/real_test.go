@@ -12,19 +12,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging/qnet"
 	"github.com/quorate/quorate/messaging/qnet/cert"
 )
 
-// startCorosyncQnetd runs corosync-qnetd with NSS certificates. It skips the test if the
-// programs are not installed.
+// startCorosyncQnetd runs corosync-qnetd with NSS certificates. The programs come from Debian's packages.
 func startCorosyncQnetd(t *testing.T) *testServer {
 	t.Helper()
-	for _, p := range []string{"corosync-qnetd", "certutil"} {
-		if _, err := exec.LookPath(p); err != nil {
-			t.Skipf("%s is not installed", p)
-		}
-	}
+	tree := tier.Debian(t, "corosync-qnetd", "corosync-qnetd", "libnss3-tools")
+	libraries, _ := filepath.Glob(tree + "/usr/lib/*-linux-gnu*") // The pattern is valid.
+	env := append(os.Environ(), "PATH="+tree+"/usr/bin:"+os.Getenv("PATH"), "LD_LIBRARY_PATH="+strings.Join(libraries, ":"))
 	d := t.TempDir()
 	db, ca := filepath.Join(d, "db"), filepath.Join(d, "ca.crt")
 	s := &testServer{t: t, node: filepath.Join(d, "node")}
@@ -36,7 +34,7 @@ certutil -L -d db -n 'QNet CA' > ca.crt; certutil -L -d db -n 'QNet CA' -a >> ca
 	run := func(script string) {
 		t.Helper()
 		cmd := exec.Command("sh", "-c", script)
-		cmd.Dir = d
+		cmd.Dir, cmd.Env = d, env
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
@@ -69,10 +67,10 @@ certutil -L -d db -n 'QNet CA' > ca.crt; certutil -L -d db -n 'QNet CA' -a >> ca
 	s.addr = lis.Addr().String()
 	_, port, _ := net.SplitHostPort(s.addr)
 	_ = lis.Close()
-	cmd := exec.Command("corosync-qnetd", "-f", "-d", "-l", "127.0.0.1", "-p", port, "-s", "req",
+	cmd := exec.Command(tree+"/usr/bin/corosync-qnetd", "-f", "-d", "-l", "127.0.0.1", "-p", port, "-s", "req",
 		"-S", "nss_db_dir="+db+",lock_file="+filepath.Join(d, "lock")+",local_socket_file="+filepath.Join(d, "sock"))
 	var log strings.Builder
-	cmd.Stdout, cmd.Stderr = &log, &log
+	cmd.Env, cmd.Stdout, cmd.Stderr = env, &log, &log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -140,9 +140,6 @@ func passwords(b *tab) {
 }
 
 func pam(b *tab) {
-	if b.sh(2, "command -v saslauthd || true") == "" {
-		b.t.Skip("the nodes have no saslauthd (package sasl2-bin)")
-	}
 	b.sh(2, `cp /usr/share/doc/quorate/examples/quorate-console.pam /etc/pam.d/quorate-console; mkdir -p /run/mux
 		systemd-run --service-type=forking saslauthd -a pam -m /run/mux; echo CONSOLE_SASLAUTHD=/run/mux/mux >>/etc/default/quorate`)
 	defer b.sh(2, "echo CONSOLE_SASLAUTHD= >>/etc/default/quorate")

@@ -60,7 +60,11 @@ func newCluster(t *testing.T) *cluster {
 	if why := lab.Missing(); why != "" {
 		t.Skip(why)
 	}
-	l, err := lab.Start(t.Context(), lab.Options{Nodes: 3, Image: os.Getenv("E2E_IMAGE"), Log: t.Logf})
+	options := lab.Options{Nodes: 3, Image: os.Getenv("E2E_IMAGE"), Log: t.Logf}
+	if everything {
+		options.Packages = lab.Packages{Names: []string{"sasl2-bin"}, Cache: tier.Software("saslauthd")}
+	}
+	l, err := lab.Start(t.Context(), options)
 	c := &cluster{Lab: l, t: t}
 	c.must(err)
 	t.Cleanup(func() { c.must(l.Down()) })

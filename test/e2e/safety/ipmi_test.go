@@ -4,8 +4,6 @@
 package safety
 
 import (
-	"os"
-	"os/exec"
 	"strings"
 	"testing"
 )
@@ -22,19 +20,15 @@ case $* in
 esac
 `
 
-// ipmiCluster starts a cluster that fences node2 and node3 with the installed fence_ipmilan agent. Both fence
+// ipmiCluster starts a cluster that fences node2 and node3 with Debian's fence_ipmilan agent. Both fence
 // devices get the extra parameters in params.
 func ipmiCluster(t *testing.T, params string) *cluster {
 	t.Helper()
-	agent, err := exec.LookPath("fence_ipmilan")
-	if err != nil {
-		t.Skip("the package fence-agents is not installed")
-	}
 	c := outletCluster(t, noFencing)
 	c.write("ipmitool", 0o755, strings.ReplaceAll(fakeIPMITool, "@DIR@", c.dir))
 	c.write("slow-off", 0o644, "0")
 	for n := 1; n <= 3; n++ {
-		c.check(os.Symlink(agent, c.path(name(n), "usr/sbin/fence_ipmilan")))
+		c.write(name(n)+"/usr/sbin/fence_ipmilan", 0o755, c.debianFenceAgent("fence_ipmilan"))
 	}
 	shared := " stonith:fence_ipmilan params ipmitool_path=" + c.path("ipmitool") + " " + params
 	c.loadConfig(1, "primitive bmc2"+shared+" ip=192.0.2.2 pcmk_host_list=node2\n"+

@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"os"
 	"regexp"
 	"strings"
 	"syscall"
@@ -73,16 +72,13 @@ func TestFencingLevelWithoutTargetCoversRemoteNode(t *testing.T) {
 func TestHeuristicDeviceAloneCannotFenceNode(t *testing.T) {
 	for title, params := range map[string]string{"control": ` pcmk_host_list="node1 node2"`, "no host list": ""} {
 		t.Run(title, func(t *testing.T) {
-			agent, err := os.ReadFile("/usr/sbin/fence_heuristics_ping")
-			if err != nil {
-				t.Skip("the package fence-agents is not installed")
-			}
 			c := outletCluster(t, `primitive a stonith:fence_outlets params unit=a pcmk_host_list="node1 node2"
 primitive ping stonith:fence_heuristics_ping params ping_targets=127.0.0.1 ping_count=10`+params+`
 fencing_topology node1: ping,a node2: ping,a`)
+			agent := c.debianFenceAgent("fence_heuristics_ping")
 			c.write("ping", 0o755, "#!/bin/sh\necho 10 packets transmitted, 10 received\n")
 			for n := 1; n <= 3; n++ {
-				c.write(name(n)+"/usr/sbin/fence_heuristics_ping", 0o755, strings.ReplaceAll(string(agent), "/bin/ping", c.path("ping")))
+				c.write(name(n)+"/usr/sbin/fence_heuristics_ping", 0o755, strings.ReplaceAll(agent, "/bin/ping", c.path("ping")))
 			}
 			t.Log(c.try(1, "crm_verify -LV"))
 			c.signalProcesses(3, "", syscall.SIGSTOP)

@@ -5,7 +5,6 @@ package safety
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -38,10 +37,6 @@ esac
 // installSCSIAgent installs a copy of Debian's fence_scsi that uses a simulated disk and the node's own directories.
 func (c *cluster) installSCSIAgent(node int) {
 	c.t.Helper()
-	agent, err := os.ReadFile("/usr/sbin/fence_scsi")
-	if err != nil {
-		c.t.Skip("the package fence-agents is not installed")
-	}
 	root := c.path(name(node))
 	c.write("shared", 0o644, "")
 	c.write(name(node)+"/persist", 0o755,
@@ -50,7 +45,7 @@ func (c *cluster) installSCSIAgent(node int) {
 	c.write(name(node)+"/usr/sbin/fence_scsi", 0o755, strings.NewReplacer(
 		"/var/run/cluster", root+"/run/cluster/scsi", "S_ISBLK", "S_ISREG", "/usr/bin/sg_turs", "/bin/true",
 		"/usr/bin/sg_persist", root+"/persist", "/usr/sbin/corosync-cmapctl", root+"/cmapctl",
-	).Replace(string(agent)))
+	).Replace(c.debianFenceAgent("fence_scsi")))
 }
 
 // keyOwners returns the nodes that may write to the simulated disk.
@@ -162,12 +157,9 @@ sys.exit(fence_action(None, o, lambda conn, o: switch(o["--action"], o["--plug"]
 func TestBothOutletsInHostMapAreOffSimultaneously(t *testing.T) {
 	for _, param := range []string{"plug=dynamic", "port=dynamic", "method=cycle"} {
 		t.Run(param, func(t *testing.T) {
-			if _, err := os.Stat("/usr/share/fence/fencing.py"); err != nil {
-				t.Skip("the package fence-agents is not installed")
-			}
 			c := outletCluster(t, noFencing)
 			for n := 1; n <= 3; n++ {
-				c.write(name(n)+"/usr/sbin/fence_library", 0o755, strings.ReplaceAll(libraryAgent, "@DIR@", c.dir))
+				c.write(name(n)+"/usr/sbin/fence_library", 0o755, strings.ReplaceAll(c.withFenceLibraries(libraryAgent), "@DIR@", c.dir))
 			}
 			c.loadConfig(1, `primitive a stonith:fence_library params pcmk_host_map="node3:3,4" `+param+"\nproperty stonith-enabled=true")
 			c.awaitIdle(1)

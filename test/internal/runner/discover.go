@@ -22,12 +22,11 @@ import (
 
 // A testPackage is a package as "go list" describes it.
 type testPackage struct {
-	ImportPath     string
-	Dir            string
-	TestGoFiles    []string
-	XTestGoFiles   []string
-	IgnoredGoFiles []string
-	Module         struct{ Path string }
+	ImportPath   string
+	Dir          string
+	TestGoFiles  []string
+	XTestGoFiles []string
+	Module       struct{ Path string }
 }
 
 // relativeDir returns the package's directory relative to the module's root.
@@ -52,7 +51,7 @@ func (t test) key() testKey { return testKey{t.pkg.ImportPath, t.name} }
 // listPackages returns the packages of the module in the directory root.
 func listPackages(ctx context.Context, goCommand, root string) ([]*testPackage, error) {
 	cmd := exec.CommandContext(ctx, goCommand, "list", "-e", "-find",
-		"-json=ImportPath,Dir,TestGoFiles,XTestGoFiles,IgnoredGoFiles,Module", "./...")
+		"-json=ImportPath,Dir,TestGoFiles,XTestGoFiles,Module", "./...")
 	cmd.Dir, cmd.Stderr = root, os.Stderr
 	out, err := cmd.Output()
 	if err != nil {

@@ -4,7 +4,9 @@
 package main
 
 import (
+	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,23 +15,15 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+const moduleRoot = "../../.."
+
 // This test checks the table of suites against the tests of this module.
 func TestEveryTestBelongsToOneSuite(t *testing.T) {
-	packages, err := listPackages(t.Context(), "go", "../../..")
+	packages, err := listPackages(t.Context(), "go", moduleRoot)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, p := range packages {
-		// Reading the directory makes Go's test cache notice a new file.
-		if _, err := os.ReadDir(p.Dir); err != nil {
-			t.Fatal(err)
-		}
-		for _, file := range p.IgnoredGoFiles {
-			if strings.HasSuffix(file, "_test.go") {
-				t.Errorf("a build constraint keeps %s out of every suite; use tier.RequireFull instead", filepath.Join(p.Dir, file))
-			}
-		}
-	}
+	checkEveryTestFileIsListed(t, packages)
 	tests, err := findTests(packages)
 	if err != nil {
 		t.Fatal(err)
@@ -61,6 +55,36 @@ func TestEveryTestBelongsToOneSuite(t *testing.T) {
 		if _, err := selectSuites(suites, []string{r.name}); err != nil {
 			t.Errorf("the rule %s matches no test", r.name)
 		}
+	}
+}
+
+// checkEveryTestFileIsListed reports test files that "go test ./..." does not see, for example because they have a build
+// constraint or belong to another module.
+func checkEveryTestFileIsListed(t *testing.T, packages []*testPackage) {
+	t.Helper()
+	listed := map[string]bool{}
+	for _, p := range packages {
+		for _, file := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
+			listed[path.Join(p.relativeDir(), file)] = true
+		}
+	}
+	// The directory bin holds build output. test/api is a module whose tests "make check" runs.
+	ignored := []string{".git", "bin", "test/api"}
+	err := fs.WalkDir(os.DirFS(moduleRoot), ".", func(file string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && (slices.Contains(ignored, file) || entry.Name() == "testdata"):
+			return fs.SkipDir
+		case strings.HasSuffix(file, "_test.go") && !listed[file]:
+			t.Errorf("no suite runs %s; put it in this module, and use tier.RequireFull instead of a build constraint", file)
+		case strings.HasSuffix(file, "_test.go"):
+			_, err = os.Stat(filepath.Join(moduleRoot, file)) // Go's test cache then notices changes to the file.
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
