@@ -327,10 +327,11 @@ func (o *op) postponeLevel() {
 
 // yieldToNextLevel lets the remaining levels run before another node repeats the step that has just failed. A device
 // such as fence_kdump fails only after a long wait, which every node would otherwise repeat. A level that has already
-// acted keeps its place, so that it leaves no outlet off.
+// acted keeps its place, so that it leaves no outlet off. So does a level that restores the power, because the
+// success of another level would not switch its outlets on.
 func (o *op) yieldToNextLevel() {
 	l, rest := o.levels[0], o.levels[1:]
-	if l.hasActed() {
+	if l.hasActed() || o.req.Action == "on" {
 		return
 	}
 	at := slices.IndexFunc(rest, (*level).isLastResort)
@@ -369,7 +370,8 @@ func (o *op) seekStep(device, action string) {
 			if at != l.at {
 				l.at, l.tried, l.worked = at, map[string]bool{}, true
 			}
-			o.levels = o.levels[i:]
+			// Keep the skipped levels for later. A DC of an older release tries the levels in a different order.
+			o.levels = slices.Concat(o.levels[i:], o.levels[:i])
 			return
 		}
 	}
