@@ -59,7 +59,10 @@ func Load(node paths.Tree, environ []string, log *slog.Logger) Environment {
 	env := FromList(environ)
 	text, _ := read(node.Abs(ownFile)) // If this file cannot be read, no variable takes precedence.
 	kept := ParseAsSystemd(text)
-	maps.DeleteFunc(kept, func(name, _ string) bool { return env[name] == "" })
+	maps.DeleteFunc(kept, func(name, _ string) bool {
+		_, isSet := env[name]
+		return !isSet
+	})
 	for _, file := range classicFiles {
 		text, err := read(node.Abs(file))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

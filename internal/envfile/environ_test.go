@@ -60,3 +60,10 @@ func TestUnusableSettingsDrawWarnings(t *testing.T) {
 		t.Errorf("got %d warnings, want 3:\n%s", n, &out)
 	}
 }
+
+func TestEmptyValueInOwnFileOverrides(t *testing.T) {
+	node := nodeWith(t, map[string]string{"/etc/default/pacemaker": "https_proxy=old\n", "/etc/default/quorate": "https_proxy=\n"})
+	if got := Load(node, []string{"https_proxy="}, slog.New(slog.DiscardHandler)).Get("https_proxy"); got != "" {
+		t.Errorf("got https_proxy=%s", got)
+	}
+}

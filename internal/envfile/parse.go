@@ -58,11 +58,8 @@ func (p *parser) statement() error {
 	case c == ' ', c == '\t', c == '\n':
 		p.rest = p.rest[1:]
 		return nil
-	case c == '#', c == ';' && !p.isShell:
+	case c == '#', c == ';': // A leading semicolon is a comment for systemd, and an error for a shell.
 		p.readLine()
-		return nil
-	case c == ';':
-		p.rest = p.rest[1:]
 		return nil
 	}
 	hasExport := p.isShell && isExport(p.rest)
@@ -129,6 +126,7 @@ func (p *parser) readLine() (line string) {
 // readValue reads the right side of an assignment.
 func (p *parser) readValue() string {
 	var value strings.Builder
+	isBare := false // An unquoted character has been read. For systemd, later quotation marks are part of the value.
 	for p.rest != "" && p.rest[0] != '\n' {
 		switch c := p.rest[0]; {
 		case c == ' ', c == '\t', c == ';' && p.isShell:
@@ -139,9 +137,10 @@ func (p *parser) readValue() string {
 			if value.Len() > 0 {
 				value.WriteString(separator)
 			}
-		case c == '\'', c == '"':
+		case (c == '\'' || c == '"') && (p.isShell || !isBare):
 			p.readQuoted(&value)
 		default:
+			isBare = true
 			p.readCharacter(&value, false)
 		}
 	}
@@ -162,7 +161,8 @@ func (p *parser) readSeparator() (separator string, isEnd bool) {
 	}
 	name := leadingName(next)
 	isStatement := next[0] == '#' || isExport(next) || name != "" && strings.HasPrefix(next[len(name):], "=")
-	return separator, p.isShell && isStatement && p.problem == nil
+	isInCommand := p.depth > 0 && strings.Contains(separator, ";") // The next word may be "fi".
+	return separator, p.isShell && (isStatement && p.problem == nil || isInCommand)
 }
 
 // readQuoted reads a string in single or double quotes.

@@ -8,6 +8,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -51,7 +52,14 @@ func Setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 			return err
 		}
 		syscall.Umask(lrmd.AgentUmask)
-		lis, err := net.Listen("tcp", net.JoinHostPort(*address, *port))
+		// The command line and the environment take precedence, because the cluster uses them to set up a container.
+		settings := envfile.Load(env.Paths, os.Environ(), slog.New(slog.DiscardHandler)) // Run logs the warnings.
+		isPortSet := os.Getenv("PCMK_remote_port") != ""
+		fs.Visit(func(f *flag.Flag) { isPortSet = isPortSet || f.Name == "port" || f.Name == "p" })
+		if !isPortSet {
+			*port = cmp.Or(settings.Get("PCMK_remote_port"), *port)
+		}
+		lis, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(*address, settings.Get("PCMK_remote_address")), *port))
 		if err != nil {
 			return err
 		}
@@ -74,17 +82,17 @@ func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
 	}
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
+	settings := envfile.Load(env.Paths, os.Environ(), env.Log)
+	settings.WarnOfUnusedSettings(env.Log, "PCMK_authkey_location", "PCMK_remote_address", "PCMK_remote_port")
 	m := &machine{env: env}
 	m.door = link.NewDoor(link.DoorConfig{
-		Files:    link.FilesOf(env.Paths, os.Getenv),
+		Files:    link.FilesOf(env.Paths, settings.Get),
 		HoldFile: env.Paths.RemoteHold(),
 		Take:     m.onStream,
 		Released: func() { m.clearHistory(life) },
 		Busy:     func() bool { return m.mayRunResources(life) },
 		Log:      env.Log,
 	})
-	settings := envfile.Load(env.Paths, os.Environ(), env.Log)
-	settings.WarnOfUnusedSettings(env.Log, "PCMK_authkey_location", "PCMK_remote_address", "PCMK_remote_port")
 	settings[paths.RepeatsMonitorsVariable] = "1"
 	programs := classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}
 	var err error
