@@ -73,7 +73,8 @@ func (c *Config) FindLocal(m Machine) (*NodeConf, error) {
 		if err != nil {
 			continue // another node's host name may not resolve on this machine
 		}
-		if slices.ContainsFunc(as, m.Has) {
+		// A link-local IPv6 address does not identify a machine, because another link may use the same address.
+		if slices.ContainsFunc(as, func(a netip.Addr) bool { return m.Has(a) && (a.Unmap().Is4() || !a.IsLinkLocalUnicast()) }) {
 			found = append(found, &c.Nodes[i])
 		}
 	}
