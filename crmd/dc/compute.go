@@ -80,7 +80,7 @@ func (t *transitions) maybeRunScheduler() {
 	if members := t.membersToEvacuate(); len(members) > 0 {
 		root, t.notBefore = withStandby(root, members), t.Now.Mono+evacuationInterval
 	}
-	if members := t.joins.applyStartStates(); len(members) > 0 {
+	if members := t.joins.unstoredStandbys(); len(members) > 0 {
 		root = withStandby(root, members)
 	}
 	root = t.starts.show(t.withProbeArrivals(root))

@@ -93,6 +93,7 @@ func (d *Controller) Release(cause string) {
 // Proceed does any pending work that no longer has to wait, such as starting a scheduler run. Call it after every
 // event.
 func (d *Controller) Proceed() {
+	d.joins.storeStartStates()
 	d.writer.expireVersionWait()
 	d.transitions.markGuestsDown()
 	d.states.reprobeTargets()

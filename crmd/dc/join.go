@@ -201,7 +201,10 @@ func (j *joins) register(n *peer.Node, leaves bool, then func(error)) {
 func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	j.round.Confirm(from, msg.JoinID)
 	delete(j.late, from)
-	j.startStandby[from] = msg.Standby
+	delete(j.startStates, from)
+	if msg.Standby != "" {
+		j.startStates[from] = &startState{standby: msg.Standby}
+	}
 	j.Log(step.Info, "node joined", "node", n.Name, "join_id", msg.JoinID)
 	if msg.Shutdown && j.Seen.Attr(n.UUID(), "shutdown") == "" {
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Value: strconv.FormatInt(j.Now.Wall.Unix(), 10)}, nil)

@@ -35,7 +35,7 @@ type joins struct {
 	unwritten   map[messaging.MemberID]*wire.JoinConfirm // histories that were reported, but are not in the CIB yet
 	onOffer     func()                                   // called after new members were invited
 
-	startStandby map[messaging.MemberID]string // the value of "standby" that a member has requested, until it is stored
+	startStates map[messaging.MemberID]*startState // the members' requests that have not been stored yet
 }
 
 // A lateState says how the DC treats a member that has not joined in time.
@@ -94,7 +94,7 @@ func newJoins(c *view.Cluster, onOffer func()) *joins {
 		unwritten:   map[messaging.MemberID]*wire.JoinConfirm{},
 		onOffer:     onOffer,
 
-		startStandby: map[messaging.MemberID]string{},
+		startStates: map[messaging.MemberID]*startState{},
 	}
 }
 
@@ -185,5 +185,5 @@ func (j *joins) forgetMember(m messaging.MemberID) {
 	delete(j.recorded, m)
 	delete(j.registering, m)
 	delete(j.unwritten, m)
-	delete(j.startStandby, m)
+	delete(j.startStates, m)
 }

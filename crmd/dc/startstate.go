@@ -13,24 +13,39 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// applyStartStates sets the attribute "standby" of each member that has asked for that in its join. It returns the
-// members that must be treated as in standby because the CIB does not show the attribute yet.
-//
-// Call it before each scheduler run. The run does not wait for these writes, so that a refused write cannot block a
-// recovery. The writes wait for quorum, because a merge would discard them.
-func (j *joins) applyStartStates() (standby []*peer.Node) {
+// A startState is a member's request to set its attribute "standby".
+type startState struct {
+	standby string
+	isTried bool // the DC has tried to write the attribute
+}
+
+// storeStartStates writes the attributes that members have requested in their joins. The writes wait for quorum, because a
+// merge would discard them. They do not wait any longer, or they could undo an administrator's later command.
+func (j *joins) storeStartStates() {
+	if len(j.startStates) == 0 || j.Root == nil || j.Stale || !j.MayRunResources() || j.CIBCheck.Pending || j.DistrustsCIB() {
+		return
+	}
 	for _, m := range j.Members {
-		n, wanted := j.Peers.ByMember(m), j.startStandby[m]
-		if n == nil || wanted == "" {
-			continue
-		}
-		if value.True(wanted) {
-			standby = append(standby, n)
-		}
-		if j.MayRunResources() && !j.DistrustsCIB() {
-			j.storeStandby(m, n, wanted)
+		if n, s := j.Peers.ByMember(m), j.startStates[m]; n != nil && s != nil && !s.isTried {
+			s.isTried = true
+			j.storeStandby(m, n, s.standby)
 		}
 	}
+}
+
+// unstoredStandbys returns the members that count as in standby although the CIB does not show that yet. It also has
+// their failed writes repeated. Call it before each scheduler run. The run does not wait for a repeated write, so that
+// a refused write cannot block a recovery.
+func (j *joins) unstoredStandbys() (standby []*peer.Node) {
+	for _, m := range j.Members {
+		if n, s := j.Peers.ByMember(m), j.startStates[m]; n != nil && s != nil {
+			s.isTried = false
+			if value.True(s.standby) {
+				standby = append(standby, n)
+			}
+		}
+	}
+	j.storeStartStates()
 	return standby
 }
 
@@ -41,7 +56,7 @@ func (j *joins) storeStandby(m messaging.MemberID, n *peer.Node, wanted string) 
 	req := cib.Request{Op: cib.OpModify, Section: section, Data: document.Compact(data)}
 	j.writer.writeThen("start state of "+n.Name, req, func(_ cib.Version, err error) {
 		if err == nil {
-			delete(j.startStandby, m)
+			delete(j.startStates, m)
 		}
 	})
 }

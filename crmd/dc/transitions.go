@@ -91,7 +91,7 @@ type transitionFencer interface {
 // transitionJoins lists the methods of [joins] that [transitions] calls.
 type transitionJoins interface {
 	allOffered() bool
-	applyStartStates() (standby []*peer.Node)
+	unstoredStandbys() (standby []*peer.Node)
 	electionSettled() bool
 	joinsSettled() bool
 	phase(m messaging.MemberID) join.Phase

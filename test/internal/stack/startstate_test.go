@@ -6,6 +6,7 @@ package stack
 import (
 	"strings"
 	"testing"
+	"time"
 )
 
 // In these scenarios, node2 has PCMK_node_start_state=standby, and the resource "web" prefers node2.
@@ -37,6 +38,41 @@ func TestNodeJoinsInStandbyOnceForEachStart(t *testing.T) {
 					t.Errorf("timing %d: got %d starts and %d stops on node2, want %d and %d; failure: %v",
 						timing, starts, stops, tt.starts, tt.stops, failure)
 				}
+			}
+		})
+	}
+}
+
+// Node2 starts while it is cut off. It must still be in standby after the merge.
+func TestStartStateSurvivesMerge(t *testing.T) {
+	_, trace := variant{text: `cluster nodes=3 start-standby=node2 fencing=none
+resource name=web prefer=node2
+standby node=node2 for=1s
+shutdown node=node2 for=20s after=20s
+partition node=node2 for=90s after=11s
+`}.playFor(t, 4*time.Minute)
+	if _, after, _ := strings.Cut(trace, "STEP partition"); strings.Contains(after, "node2 agent: start of web begins") {
+		t.Error("node2 has started web, although nobody has put it online")
+	}
+}
+
+// After a cold start, node1 and node2 have quorum and wait for node3. Meanwhile, the administrator puts node2 in
+// standby and then online.
+func TestStartStateKeepsLaterOnlineCommand(t *testing.T) {
+	for name, after := range map[string]string{"after the first plan": "60s", "before the first plan": "18s"} {
+		t.Run(name, func(t *testing.T) {
+			_, trace := variant{text: `cluster nodes=3 start-standby=node2
+resource name=web prefer=node2
+standby node=node2 for=1s
+cold-start first=node1 gap=15s after=20s
+standby node=node2 for=1s after=` + after + "\n"}.playFor(t, 3*time.Minute)
+			_, trace, _ = strings.Cut(trace, "STEP cold-start")
+			before, rest, _ := strings.Cut(trace, "STEP standby")
+			if !strings.Contains(before, "node joined [node node2") || strings.Count(rest, "the administrator's write ends: <nil>") != 2 {
+				t.Fatal("node2 has not joined before the command, or the command has failed")
+			}
+			if !strings.Contains(rest, "node2 agent: start of web begins") {
+				t.Errorf("node2 stays in standby; the DC has overwritten the command: %t", strings.Contains(rest, "setting the standby attribute"))
 			}
 		})
 	}
