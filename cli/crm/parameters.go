@@ -5,6 +5,7 @@ package crm
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -58,7 +59,11 @@ func (sh *shell) checkAgainstAgent(ctx context.Context, conf *config.Config, o g
 	switch {
 	case m != nil:
 		wrong, doubts = checkValues(o, m, a.Class == "stonith")
-		return append(wrong, checkRequired(conf, o, m)...), slices.Concat(doubts, checkTimeouts(o, m), checkUnique(conf, o, m))
+		missing := checkRequired(conf, o, m)
+		if len(missing) > 0 && isForeignSBDAgent(a) {
+			missing = append(missing, errors.New(sbdHint))
+		}
+		return append(wrong, missing...), slices.Concat(doubts, checkTimeouts(o, m), checkUnique(conf, o, m))
 	case inUse(conf.Base(), a), // the agent may exist only on other nodes, or in a container image
 		o.Element.Parent().Tag == "bundle" && options.Unsupported(a.Class, a.Provider, a.Type) == "":
 		return nil, []string{fmt.Sprintf("%s: cannot check the parameters, "+
@@ -71,11 +76,17 @@ func (sh *shell) noAgent(ctx context.Context, a lrmd.Agent) error {
 	if why := options.Unsupported(a.Class, a.Provider, a.Type); why != "" {
 		return wordErrorf(a.Type, "%s", why)
 	}
-	if a.Class == "stonith" && slices.Contains([]string{"external/sbd", "fence_sbd"}, a.Type) {
-		return wordErrorf(a.Type, "%s: got no meta-data, does this RA exist? For SBD, use stonith:fence_quorate_sbd, "+
-			"which is included and uses the disks of SBD_DEVICE", agentName(a))
+	if isForeignSBDAgent(a) {
+		return wordErrorf(a.Type, "%s: got no meta-data, does this RA exist? %s", agentName(a), sbdHint)
 	}
 	return wordErrorf(a.Type, "%s: got no meta-data, does this RA exist?%s", agentName(a), sh.suggestAgent(ctx, a))
+}
+
+const sbdHint = "For SBD, use stonith:fence_quorate_sbd, which is included and takes its disks from SBD_DEVICE"
+
+// isForeignSBDAgent reports whether an agent is one of those that fence through the sbd package.
+func isForeignSBDAgent(a lrmd.Agent) bool {
+	return a.Class == "stonith" && (a.Type == "external/sbd" || a.Type == "fence_sbd")
 }
 
 func inUse(root *etree.Element, a lrmd.Agent) bool {
