@@ -22,6 +22,7 @@ import (
 // A historyState holds the settings and data of the shell's "history" level. The settings
 // persist until the shell exits.
 type historyState struct {
+	session  string // the name under which the settings were last saved or loaded, or ""
 	source   string // the path of a report, or "" for the live cluster
 	nodes    []string
 	from, to time.Time // the time range; zero values select the default
@@ -69,6 +70,13 @@ func (x *historyState) level() *level {
 			short: "reload the history from the cluster or the report",
 			run:   func(ctx context.Context, sh *shell, _ []string) error { return x.load(ctx, sh) },
 		},
+		{
+			name:      "session",
+			usage:     sessionUsage,
+			short:     "save the source, the time range and the excluded patterns under a name, or load them",
+			checkArgs: true,
+			run:       x.manageSession,
+		},
 		{name: "info", short: "summarize the loaded history", run: x.withTimeline(historyView.info)},
 		{
 			name:  "events",
@@ -79,7 +87,7 @@ func (x *historyState) level() *level {
 			}),
 		},
 		{name: "resource", usage: "RESOURCE…", short: "show the events of resources", run: x.withTimeline(historyView.about)},
-		{name: "node", usage: "NODE…", short: "show the events of nodes", run: x.withTimeline(historyView.about)},
+		{name: "node", usage: "NODE…", short: "show the events of nodes", run: x.withTimeline(historyView.aboutNodes)},
 		{name: "log", usage: "[NODE…]", short: "show the merged logs of the nodes", run: x.withTimeline(historyView.log)},
 		{name: "transitions", short: "list the transitions that contained actions", run: x.withTimeline(historyView.transitions)},
 		{name: "peinputs", short: "list all saved scheduler inputs", run: x.withTimeline(historyView.inputs)},
@@ -132,16 +140,11 @@ func (x *historyState) load(ctx context.Context, sh *shell) error {
 	dir := filepath.Join(tmp, "report")
 	switch info, missing := os.Stat(x.source); {
 	case x.source == "":
-		from := defaultLookback
-		if !x.from.IsZero() {
-			from = fmt.Sprintf("@%d", x.from.Unix())
-		}
-		_, err = sh.captureOutput(ctx, "crm_report", "--quick", "--no-search",
-			"--as-directory", "--from", from, "--nodes", strings.Join(x.nodes, " "), dir)
+		err = x.collect(ctx, sh, dir)
 	case missing == nil && info.IsDir():
 		dir = x.source
 	default:
-		err = report.Extract(x.source, dir)
+		err = unpackReport(x.source, dir)
 	}
 	if err != nil {
 		return err
@@ -158,6 +161,17 @@ func (x *historyState) load(ctx context.Context, sh *shell) error {
 	}
 	x.loaded = t
 	return nil
+}
+
+// collect stores a report of the live cluster in dir.
+func (x *historyState) collect(ctx context.Context, sh *shell, dir string) error {
+	from := defaultLookback
+	if !x.from.IsZero() {
+		from = fmt.Sprintf("@%d", x.from.Unix())
+	}
+	_, err := sh.captureOutput(ctx, "crm_report", "--quick", "--no-search",
+		"--as-directory", "--from", from, "--nodes", strings.Join(x.nodes, " "), dir)
+	return err
 }
 
 // captureOutput runs a tool and returns its standard output.
@@ -246,6 +260,22 @@ func (r historyView) about(_ context.Context, names []string) error {
 	}
 	r.print("", found)
 	return nil
+}
+
+// aboutNodes shows the events of nodes. As in crmsh, a name can be a regular expression.
+func (r historyView) aboutNodes(ctx context.Context, patterns []string) error {
+	var names []string
+	for _, pattern := range patterns {
+		var found []string
+		if re, err := regexp.Compile("^(" + pattern + ")$"); err == nil && !slices.Contains(r.Nodes, pattern) {
+			found = slices.DeleteFunc(slices.Clone(r.Nodes), func(n string) bool { return !re.MatchString(n) })
+		}
+		if len(found) == 0 {
+			found = []string{pattern} // events also mention nodes that have no log in the report
+		}
+		names = append(names, found...)
+	}
+	return r.about(ctx, names)
 }
 
 func (r historyView) log(_ context.Context, nodes []string) error {

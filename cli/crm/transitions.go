@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/timeline"
 )
 
-const transitionUsage = "[TRANSITION] [scores] [utilization] | log [TRANSITION] | {save|showdot} TRANSITION FILE"
+const transitionUsage = "[TRANSITION] [scores] [utilization] | {log|tags} [TRANSITION] | {save|showdot} TRANSITION FILE"
 
 func (r historyView) inputs(context.Context, []string) error {
 	for _, tr := range r.Transitions {
@@ -62,9 +62,11 @@ func (r historyView) transition(ctx context.Context, args []string) error {
 		switch a {
 		case "scores", "utilization":
 			flags = append(flags, "--show-"+a)
-		case "log", "nograph", "actions":
+		case "log", "tags", "nograph", "actions":
 		default:
-			names = append(names, a)
+			if strings.Trim(a, "v") != "" { // crmsh takes v, vv and so on for the verbosity of the simulation
+				names = append(names, a)
+			}
 		}
 	}
 	tr, err := r.selectTransition(names)
@@ -75,6 +77,13 @@ func (r historyView) transition(ctx context.Context, args []string) error {
 		_, during := r.Around(tr)
 		r.print("", during)
 		return nil
+	}
+	if slices.Contains(args, "tags") {
+		affected, err := tr.Affected()
+		if err == nil {
+			r.sh.io.Printf("%s\n", strings.Join(affected, " "))
+		}
+		return err
 	}
 	if err := r.printTransition(tr); err != nil || flags == nil {
 		return err

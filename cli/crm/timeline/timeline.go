@@ -30,15 +30,19 @@ func Read(report fs.FS) (*Timeline, error) {
 	err := fs.WalkDir(report, ".", func(file string, d fs.DirEntry, err error) error {
 		dir, name := path.Dir(file), path.Base(file)
 		isInput := path.Base(dir) == "pengine" && path.Ext(name) == ".bz2"
-		if err != nil || !d.Type().IsRegular() || !isInput && name != "journal.log" && name != "changes.log" {
+		if err != nil || !d.Type().IsRegular() || !isInput && name != "changes.log" && !isNodeLog(report, file) {
+			return err
+		}
+		info, err := d.Info()
+		if err != nil {
 			return err
 		}
 		data, err := fs.ReadFile(report, file)
 		if err == nil && isInput {
 			dir = path.Dir(dir)
-			err = t.addInput(path.Base(dir), name, data)
+			err = t.addInput(path.Base(dir), name, data, info.ModTime())
 		} else if err == nil {
-			t.addLog(string(data), changes)
+			t.addLog(string(data), info.ModTime(), changes)
 		}
 		if err != nil {
 			t.Unreadable = append(t.Unreadable, fmt.Errorf("%s: %w", file, err))
@@ -54,9 +58,9 @@ func Read(report fs.FS) (*Timeline, error) {
 	return t, err
 }
 
-func (t *Timeline) addLog(text string, changes map[string]bool) {
+func (t *Timeline) addLog(text string, written time.Time, changes map[string]bool) {
 	for line := range strings.Lines(text) {
-		if e, ok := parseEntry(line); ok && !changes[line] {
+		if e, ok := parseEntry(withFullTime(line, written)); ok && !changes[line] {
 			t.Log = append(t.Log, e)
 			if e.Program == "cib" {
 				changes[line] = true
@@ -80,12 +84,16 @@ func (t *Timeline) setTransitionTimes() {
 			// Several transitions can have scheduler inputs with the same file name, because each node numbers its
 			// inputs independently and the numbers wrap around. Use the time and node of the log entry to decide
 			// which transition the entry belongs to.
-			if e.At.Before(tr.At) || !tr.End.IsZero() || len(byName[tr.Name]) > 1 && !sameHost(e.Node, tr.Node) {
-				continue
-			}
-			if strings.HasPrefix(e.Text, "transition computed") {
+			switch {
+			case len(byName[tr.Name]) > 1 && !sameHost(e.Node, tr.Node):
+			case isPacemakerTransitionStart(e.Text):
+				// The zone of a syslog timestamp is unknown, so the times cannot be compared. The last entry with
+				// this name belongs to the file, because each input overwrites the earlier one.
+				tr.At, tr.End = e.At, time.Time{}
+			case e.At.Before(tr.At) || !tr.End.IsZero():
+			case strings.HasPrefix(e.Text, "transition computed"):
 				tr.At = e.At
-			} else if strings.HasPrefix(e.Text, "Transition ") {
+			case strings.HasPrefix(e.Text, "Transition ") || pacemakerTransitionEnd().MatchString(e.Text):
 				tr.End = e.At
 			}
 		}
@@ -110,7 +118,8 @@ func (t *Timeline) Within(from, to time.Time) *Timeline {
 
 // Find returns the transition with the given name. The name is either the number or the file name of the
 // transition's scheduler input. A file name may be prefixed with NODE/. The name may also be a negative index,
-// where -1 is the last transition. If several transitions match, Find returns the latest.
+// where -1 is the last transition. So is 0, unless an input has that number. If several transitions match, Find
+// returns the latest.
 func (t *Timeline) Find(name string) (*Transition, error) {
 	n, err := strconv.Atoi(name)
 	name = strings.TrimSuffix(name, ".bz2")
@@ -118,6 +127,9 @@ func (t *Timeline) Find(name string) (*Transition, error) {
 		if err == nil && (n == tr.number() || n == i-len(t.Transitions)) || name == tr.Name || name == tr.String() {
 			return tr, nil
 		}
+	}
+	if name == "0" && len(t.Transitions) > 0 {
+		return t.Transitions[len(t.Transitions)-1], nil
 	}
 	return nil, fmt.Errorf("there is no transition %s in this period; use 'history peinputs' to list transitions, "+
 		"or 'history limit' to change the period", name)

@@ -6,7 +6,6 @@ package timeline
 import (
 	"bytes"
 	"compress/bzip2"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -37,19 +36,17 @@ type Transition struct {
 	changes []sched.Change
 }
 
-func (t *Timeline) addInput(node, file string, packed []byte) error {
-	tr := &Transition{Node: node, Name: strings.TrimSuffix(file, ".bz2"), packed: packed}
+func (t *Timeline) addInput(node, file string, packed []byte, written time.Time) error {
+	tr := &Transition{Node: node, Name: strings.TrimSuffix(file, ".bz2"), At: written, packed: packed}
 	head, err := tr.unpack(maxHead)
 	if err != nil {
 		return err
 	}
 	_, date, _ := strings.Cut(string(head), ` execution-date="`)
 	date, _, _ = strings.Cut(date, `"`)
-	seconds, err := strconv.ParseInt(date, 10, 64)
-	if err != nil {
-		return errors.New("the scheduler input has no execution-date attribute")
+	if seconds, err := strconv.ParseInt(date, 10, 64); err == nil { // old releases of Pacemaker omit the attribute
+		tr.At = time.Unix(seconds, 0)
 	}
-	tr.At = time.Unix(seconds, 0)
 	t.Transitions = append(t.Transitions, tr)
 	return nil
 }
@@ -84,6 +81,21 @@ func (t *Transition) Decisions(resources ...string) ([]string, error) {
 		lines[i] = strings.Join(strings.Fields(l), " ")
 	}
 	return lines, nil
+}
+
+// Affected returns the sorted IDs of the resources that the transition acts on.
+func (t *Transition) Affected() ([]string, error) {
+	if err := t.decide(); err != nil {
+		return nil, err
+	}
+	var ids []string
+	for _, c := range t.changes {
+		if id, _, _ := strings.Cut(c.Resource, ":"); id != "" {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids), nil
 }
 
 func (t *Transition) decide() error {
