@@ -38,10 +38,7 @@ func (f findings) without(other findings) findings {
 // checkDocument checks a document against the schema, validates its options, and collects the scheduler's
 // errors and warnings.
 func checkDocument(root *etree.Element) findings {
-	var f findings
-	for _, fault := range schema.Validate(root, nil) {
-		f.errors = append(f.errors, faultText(root, fault))
-	}
+	f := findings{errors: schemaErrors(root)}
 	if f.errors != nil {
 		return f
 	}
@@ -65,6 +62,18 @@ func checkDocument(root *etree.Element) findings {
 	}
 	f.warnings = append(f.warnings, hints...)
 	return f
+}
+
+func schemaErrors(root *etree.Element) (list []string) {
+	for _, fault := range schema.Validate(root, nil) {
+		list = append(list, faultText(root, fault))
+	}
+	return list
+}
+
+// checkStructure checks the session's configuration against the schema.
+func checkStructure(_ context.Context, sh *shell, _ []string) error {
+	return joinAsError(schemaErrors(sh.session.conf.Root()))
 }
 
 var unknownID = lazy.Regexp(`references an unknown ID "([^"]*)"`)

@@ -62,7 +62,7 @@ func (sh *shell) complete(ctx context.Context, line string) []string {
 	case c != nil:
 		return filterByPrefix(there.completeArgument(ctx, c, args, begun), begun, args)
 	}
-	for _, c := range slices.Concat(there.currentLevel().commands, globalCommands()) {
+	for _, c := range slices.Concat(there.currentLevel().advertised(), globalCommands()) {
 		if c.level != nil || !slices.Contains(list, "cd") {
 			names = append(names, c.name)
 		}

@@ -127,6 +127,8 @@ func editCommands() []command {
 func reviewCommands() []command {
 	return []command{
 		{name: "verify", short: "check the configuration, including uncommitted changes", run: verify},
+		{name: "_test", short: "check the configuration against the schema only", run: checkStructure},
+		{name: "_regtest", usage: "{on|off}", short: "switch the option debug, as -R does", checkArgs: true, run: switchDebug},
 		{name: "refresh", short: "drop all uncommitted changes and reload the configuration", run: refresh},
 		{
 			name:      "ptest",
@@ -358,7 +360,9 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 	var wrong []error
 	var stopped []string
 	active := sh.currentlyActive(ctx, args)
+	existed := map[string]bool{} // such an object may vanish with another one, as a group does with its last member
 	for _, id := range sh.session.conf.ConstraintsFirst(args) {
+		_, existed[id] = sh.session.conf.Find(id)
 		if err := sh.ensureStopped(ctx, id, slices.Contains(active, id), force); err != nil {
 			wrong = append(wrong, err)
 		} else {
@@ -366,7 +370,7 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 		}
 	}
 	for _, id := range stopped {
-		if _, ok := sh.session.conf.Find(id); ok || !sh.force {
+		if _, ok := sh.session.conf.Find(id); ok || !sh.force && !existed[id] {
 			wrong = append(wrong, sh.session.conf.Delete(id))
 			sh.printNotes()
 		}

@@ -79,7 +79,7 @@ func changeLevel(ctx context.Context, sh *shell, args []string) error {
 
 func listCommands(_ context.Context, sh *shell, _ []string) error {
 	var names []string
-	for _, c := range sh.currentLevel().commands {
+	for _, c := range sh.currentLevel().advertised() {
 		names = append(names, c.name)
 	}
 	sh.printColumns(names)

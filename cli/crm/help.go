@@ -161,7 +161,7 @@ func listLevel(l *level) string {
 	if l.short != "" {
 		fmt.Fprintf(&b, "%s: %s\n\n", l.name, l.short)
 	}
-	for _, list := range [][]command{l.commands, globalCommands()} {
+	for _, list := range [][]command{l.advertised(), globalCommands()} {
 		for _, c := range list {
 			fmt.Fprintf(&b, "  %-18s %s\n", c.name, c.short)
 		}

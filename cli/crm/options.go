@@ -133,6 +133,11 @@ func setOption(ctx context.Context, sh *shell, args []string) error {
 	return sh.saveOptionsIfOneShot(ctx)
 }
 
+func switchDebug(_ context.Context, sh *shell, args []string) error {
+	_, err := sh.setTemporaryOption("debug", args[0])
+	return err
+}
+
 // saveOptionsIfOneShot saves the shell's options if crm is running a single command from its command
 // line. crm exits right after that command, so a changed option would otherwise be lost.
 func (sh *shell) saveOptionsIfOneShot(ctx context.Context) error {

@@ -35,6 +35,12 @@ func scriptLevel() *level {
 			},
 		},
 		{name: "run", usage: "SERVICE NAME=VALUE… [dry_run=yes]", short: "add the service to the cluster", run: runRecipe},
+		{
+			name:  "json",
+			usage: "REQUEST",
+			short: `run list, show, verify or run for a program, as in '["show", "apache"]'`,
+			run:   scriptJSON,
+		},
 	}}
 }
 
@@ -83,7 +89,7 @@ func runRecipe(ctx context.Context, sh *shell, args []string) error {
 	if len(rest) == 0 {
 		return errors.New("script: expected a service; use 'script list' to list them")
 	}
-	text, err := recipe.Render(rest[0], rest[1:])
+	text, err := recipe.Render(rest[0], sh.withoutRemoteParams(rest[0], rest[1:]))
 	if err != nil {
 		return err
 	}
@@ -92,6 +98,26 @@ func runRecipe(ctx context.Context, sh *shell, args []string) error {
 		return nil
 	}
 	return sh.addService(ctx, text, sh.force)
+}
+
+// withoutRemoteParams removes the parameters with which crmsh runs a script on other machines, and warns about each.
+// It keeps those that the named recipe defines itself.
+func (sh *shell) withoutRemoteParams(service string, params []string) []string {
+	r, err := recipe.Find(service)
+	if err != nil {
+		return params
+	}
+	var kept []string
+	for _, p := range params {
+		name, _, _ := strings.Cut(p, "=")
+		_, unknown := r.Values([]string{name + "="})
+		if unknown != nil && slices.Contains([]string{"nodes", "user", "sudo", "port", "timeout"}, name) {
+			sh.io.Errorf("WARNING: %s has no effect: a script changes only the configuration, and runs nothing on the nodes\n", name)
+		} else {
+			kept = append(kept, p)
+		}
+	}
+	return kept
 }
 
 // addService adds the objects defined in text to the configuration. If a configure session is open, the objects

@@ -49,6 +49,12 @@ type level struct {
 	leave    func(*shell, context.Context) error
 }
 
+// advertised returns the commands that the help and the completion list. It omits the commands that exist for crmsh's
+// regression tests, whose names start with an underscore.
+func (l *level) advertised() []command {
+	return slices.DeleteFunc(slices.Clone(l.commands), func(c command) bool { return strings.HasPrefix(c.name, "_") })
+}
+
 // A shell holds the state of one run of crm.
 type shell struct {
 	io          *cli.IO
@@ -201,6 +207,7 @@ func (sh *shell) resolve(word string) (*command, error) {
 			return &commands[i], nil
 		}
 	}
+	commands = slices.Concat(here.advertised(), globalCommands())
 	for _, fits := range []func(name, word string) bool{strings.HasPrefix, isAbbreviation} {
 		var found []int
 		for i, c := range commands {

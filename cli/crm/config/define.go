@@ -76,8 +76,7 @@ func (c *Config) create(o grammar.Object) error {
 	if o.Kind.Name == "node" {
 		return c.mergeNode(o)
 	}
-	old, exists := c.Find(o.ID)
-	exists = exists && (old.Kind.Name != "node" || old.ID == o.ID && document.Get(old.Element, "type") != "remote")
+	old, exists := c.findCounterpart(o) // nodes have their own namespace
 	switch {
 	case exists && isOptions(o) && old.Kind == o.Kind:
 		c.dropSynonyms(old.Element, o.Element)

@@ -105,6 +105,7 @@ func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) er
 	}
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	slices.SortStableFunc(list, func(a, b grammar.Object) int { return cmp.Compare(loadOrder(a), loadOrder(b)) })
+	c.releaseMovedMembers(list)
 	for _, o := range list {
 		if err := add(o); err != nil {
 			c.root, c.stated, c.notes = before, stated, nil
@@ -118,6 +119,31 @@ func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) er
 	}
 	c.markRemoteNodes()
 	return nil
+}
+
+// releaseMovedMembers takes each resource that the list moves to another group, clone or bundle out of its present one,
+// if the list also redefines that one without the resource. The order of the two definitions then does not matter.
+func (c *Config) releaseMovedMembers(list []grammar.Object) {
+	defined := map[string]*etree.Element{}
+	for _, o := range list {
+		if grammar.IsResource(o.Element) {
+			defined[o.ID] = o.Element
+		}
+	}
+	for _, o := range list {
+		for m := range document.Children(o.Element, grammar.Member) {
+			rsc, ok := c.Find(document.ID(m))
+			if !ok || !grammar.IsResource(rsc.Element.Parent()) {
+				continue
+			}
+			from := rsc.Element.Parent()
+			next := defined[document.ID(from)]
+			if next != nil && document.ChildWith(next, grammar.Member, "id", rsc.ID) == nil {
+				c.section("resources", true).AddChild(rsc.Element)
+				c.noteDeparture(from, rsc.ID)
+			}
+		}
+	}
 }
 
 // checkRepeated looks for objects that the input defines more than once. For most objects, it only adds a note
