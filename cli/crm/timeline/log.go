@@ -64,8 +64,7 @@ func relabelProbes(log []Entry) {
 // Events returns the log entries that report cluster events. These are fencing, and changes to the
 // configuration, the membership, quorum, the DC or a resource's state.
 func Events(log []Entry) []Entry {
-	return matching(log, `^(`+pacemakerPrefix+`)?`+
-		`(configuration (\d|reloaded)|node (entered|left) the ring|quorum changed|link changed|this node is the dc now|`+
+	return matching(log, `^(configuration (\d|reloaded)|node (entered|left) the ring|quorum changed|link changed|this node is the dc now|`+
 		`Requesting fencing|Operation '|fencing is|policy engine (error|failed)|Transition \d+ action .* failed|`+
 		`Result of (start|stop|promote|demote|migrate|reload)|Result of monitor [^=]*: ([1-79]|\d\d+) |Result of probe [^=]*: [^7])`)
 }
@@ -83,5 +82,5 @@ func About(log []Entry, names []string) []Entry {
 
 func matching(log []Entry, pattern string) []Entry {
 	re := regexp.MustCompile(pattern)
-	return slices.DeleteFunc(slices.Clone(log), func(e Entry) bool { return !re.MatchString(e.Text) })
+	return slices.DeleteFunc(slices.Clone(log), func(e Entry) bool { return !re.MatchString(e.message()) })
 }

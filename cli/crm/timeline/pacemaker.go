@@ -61,10 +61,12 @@ func withFullTime(line string, written time.Time) string {
 	return full.Format(time.RFC3339Nano) + line[len(stamp):]
 }
 
-// pacemakerPrefix is a pattern for the process ID, function name and severity that precede Pacemaker's messages.
-const pacemakerPrefix = `\s*(\[\d+\]:?\s+)?(\(\w+\)\s+)?(crit|error|warning|notice|info|ERROR|WARN):\s+(\w+_\w+:\s+)?(==== )?`
+// pacemakerPrefix matches the process ID, function name and severity that precede Pacemaker's messages.
+var pacemakerPrefix = lazy.Regexp(
+	`^\s*(\[\d+\]:?\s+)?(\(\w+\)\s+)?(crit|error|warning|notice|info|ERROR|WARN):\s+(\w+_\w+:\s+)?(==== )?`)
 
-var pacemakerTransitionEnd = lazy.Regexp(`^` + pacemakerPrefix + `Transition \d+ \(`)
+// message returns the text of an entry without Pacemaker's prefix.
+func (e Entry) message() string { return e.Text[len(pacemakerPrefix().FindString(e.Text)):] }
 
 // isPacemakerTransitionStart reports whether Pacemaker's scheduler logged the text when it saved an input.
 func isPacemakerTransitionStart(text string) bool {

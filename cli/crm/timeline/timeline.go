@@ -93,7 +93,7 @@ func (t *Timeline) setTransitionTimes() {
 			case e.At.Before(tr.At) || !tr.End.IsZero():
 			case strings.HasPrefix(e.Text, "transition computed"):
 				tr.At = e.At
-			case strings.HasPrefix(e.Text, "Transition ") || pacemakerTransitionEnd().MatchString(e.Text):
+			case strings.HasPrefix(e.message(), "Transition "):
 				tr.End = e.At
 			}
 		}
