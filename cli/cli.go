@@ -9,11 +9,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/paths"
 )
@@ -60,6 +62,8 @@ type IO struct {
 	Paths          paths.Tree
 	// Tool is the name under which the tool was invoked.
 	Tool string
+	// Program is the first word of the process's command line. It may be empty.
+	Program string
 	// Objects returns the names of the cluster's objects of one kind, "node" or "resource", for
 	// shell completion. It may be nil.
 	Objects func(kind string) []string
@@ -76,6 +80,15 @@ func OS(tool string) *IO {
 // Socket returns the path of the named daemon's socket on the local node.
 func (i *IO) Socket(name string) string { return i.Paths.Socket(name) }
 
+// CommandLine returns a tool's command line as its XML output repeats it. If the process was started as that tool,
+// the first word is the path that the caller used.
+func (i *IO) CommandLine(tool string, args []string) []string {
+	if filepath.Base(i.Program) == tool {
+		tool = i.Program
+	}
+	return append([]string{tool}, args...)
+}
+
 // Printf writes to standard output.
 func (i *IO) Printf(format string, args ...any) { fmt.Fprintf(i.Stdout, format, args...) }
 
@@ -87,9 +100,6 @@ func (i *IO) Errorf(format string, args ...any) { fmt.Fprintf(i.Stderr, format, 
 // prints it to standard error and derives the exit code with [exit.Of].
 func Execute(ctx context.Context, io *IO, cmd *cobra.Command, args []string) int {
 	prepare(io, cmd)
-	if args == nil {
-		args = []string{} // given nil, cobra would parse os.Args
-	}
 	if len(args) == 1 && args[0] == manFlag {
 		printMan(io.Stdout, cmd)
 		return int(exit.OK)
@@ -98,9 +108,12 @@ func Execute(ctx context.Context, io *IO, cmd *cobra.Command, args []string) int
 		complete(io, cmd.Flags(), args[1], args[2])
 		return int(exit.OK)
 	}
-	cmd.SetArgs(rewriteOptionalValues(cmd.Flags(), args))
-	err := cmd.ExecuteContext(ctx)
-	return Report(io, err)
+	args, err := argv.Rewrite(cmd.Flags(), args)
+	if err != nil {
+		return Report(io, cmd.FlagErrorFunc()(cmd, err))
+	}
+	cmd.SetArgs(args)
+	return Report(io, cmd.ExecuteContext(ctx))
 }
 
 // Report prints an error to standard error and returns the corresponding exit code.
@@ -112,39 +125,6 @@ func Report(io *IO, err error) int {
 		io.Errorf("%s\n", msg)
 	}
 	return int(exit.Of(err))
-}
-
-// rewriteOptionalValues rewrites groups of short options so that pflag parses them as getopt would.
-// With getopt, an option that has an optional value takes the rest of the group as its value. For
-// example, -1m3 is rewritten to -1m=3.
-func rewriteOptionalValues(fs *pflag.FlagSet, args []string) []string {
-	out := make([]string, 0, len(args))
-	for i, arg := range args {
-		if arg == "--" {
-			return append(out, args[i:]...)
-		}
-		if len(arg) > 2 && arg[0] == '-' && arg[1] != '-' {
-			arg = optionalInGroup(fs, arg)
-		}
-		out = append(out, arg)
-	}
-	return out
-}
-
-func optionalInGroup(fs *pflag.FlagSet, arg string) string {
-	for i := 1; i < len(arg)-1; i++ {
-		f := fs.ShorthandLookup(arg[i : i+1])
-		if f == nil || f.NoOptDefVal == "" {
-			return arg
-		}
-		if t := f.Value.Type(); t != "bool" && t != "count" {
-			if arg[i+1] == '=' {
-				return arg
-			}
-			return arg[:i+1] + "=" + arg[i+1:]
-		}
-	}
-	return arg
 }
 
 func prepare(io *IO, cmd *cobra.Command) {
@@ -159,21 +139,15 @@ func prepare(io *IO, cmd *cobra.Command) {
 	if fs.Lookup("help") == nil {
 		fs.BoolP("help", unusedShorthand(fs, "?", "h"), false, "Show help options")
 	}
-	fs.Bool("help-all", false, "Show all help options")
-	_ = fs.MarkHidden("help-all")
 	if fs.Lookup("version") == nil {
 		fs.BoolP("version", unusedShorthand(fs, "$"), false, "Display software version and exit")
 	}
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		return exit.Errorf(exit.Usage, "%s: %s%s", cmd.Name(), flagErrorText(err), suggestFlag(fs, err))
+		return exit.Errorf(argv.UsageCode(cmd), "%s: %s%s", cmd.Name(), flagErrorText(err), suggestFlag(fs, err))
 	})
 	cmd.SetHelpFunc(func(*cobra.Command, []string) { printHelp(io, cmd) })
 	if run := cmd.RunE; run != nil {
 		cmd.RunE = func(c *cobra.Command, args []string) error {
-			if on, _ := fs.GetBool("help-all"); on {
-				printHelp(io, cmd)
-				return nil
-			}
 			if on, _ := fs.GetBool("version"); on {
 				PrintVersion(io)
 				return nil

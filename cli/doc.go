@@ -51,6 +51,7 @@
 //
 //	cibsource    opens the live CIB, a file or a shadow copy
 //	exit         defines the exit codes and the errors that carry them
+//	internal     rewrites command lines (argv) and applies output styles (formats)
 //	output       writes the XML result envelope
 //	patchset     creates and applies patchsets in Pacemaker's format
 //	quick        lists the tools that are also built as a smaller, faster program

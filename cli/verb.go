@@ -35,6 +35,9 @@ func (f *verbFlag) Type() string {
 
 // Set implements pflag.Value.
 func (f *verbFlag) Set(v string) error {
+	if !f.hasArg && v == "false" {
+		return nil
+	}
 	*f.verb = f.name
 	if f.hasArg {
 		*f.arg = v

@@ -25,7 +25,7 @@ func (f *adminFlags) addOutputAsFlag(cmd *cobra.Command, io *cli.IO, args []stri
 	cmd.RunE = func(cmd *cobra.Command, operands []string) error {
 		format, err := output.ParseFormat(*as, output.Text, output.XML)
 		if err != nil {
-			return exit.Errorf(exit.Usage, "cibadmin: %w", err)
+			return exit.Errorf(exit.Error, "cibadmin: %w", err)
 		}
 		if format != output.XML {
 			return run(cmd, operands)
@@ -35,10 +35,10 @@ func (f *adminFlags) addOutputAsFlag(cmd *cobra.Command, io *cli.IO, args []stri
 		f.quiet, io.Stdout = true, &captured
 		err = run(cmd, operands)
 		io.Stdout = stdout
-		res := output.Result{Request: append([]string{"cibadmin"}, args...), Code: exit.Of(err)}
+		res := output.Result{Request: io.CommandLine("cibadmin", args), Code: exit.Of(err)}
 		switch {
 		case captured.Len() == 0:
-		case f.md5 || f.md5Versioned:
+		case f.isDigest():
 			res.Body = []*etree.Element{document.New("md5-sum", "digest", strings.TrimSpace(captured.String()))}
 		default:
 			e := document.New("output")

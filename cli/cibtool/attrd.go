@@ -6,10 +6,10 @@ package cibtool
 import (
 	"cmp"
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,38 +18,39 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/internal/value"
 )
 
 // attrdFlags holds the parsed command line of attrd_updater.
 type attrdFlags struct {
-	name, update, both, delay, set, node, lifetime, section, as, wait, pattern string
-	delayOnly, query, remove, refresh, all, private, quiet, utilization        bool
-	verbose                                                                    int
-	changed                                                                    func(string) bool
-	args                                                                       []string
+	verb                                              string // the name of the last command on the command line, such as "query"
+	name, update, delay, set, node, as, wait, pattern string
+	all, private, quiet, utilization                  bool
+	verbose                                           int
+	args                                              []string
 }
 
 func attrdUpdater(ctx context.Context, io *cli.IO, args []string) int {
-	f := attrdFlags{args: append([]string{"attrd_updater"}, args...)}
+	f := attrdFlags{verb: "query", args: io.CommandLine("attrd_updater", args)}
 	cmd := &cobra.Command{Use: "attrd_updater", Short: "query and update Pacemaker node attributes"}
 	fs := cmd.Flags()
-	f.changed = fs.Changed
 	fs.StringVarP(&f.name, "name", "n", "", "The attribute's name")
-	fs.StringVarP(&f.update, "update", "U", "", "Update the attribute's value")
-	fs.StringVarP(&f.both, "update-both", "B", "", "Update the attribute's value and the time to wait (dampening); needs --delay")
-	fs.BoolVarP(&f.delayOnly, "update-delay", "Y", false, "Update the attribute's dampening; needs --delay")
-	fs.BoolVarP(&f.query, "query", "Q", false, "Query the attribute's value")
-	fs.BoolVarP(&f.remove, "delete", "D", false, "Unset the attribute: its value becomes the empty string")
-	fs.BoolVarP(&f.refresh, "refresh", "R", false,
+	cli.AddVerb(fs, &f.verb, &f.update, "update", "U", true, "Update the attribute's value")
+	cli.AddVerb(fs, &f.verb, &f.update, "update-both", "B", true, "Update the attribute's value, and set its dampening to --delay")
+	cli.AddVerb(fs, &f.verb, nil, "update-delay", "Y", false, "Set the attribute's dampening to --delay")
+	cli.AddVerb(fs, &f.verb, nil, "query", "Q", false, "Query the attribute's value")
+	cli.AddVerb(fs, &f.verb, nil, "delete", "D", false, "Unset the attribute: its value becomes the empty string")
+	cli.AddVerb(fs, &f.verb, nil, "refresh", "R", false,
 		"(Advanced) Write all delayed values to the CIB now, without waiting for their delay to expire")
 	fs.StringVarP(&f.delay, "delay", "d", "", "The time to wait (dampening) for further changes before writing to "+
 		"the CIB. With --update, the delay applies only to this update, unless the update creates the attribute")
 	fs.StringVarP(&f.set, "set", "s", "", "(Advanced) The attribute set in which to place the value")
 	fs.StringVarP(&f.node, "node", "N", "", "Set or query the attribute of the named node (instead of the local one)")
 	fs.BoolVarP(&f.all, "all", "A", false, "Show values of the attribute for all nodes (query only)")
-	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "Accepted but ignored, because values always last until the node leaves the cluster")
+	fs.FuncP("lifetime", "l", "Accepted but ignored, because values always last until the node leaves the cluster", checkLifetime)
 	fs.BoolVarP(&f.private, "private", "p", false, "If the update creates a new attribute, never write that attribute to the CIB")
 	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Accepted for compatibility")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")
@@ -57,25 +58,24 @@ func attrdUpdater(ctx context.Context, io *cli.IO, args []string) int {
 	fs.StringVarP(&f.wait, "wait", "W", "no", waitUsage)
 	fs.StringVarP(&f.pattern, "pattern", "P", "", "Operate on all attributes matching this pattern")
 	fs.BoolVarP(&f.utilization, "utilization", "z", false, "If the update creates a new attribute, make it a utilization attribute")
-	fs.StringVarP(&f.update, "attr-value", "v", "", "")
-	fs.StringVarP(&f.section, "section", "S", "", "")
-	for _, hidden := range []string{"attr-value", "section", "quiet"} {
-		_ = fs.MarkHidden(hidden)
-	}
+	argv.Alias(fs, "update", "attr-value", "v")
+	argv.Alias(fs, "lifetime", "section", "S")
+	_ = fs.MarkHidden("quiet")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), io) }
 	output.ToFile(cmd, io)
+	formats.Add(cmd, io, args)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (f *attrdFlags) run(ctx context.Context, io *cli.IO) error {
 	as, err := output.ParseFormat(f.as, output.Text, output.XML)
 	if err != nil {
-		return exit.Errorf(exit.Usage, "attrd_updater: %w", err)
+		return exit.Errorf(exit.Error, "attrd_updater: %w", err)
 	}
 	found, err := f.execute(ctx, io)
 	if as != output.XML {
 		for _, a := range found {
-			io.Printf("name=%s host=%s value=%s\n", shellQuote(a.Name), shellQuote(a.Node), shellQuote(a.Value))
+			io.Printf("name=\"%s\" host=\"%s\" value=\"%s\"\n", a.Name, a.Node, a.Value) // Agents do not undo any escaping.
 		}
 		return err
 	}
@@ -92,10 +92,12 @@ func (f *attrdFlags) run(ctx context.Context, io *cli.IO) error {
 	return withoutMessage(err)
 }
 
-// shellQuote encloses text in double quotes. Agents pass the output to a shell, so every character
-// that the shell would interpret is escaped.
-func shellQuote(s string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`").Replace(s) + `"`
+// checkLifetime validates the value of --lifetime, which has no other effect.
+func checkLifetime(lifetime string) error {
+	if !slices.Contains([]string{"reboot", "status", "forever", "nodes"}, lifetime) {
+		return errors.New("expected reboot or forever")
+	}
+	return nil
 }
 
 // waitUsage is the help text of --wait. By default, a tool waits until a majority of the nodes have the change. The
@@ -121,13 +123,12 @@ func parseWait(tool, wait string) (bool, error) {
 
 func (f *attrdFlags) execute(ctx context.Context, io *cli.IO) ([]cib.Attr, error) {
 	up := cib.AttrUpdate{
-		Node: attributeNode(io, f.node), Name: f.name, Set: f.set, Private: f.private, Utilization: f.utilization, Delete: f.remove,
+		Node: attributeNode(io, f.node), Name: f.name, Set: f.set, Private: f.private, Utilization: f.utilization,
 	}
 	if f.pattern != "" {
 		up.Name, up.Pattern = f.pattern, true
 	}
-	refresh := f.refresh && !f.query && !f.changed("update")
-	if up.Name == "" && !f.refresh {
+	if up.Name == "" && f.verb != "refresh" {
 		return nil, exit.Errorf(exit.Usage, "attrd_updater: Command requires --name argument")
 	}
 	var err error
@@ -135,11 +136,9 @@ func (f *attrdFlags) execute(ctx context.Context, io *cli.IO) ([]cib.Attr, error
 		return nil, err
 	}
 	up.NoWait = skipsWait(io, f.wait)
-	if up.Dampen, err = parseDampening(f.delay); err != nil {
+	hasDelay, err := f.parseDelay(io, &up)
+	if err != nil {
 		return nil, err
-	}
-	if !refresh && (f.changed("update-both") || f.delayOnly) && f.delay == "" {
-		return nil, exit.Errorf(exit.Usage, "attrd_updater: --delay is required to update the dampening")
 	}
 	store, err := cibsource.Open(io)
 	if err != nil {
@@ -150,25 +149,23 @@ func (f *attrdFlags) execute(ctx context.Context, io *cli.IO) ([]cib.Attr, error
 	if up.Node == "" && inFile {
 		up.Node = localNode(ctx, io)
 	}
-	switch {
-	case refresh && inFile:
-		return nil, nil // a file has no delayed updates to flush
-	case refresh:
-		up = cib.AttrUpdate{Flush: true, NoWait: up.NoWait}
-	case f.query:
+	switch f.verb {
+	case "query":
 		return f.queryAttribute(ctx, io, store)
-	case f.changed("update-both"):
-		up.Value, up.SetDampen = f.both, true
-	case f.delayOnly && inFile:
-		return nil, nil
-	case f.delayOnly:
+	case "refresh":
+		up = cib.AttrUpdate{Flush: true, NoWait: up.NoWait}
+	case "update-both":
+		up.Value, up.SetDampen = f.update, hasDelay
+	case "update-delay":
 		up.DampenOnly = true
-	case f.changed("update") || f.changed("attr-value"):
+	case "update":
 		up.Value = f.update
 		up.SetDampen = up.Dampen > 0 && !up.Pattern && isNew(ctx, store, up.Name)
-	case f.remove:
-	default:
-		return f.queryAttribute(ctx, io, store)
+	case "delete":
+		up.Delete = true
+	}
+	if inFile && (up.Flush || up.DampenOnly) || up.DampenOnly && !hasDelay {
+		return nil, nil // A file has no delayed updates, and --update-delay without a delay has nothing to change.
 	}
 	return nil, attrdFailed(store.SetAttr(ctx, up))
 }
@@ -179,9 +176,8 @@ func isNew(ctx context.Context, store cib.Store, name string) bool {
 	return err == nil && len(have) == 0
 }
 
-// queryAttribute returns the attribute's values for the node that the command line names. If no node is named, it
-// normally returns the values for all nodes. However, if the caller is a resource agent, the default is the node
-// on which the agent's resource runs.
+// queryAttribute returns the attribute's values for the node that the command line names. The default is the local
+// node, or the node that the calling resource agent acts for.
 func (f *attrdFlags) queryAttribute(ctx context.Context, io *cli.IO, store cib.Store) ([]cib.Attr, error) {
 	list, err := store.Attrs(ctx, f.name, "")
 	if err != nil {
@@ -198,12 +194,12 @@ func (f *attrdFlags) queryAttribute(ctx context.Context, io *cli.IO, store cib.S
 		return nil, exit.Errorf(exit.Config, "attrd_updater: Could not query value of %s: attribute does not exist",
 			cmp.Or(f.name, f.pattern))
 	}
-	node := attributeNode(io, f.node)
-	if node == "" && f.node != "" {
-		node = localNode(ctx, io)
-	}
-	if node == "" || f.all {
+	if f.all {
 		return list, nil
+	}
+	node := attributeNode(io, f.node)
+	if node == "" {
+		node = localNode(ctx, io)
 	}
 	there := slices.DeleteFunc(list, func(a cib.Attr) bool { return !strings.EqualFold(a.Node, node) })
 	if len(there) == 0 && f.pattern == "" {
@@ -223,14 +219,24 @@ func attrdFailed(err error) error {
 	return exit.Errorf(code, "attrd_updater: %s", errorText(err))
 }
 
-// parseDampening parses a delay, given in seconds or as a number with a unit.
-func parseDampening(s string) (time.Duration, error) {
-	if s == "" {
-		return 0, nil
+// parseDelay stores the value of --delay in an update, and reports whether there is a valid delay. An invalid delay is
+// an error only for the commands that set the dampening. The other commands ignore it with a warning.
+func (f *attrdFlags) parseDelay(io *cli.IO, up *cib.AttrUpdate) (bool, error) {
+	setsDampening := f.verb == "update-both" || f.verb == "update-delay"
+	if f.delay == "" {
+		if setsDampening {
+			io.Errorf("attrd_updater: warning: --%s leaves the dampening unchanged, because --delay is missing\n", f.verb)
+		}
+		return false, nil
 	}
-	d, ok := value.Duration(s)
-	if !ok {
-		return 0, exit.Errorf(exit.Usage, "attrd_updater: Invalid delay %q: expected a number with a unit, such as 5s", s)
+	delay, ok := value.Duration(f.delay)
+	switch {
+	case ok:
+		up.Dampen = delay
+	case setsDampening:
+		return false, exit.Errorf(exit.Usage, "attrd_updater: Invalid delay %q: expected a number with a unit, such as 5s", f.delay)
+	default:
+		io.Errorf("attrd_updater: warning: ignoring --delay %q, which is not a duration such as 5s\n", f.delay)
 	}
-	return d, nil
+	return ok, nil
 }

@@ -23,6 +23,8 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/settings"
 	"github.com/quorate/quorate/internal/value"
@@ -30,40 +32,29 @@ import (
 
 // attrFlags holds the parsed command line of crm_attribute.
 type attrFlags struct {
-	name, id, pattern, set, update, fallback, lifetime, node, scope, as, promotion, old string
-	remove, query, quiet, utilization, oldQuiet, all                                    bool
-	list, wait                                                                          string
-	verbose                                                                             int
-	changed                                                                             func(string) bool
-	args                                                                                []string
+	verb string // the name of the last command on the command line, such as "query"
+	// The field scope holds the value of --type or --lifetime. These options mean the same, and the last one wins.
+	scope                                                         string
+	name, id, pattern, set, update, fallback, node, as, promotion string
+	quiet, utilization, all                                       bool
+	list, wait                                                    string
+	verbose                                                       int
+	changed                                                       func(string) bool
+	args                                                          []string
 }
 
 // noInstance is the value of --promotion when no resource is given.
 const noInstance = "\x00"
 
 func crmAttribute(ctx context.Context, io *cli.IO, args []string) int {
-	f := attrFlags{args: append([]string{"crm_attribute"}, args...)}
+	f := attrFlags{args: io.CommandLine("crm_attribute", args)}
 	cmd := &cobra.Command{Use: "crm_attribute", Short: "query and update Pacemaker cluster options and node attributes"}
 	f.declare(cmd.Flags())
 	f.changed = func(name string) bool { return cmd.Flags().Changed(name) }
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), io) }
 	output.ToFile(cmd, io)
-	return cli.Execute(ctx, io, cmd, joinOptional(args, "-p", "--promotion"))
-}
-
-// joinOptional rewrites "--option word" as "--option=word", for an option whose value is optional.
-// It leaves the arguments alone if the next word is another option.
-func joinOptional(args []string, short, long string) []string {
-	var out []string
-	for i := 0; i < len(args); i++ {
-		if (args[i] == short || args[i] == long) && i+1 < len(args) && args[i+1] != "" && args[i+1][0] != '-' {
-			out = append(out, long+"="+args[i+1])
-			i++
-			continue
-		}
-		out = append(out, args[i])
-	}
-	return out
+	formats.Add(cmd, io, args)
+	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (f *attrFlags) declare(fs *pflag.FlagSet) {
@@ -71,40 +62,33 @@ func (f *attrFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVarP(&f.name, "name", "n", "", "Operate on the attribute or option with this name (optional for queries)")
 	fs.StringVarP(&f.pattern, "pattern", "P", "", "Operate on all attributes matching this pattern")
 	fs.StringVarP(&f.promotion, "promotion", "p", "", "Operate on the promotion score of this resource (default: $OCF_RESOURCE_INSTANCE)")
-	fs.Lookup("promotion").NoOptDefVal = noInstance
+	argv.OptionalValue(fs.Lookup("promotion"), noInstance)
 	fs.StringVarP(&f.set, "set-name", "s", "", "(Advanced) Operate on the attribute within the set with this XML ID")
-	fs.BoolVarP(&f.remove, "delete", "D", false, "Delete the attribute/option")
-	fs.BoolVarP(&f.query, "query", "G", false, "Query the current value of the attribute/option")
-	fs.StringVarP(&f.update, "update", "v", "", "Update the value of the attribute/option")
+	cli.AddVerb(fs, &f.verb, nil, "delete", "D", false, "Delete the attribute/option")
+	cli.AddVerb(fs, &f.verb, nil, "query", "G", false, "Query the current value of the attribute/option")
+	cli.AddVerb(fs, &f.verb, &f.update, "update", "v", true, "Update the value of the attribute/option")
 	fs.StringVarP(&f.fallback, "default", "d", "", "(Advanced) Value to display if none is found")
-	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "Lifetime of the node attribute: reboot, forever")
+	fs.StringVarP(&f.scope, "lifetime", "l", "", "Lifetime of the node attribute: reboot, forever")
 	fs.StringVarP(&f.node, "node", "N", "", "Operate on an attribute of the named node (instead of a cluster option)")
 	fs.StringVarP(&f.scope, "type", "t", "", "CIB section that contains the option: crm_config, rsc_defaults, op_defaults, tickets")
-	fs.BoolVarP(&f.utilization, "utilization", "z", false, "Operate on a utilization attribute of the node")
+	addSwitch(fs, "utilization", "z", "Operate on a utilization attribute of the node", func() { f.utilization, f.scope = true, "nodes" })
 	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Print only the value on stdout")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")
 	fs.StringVar(&f.as, "output-as", "text", "Output format: text, xml")
-	fs.StringVarP(&f.list, "list-options", "L", "", "List all options of this `kind`: cluster")
+	cli.AddVerb(fs, &f.verb, &f.list, "list-options", "L", true, "List all options of this `kind`: cluster")
 	fs.Bool("score", false, "Accepted for compatibility: values such as value++ are always evaluated")
 	fs.StringVarP(&f.wait, "wait", "W", "no", waitUsage)
 	fs.BoolVarP(&f.all, "all", "a", false, "With -L, list advanced options too (XML output always includes them)")
 	// These are deprecated spellings that scripts still use.
-	fs.StringVar(&f.name, "attr-name", "", "")
-	fs.StringVar(&f.update, "attr-value", "", "")
-	fs.StringVar(&f.id, "attr-id", "", "")
-	fs.BoolVar(&f.remove, "delete-attr", false, "")
-	fs.BoolVar(&f.query, "get-value", false, "")
-	fs.StringVarP(&f.node, "node-uname", "U", "", "")
-	fs.BoolVarP(&f.oldQuiet, "old-quiet", "Q", false, "")
-	fs.StringVarP(&f.old, "inhibit-policy-engine", "!", "", "")
-	fs.Lookup("inhibit-policy-engine").NoOptDefVal = "true"
-	hiddenFlags := []string{
-		"attr-name", "attr-value", "attr-id", "delete-attr", "get-value", "node-uname", "old-quiet",
-		"inhibit-policy-engine",
-	}
-	for _, hidden := range hiddenFlags {
-		_ = fs.MarkHidden(hidden)
-	}
+	argv.Alias(fs, "name", "attr-name", "")
+	argv.Alias(fs, "update", "attr-value", "")
+	argv.Alias(fs, "id", "attr-id", "")
+	argv.Alias(fs, "delete", "delete-attr", "")
+	argv.Alias(fs, "query", "get-value", "")
+	argv.Alias(fs, "node", "node-uname", "U")
+	argv.Alias(fs, "quiet", "old-quiet", "Q")
+	fs.BoolP("inhibit-policy-engine", "!", false, "")
+	_ = fs.MarkHidden("inhibit-policy-engine")
 }
 
 // A queryResult is one attribute that a crm_attribute query found.
@@ -115,9 +99,9 @@ type queryResult struct {
 func (f *attrFlags) run(ctx context.Context, io *cli.IO) error {
 	as, err := output.ParseFormat(f.as, output.Text, output.XML)
 	if err != nil {
-		return exit.Errorf(exit.Usage, "crm_attribute: %w", err)
+		return exit.Errorf(exit.Error, "crm_attribute: %w", err)
 	}
-	if f.changed("list-options") {
+	if f.verb == "list-options" {
 		return f.listOptions(io, as)
 	}
 	var found []queryResult
@@ -141,7 +125,7 @@ func (f *attrFlags) run(ctx context.Context, io *cli.IO) error {
 	}
 	for _, a := range found {
 		switch {
-		case f.quiet || f.oldQuiet:
+		case f.quiet:
 			io.Printf("%s\n", a.value)
 		case f.id != "":
 			io.Printf("scope=%s id=%s name=%s value=%s\n", a.scope, a.id, a.name, a.value)
@@ -170,9 +154,8 @@ func (f *attrFlags) listOptions(io *cli.IO, as output.Format) error {
 	return errors.Join(res.Write(io.Stdout), withoutMessage(err))
 }
 
-func (f *attrFlags) isUpdate() bool {
-	return f.changed("update") || f.changed("attr-value")
-}
+func (f *attrFlags) isUpdate() bool { return f.verb == "update" }
+func (f *attrFlags) isDelete() bool { return f.verb == "delete" }
 
 func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResult) error {
 	if err := f.resolve(io); err != nil {
@@ -190,7 +173,7 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 	// attribute, the tool needs the current ID of the nvpair. To delete by --pattern, it needs the current attribute
 	// names. To delete a cluster option, it also needs the current names, because the option may be stored under a
 	// synonym.
-	if f.scope != "status" && (f.isUpdate() || f.remove && (f.pattern != "" || f.scope == "crm_config")) {
+	if f.scope != "status" && (f.isUpdate() || f.isDelete() && (f.pattern != "" || f.scope == "crm_config")) {
 		if err := cibsource.Sync(ctx, store, "crm_attribute"); err != nil {
 			return operationError("crm_attribute", err)
 		}
@@ -200,7 +183,7 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 		return err
 	}
 	switch {
-	case f.remove:
+	case f.isDelete():
 		return f.delete(ctx, io, store, root, place)
 	case f.isUpdate():
 		if err := f.change(ctx, io, store, root, place); err != nil {
@@ -229,51 +212,42 @@ func (f *attrFlags) resolve(io *cli.IO) error {
 			rsc = rsc[:i] // The instances of an anonymous clone share one name.
 		}
 		f.name = "master-" + rsc
-		if f.lifetime == "" {
-			f.lifetime = "reboot"
-		}
+		f.scope = cmp.Or(f.scope, "reboot")
 	}
 	if _, err := parseWait("crm_attribute", f.wait); err != nil {
 		return err
 	}
-	// For compatibility, --type also accepts the values of --lifetime (reboot and forever), and --lifetime also
-	// accepts two values of --type (status and nodes).
-	if f.scope == "reboot" || f.scope == "forever" {
-		f.lifetime, f.scope = cmp.Or(f.lifetime, f.scope), ""
-	}
-	switch f.lifetime {
-	case "", "reboot", "forever":
-	case "status", "nodes":
-		f.scope = cmp.Or(f.scope, f.lifetime)
-	default:
-		return exit.Errorf(exit.Protocol, "crm_attribute: Error performing operation: No message of desired type\n"+
-			"  lifetime %q is neither reboot nor forever", f.lifetime)
-	}
-	if f.scope == "" {
-		switch {
-		case f.lifetime == "reboot":
-			f.scope = "status"
-		case f.lifetime == "forever", f.node != "", f.utilization:
-			f.scope = "nodes"
-		default:
-			f.scope = "crm_config"
-		}
-	}
-	if f.scope == "node" {
-		f.scope = "nodes"
-	}
-	known := []string{"crm_config", "rsc_defaults", "op_defaults", "tickets", "nodes", "status"}
-	if !slices.Contains(known, f.scope) {
-		return exit.Errorf(exit.Protocol, "crm_attribute: Error performing operation: No message of desired type\n"+
-			"  type %q is not one of %s", f.scope, strings.Join(known, ", "))
+	if err := f.resolveScope(); err != nil {
+		return err
 	}
 	if f.name == "" && f.id == "" && f.pattern == "" {
 		switch {
-		case f.remove:
+		case f.isDelete():
 			return exit.Errorf(exit.Usage, "crm_attribute: Error: must specify attribute name or pattern to delete")
 		case f.isUpdate():
 			return exit.Errorf(exit.Usage, "crm_attribute: Error: must specify attribute name or pattern to update")
 		}
+	}
+	return nil
+}
+
+// resolveScope converts the value of --type or --lifetime to the name of a CIB section.
+func (f *attrFlags) resolveScope() error {
+	switch scope := strings.ToLower(f.scope); scope {
+	case "":
+		f.scope = "crm_config"
+		if f.node != "" {
+			f.scope = "nodes"
+		}
+	case "reboot":
+		f.scope = "status"
+	case "forever", "node":
+		f.scope = "nodes"
+	case "crm_config", "rsc_defaults", "op_defaults", "tickets", "nodes", "status":
+		f.scope = scope
+	default:
+		return exit.Errorf(exit.Protocol, "crm_attribute: Error performing operation: No message of desired type\n"+
+			"  %q is not a lifetime (reboot, forever) or a type (crm_config, rsc_defaults, op_defaults, tickets, nodes, status)", f.scope)
 	}
 	return nil
 }
@@ -348,8 +322,11 @@ func (f *attrFlags) isTransient(place attrs.Place) bool {
 
 func (f *attrFlags) attrUpdate(io *cli.IO, place attrs.Place) cib.AttrUpdate {
 	up := cib.AttrUpdate{
-		Node: place.NodeName, Name: place.Name, Set: place.Set, Value: f.update, Delete: f.remove,
+		Node: place.NodeName, Name: place.Name, Set: place.Set, Delete: f.isDelete(),
 		Utilization: f.utilization, Everywhere: f.wait == "cluster", NoWait: skipsWait(io, f.wait),
+	}
+	if f.isUpdate() {
+		up.Value = f.update
 	}
 	if f.pattern != "" {
 		up.Name, up.Pattern = f.pattern, true
@@ -399,7 +376,7 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 // If the result "done" is false, the method has neither changed the CIB nor printed anything. The caller must then call
 // Sync and read the CIB again.
 func (f *attrFlags) updateIfCurrent(ctx context.Context, io *cli.IO, store cib.Store) (done bool, err error) {
-	if !f.isUpdate() || f.remove || f.pattern != "" || f.scope == "status" || f.scope == "tickets" {
+	if !f.isUpdate() || f.pattern != "" || f.scope == "status" || f.scope == "tickets" {
 		return false, nil
 	}
 	root, place, ok := f.fetchPartialCIB(ctx, io, store)

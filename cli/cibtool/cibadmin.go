@@ -8,7 +8,9 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/beevik/etree"
 	"github.com/spf13/cobra"
@@ -21,20 +23,28 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/patchset"
+	"github.com/quorate/quorate/internal/value"
 )
 
 // adminFlags are the options of cibadmin.
 type adminFlags struct {
-	upgrade, query, erase, bump, create, modify, patch, replace, remove, removeAll bool
-	empty, md5, md5Versioned, feature                                              bool
-	force, sync, local, allowCreate, noChildren, nodePath, score, pipe             bool
+	verb string // the name of the last command on the command line, such as "query"
+	// The field dangerous is set if any command on the command line needs --force, even if a later one replaces it.
+	dangerous bool
+	// The field empty holds the schema for --empty. It is defaultSchema if the user has named none.
+	empty                                                              string
+	feature, updateStatus                                              bool
+	force, sync, local, allowCreate, noChildren, nodePath, score, pipe bool
 	// noBroadcast is set by --no-bcast. That option asks the tool not to send a change to the other nodes.
 	noBroadcast bool
 	// quiet makes cibadmin print a digest without the label that normally precedes it.
 	quiet                                        bool
-	timeout, verbose                             int
+	verbose                                      int
+	timeout                                      string
 	user, text, file, scope, xpath, node, access string
 }
 
@@ -45,32 +55,46 @@ func cibadmin(ctx context.Context, io *cli.IO, args []string) int {
 		RunE: func(cmd *cobra.Command, operands []string) error { return f.run(cmd.Context(), io, operands) },
 	}
 	f.declare(cmd.Flags())
+	argv.AllowAbbreviations(cmd.Flags(), "score", "update-status", "feature-list", "obj_type")
 	f.addOutputAsFlag(cmd, io, args)
 	output.ToFile(cmd, io)
+	formats.Add(cmd, io, args)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-func (f *adminFlags) declare(fs *pflag.FlagSet) {
-	fs.BoolVarP(&f.upgrade, "upgrade", "u", false, "Upgrade the configuration to the latest syntax (needs --force)")
-	fs.BoolVarP(&f.query, "query", "Q", false, "Query the contents of the CIB")
-	fs.BoolVarP(&f.erase, "erase", "E", false, "Erase the contents of the whole CIB (needs --force)")
-	fs.BoolVarP(&f.bump, "bump", "B", false, "Increase the CIB's epoch value by 1")
-	fs.BoolVarP(&f.create, "create", "C", false, "Create an object in the CIB (fails if it exists)")
-	fs.BoolVarP(&f.modify, "modify", "M", false,
+// defaultSchema is the value of --empty when no schema is given.
+const defaultSchema = "latest"
+
+func (f *adminFlags) declareCommands(fs *pflag.FlagSet) {
+	command := func(name, short, usage string) { cli.AddVerb(fs, &f.verb, nil, name, short, false, usage) }
+	dangerous := func(name, short, usage string) {
+		addSwitch(fs, name, short, usage, func() { f.verb, f.dangerous = name, true })
+	}
+	dangerous("upgrade", "u", "Upgrade the configuration to the latest syntax (needs --force)")
+	command("query", "Q", "Query the contents of the CIB")
+	dangerous("erase", "E", "Erase the contents of the whole CIB (needs --force)")
+	command("bump", "B", "Increase the CIB's epoch value by 1")
+	command("create", "C", "Create an object in the CIB (fails if it exists)")
+	command("modify", "M",
 		"Find an object in the CIB and update it (fails if the object does not exist, unless -c is given)")
-	fs.BoolVarP(&f.patch, "patch", "P", false, "Supply an update in the form of a patchset (see crm_diff)")
-	fs.BoolVarP(&f.replace, "replace", "R", false, "Recursively replace an object in the CIB")
-	fs.BoolVarP(&f.remove, "delete", "D", false, "Delete the first object that has the given element name and all the given attributes")
-	fs.BoolVarP(&f.removeAll, "delete-all", "d", false,
+	command("patch", "P", "Supply an update in the form of a patchset (see crm_diff)")
+	command("replace", "R", "Recursively replace an object in the CIB")
+	command("delete", "D", "Delete the first object that has the given element name and all the given attributes")
+	dangerous("delete-all", "d",
 		"With --xpath, remove all matching objects instead of just the first (needs --force)")
-	fs.BoolVarP(&f.empty, "empty", "a", false, "Output an empty CIB")
-	fs.BoolVarP(&f.md5, "md5-sum", "5", false, "Calculate the on-disk digest of the data")
-	fs.BoolVarP(&f.md5Versioned, "md5-sum-versioned", "6", false, "Calculate the on-the-wire digest of the data")
+	fs.StringVarP(&f.empty, "empty", "a", "", "Output an empty CIB, optionally for this `schema`")
+	fs.Lookup("empty").NoOptDefVal = defaultSchema // Like any other switch, -a may stand anywhere in a group.
+	command("md5-sum", "5", "Calculate the on-disk digest of the data")
+	command("md5-sum-versioned", "6", "Calculate the on-the-wire digest of the data")
+}
+
+func (f *adminFlags) declare(fs *pflag.FlagSet) {
+	f.declareCommands(fs)
 	fs.StringVarP(&f.access, "show-access", "S", "",
 		"With --query and --user, show the user's permissions under the ACLs,\nin one of these styles: color, text, namespace, auto")
-	fs.Lookup("show-access").NoOptDefVal = "auto"
+	argv.OptionalValue(fs.Lookup("show-access"), "auto")
 	fs.BoolVarP(&f.force, "force", "f", false, "Allow dangerous commands")
-	fs.IntVarP(&f.timeout, "timeout", "t", 0, "Time (in seconds) to wait before declaring the operation failed")
+	fs.StringVarP(&f.timeout, "timeout", "t", "", "The `time` to wait before declaring the operation failed, such as 30 or 30s")
 	fs.StringVarP(&f.user, "user", "U", "", "Run with the permissions of the named user (only root and hacluster may use this option)")
 	fs.BoolVarP(&f.sync, "sync-call", "s", false, "Wait for the call to complete (this is always done)")
 	fs.BoolVarP(&f.local, "local", "l", false, "Run the command on the local node (this is always done)")
@@ -86,64 +110,82 @@ func (f *adminFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVarP(&f.node, "node", "N", "", "Send the command to the named node (all nodes have the same CIB)")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")
 	fs.BoolVar(&f.score, "score", false, "Treat value++ and value+=n as increments of the current value")
-	fs.BoolVarP(&f.feature, "feature-list", "!", false, "Show the version and the supported features")
-	fs.StringVar(&f.scope, "obj_type", "", "")
-	fs.BoolVar(&f.empty, "blank", false, "")
-	fs.StringVarP(&f.node, "host", "h", "", "")
+	fs.BoolVarP(&f.feature, "extended-version", "!", false, "")
 	fs.BoolVarP(&f.noBroadcast, "no-bcast", "b", false, "")
-	for _, hidden := range []string{"feature-list", "obj_type", "score", "blank", "host", "no-bcast"} {
+	fs.BoolVar(&f.updateStatus, "update-status", false, "")
+	for _, hidden := range []string{"extended-version", "score", "no-bcast", "update-status"} {
 		_ = fs.MarkHidden(hidden)
 	}
+	argv.Alias(fs, "extended-version", "feature-list", "")
+	argv.Alias(fs, "scope", "obj_type", "")
+	argv.Alias(fs, "empty", "blank", "")
+	argv.Alias(fs, "node", "host", "h")
 }
 
-// op returns the operation that the flags select, or "" if there is none.
-func (f *adminFlags) op() cib.Op {
-	for _, c := range []struct {
-		set bool
-		op  cib.Op
-	}{
-		{f.query, cib.OpQuery},
-		{f.create, cib.OpCreate},
-		{f.modify, cib.OpModify},
-		{f.replace, cib.OpReplace},
-		{f.removeAll, cib.OpDeleteAll},
-		{f.remove, cib.OpDelete},
-		{f.patch, cib.OpApplyPatch},
-		{f.erase, cib.OpErase},
-		{f.bump, cib.OpBump},
-		{f.upgrade, cib.OpUpgrade},
-	} {
-		if c.set {
-			return c.op
-		}
+// adminOps maps the commands that need a CIB to their operations.
+var adminOps = map[string]cib.Op{
+	"query":      cib.OpQuery,
+	"create":     cib.OpCreate,
+	"modify":     cib.OpModify,
+	"replace":    cib.OpReplace,
+	"delete-all": cib.OpDeleteAll,
+	"delete":     cib.OpDelete,
+	"patch":      cib.OpApplyPatch,
+	"erase":      cib.OpErase,
+	"bump":       cib.OpBump,
+	"upgrade":    cib.OpUpgrade,
+}
+
+func (f *adminFlags) isDigest() bool { return f.verb == "md5-sum" || f.verb == "md5-sum-versioned" }
+
+// parseTimeout returns the value of --timeout, or 0 if there is no valid one.
+func (f *adminFlags) parseTimeout(io *cli.IO) time.Duration {
+	timeout, ok := value.Duration(f.timeout)
+	if _, err := strconv.Atoi(f.timeout); !ok && err != nil && f.timeout != "" {
+		io.Errorf("cibadmin: warning: ignoring --timeout %q, which is not a duration such as 30s\n", f.timeout)
 	}
-	return ""
+	return timeout
+}
+
+// printEmpty prints an empty CIB. The schema is the value of --empty, or else the first operand.
+func (f *adminFlags) printEmpty(io *cli.IO, operands []string) error {
+	schema := ""
+	switch {
+	case f.empty != defaultSchema:
+		schema = f.empty
+	case len(operands) > 0:
+		schema = operands[0]
+	}
+	_, err := io.Stdout.Write(document.Format(document.Empty(schema)))
+	return err
 }
 
 const forceRequiredText = "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, " +
 	"the --force flag is required in order to proceed."
 
 func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) error {
-	if f.feature {
-		cli.PrintVersion(io)
+	switch {
+	case f.feature:
+		io.Printf("Pacemaker %s (Build: %s): %s\n", cli.PacemakerVersion, formats.Build, formats.Features)
 		return nil
-	}
-	if f.empty {
-		schema := ""
-		if len(operands) > 0 {
-			schema = operands[0]
-		}
-		_, err := io.Stdout.Write(document.Format(document.Empty(schema)))
-		return err
-	}
-	if f.md5 || f.md5Versioned {
+	case f.empty != "":
+		return f.printEmpty(io, operands)
+	case len(operands) > 0:
+		return exit.Errorf(exit.Usage, "cibadmin: %q is not an option or the value of one; see --help", operands[0])
+	case f.isDigest():
 		return f.digest(io)
+	case f.updateStatus:
+		io.Errorf("cibadmin: warning: --update-status has no effect; the controller handles this change like any other\n")
 	}
-	op := f.op()
+	return f.runOperation(ctx, io, adminOps[f.verb])
+}
+
+// runOperation checks the options of a command that needs a CIB, and sends the request.
+func (f *adminFlags) runOperation(ctx context.Context, io *cli.IO, op cib.Op) error {
 	switch {
 	case op == "":
 		return exit.Errorf(exit.Usage, "cibadmin: specify a command, such as --query; see --help")
-	case !f.force && (f.noBroadcast || op == cib.OpErase || op == cib.OpUpgrade || op == cib.OpDeleteAll):
+	case !f.force && (f.noBroadcast || f.dangerous):
 		return exit.Errorf(exit.Unsafe, "%s", forceRequiredText)
 	case f.noBroadcast && op != cib.OpQuery && cibsource.File(io) == "":
 		return exit.Errorf(exit.UnimplementFeature, "cibadmin: --no-bcast cannot limit a change to one node, "+
@@ -184,14 +226,14 @@ func (f *adminFlags) input(io *cli.IO) ([]byte, error) {
 	var err error
 	source := ""
 	switch {
+	case f.file != "":
+		source = f.file
+		text, err = readFile(io, f.file)
 	case f.text != "":
 		text, source = []byte(f.text), "string"
 		if len(f.text) > maxInput {
 			err = errTooLarge
 		}
-	case f.file != "":
-		source = f.file
-		text, err = readFile(io, f.file)
 	case f.pipe:
 		source = "STDIN"
 		text, err = readAll(io.Stdin)
@@ -217,7 +259,7 @@ func (f *adminFlags) digest(io *cli.IO) error {
 		return exit.Errorf(exit.DataErr, "%w", err)
 	}
 	label, sum := "Digest: ", document.MD5
-	if f.md5Versioned {
+	if f.verb == "md5-sum-versioned" {
 		version := document.Get(root, "crm_feature_set")
 		label = "Versioned (" + cmp.Or(version, "(null)") + ") digest: "
 		if version != "" && rule.CompareVersions(version, "3.0.5") >= 0 {
@@ -232,7 +274,7 @@ func (f *adminFlags) digest(io *cli.IO) error {
 }
 
 func (f *adminFlags) send(ctx context.Context, io *cli.IO, req cib.Request) error {
-	ctx, cancel := withTimeout(ctx, f.timeout)
+	ctx, cancel := withTimeout(ctx, f.parseTimeout(io))
 	defer cancel()
 	store, err := cibsource.Open(io)
 	if err != nil {
@@ -258,7 +300,7 @@ func (f *adminFlags) send(ctx context.Context, io *cli.IO, req cib.Request) erro
 		return f.reportFailure(io, req.Op, err)
 	}
 	io.Errorf("%s", warning)
-	if req.Op == cib.OpUpgrade && !res.Applied {
+	if req.Op == cib.OpUpgrade && !res.Applied && cibsource.File(io) == "" { // pcs expects no message for a file
 		io.Errorf("Upgrade unnecessary: Schema is already the latest available\n")
 	}
 	if len(res.Output) > 0 {

@@ -13,6 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/patchset"
 )
@@ -28,7 +30,7 @@ type diffFlags struct {
 func crmDiff(ctx context.Context, io *cli.IO, args []string) int {
 	f := diffFlags{out: output.NewReport("crm_diff", args)}
 	cmd := &cobra.Command{
-		Use: "crm_diff", Short: "compare two Pacemaker configurations to produce a patchset, or apply one", Args: cobra.NoArgs,
+		Use: "crm_diff", Short: "compare two Pacemaker configurations to produce a patchset, or apply one", Args: argv.IgnoreOperands,
 		RunE: func(*cobra.Command, []string) error { return f.out.Run(io, func() error { return f.run(io) }) },
 	}
 	fs := cmd.Flags()
@@ -42,6 +44,7 @@ func crmDiff(ctx context.Context, io *cli.IO, args []string) int {
 	fs.BoolVarP(&f.stdin, "stdin", "s", false, "Read the inputs from stdin")
 	fs.BoolVarP(&f.noVersion, "no-version", "u", false, "Generate the difference without version details")
 	f.out.Flags(fs)
+	formats.Add(cmd, io, args).HandlesNone = true
 	return cli.Execute(ctx, io, cmd, args)
 }
 

@@ -61,7 +61,7 @@ func (f *attrFlags) fetchPartialCIB(ctx context.Context, io *cli.IO, store cib.S
 	if err != nil || strings.Contains(place.NodeID, "'") {
 		return nil, place, false
 	}
-	sets := f.isUpdate() && !f.remove
+	sets := f.isUpdate()
 	if sets && f.isTransient(place) {
 		return root, place, true
 	}

@@ -8,9 +8,11 @@ import (
 	"errors"
 	"io"
 	"os"
+	"strconv"
 	"time"
 
 	"github.com/beevik/etree"
+	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
@@ -40,6 +42,17 @@ func Tools(opts Options) []cli.Tool {
 		}},
 		{Name: "crm_diff", Short: "compare two configurations, or apply a patchset to one", Run: crmDiff},
 	}
+}
+
+// addSwitch declares an option without a value, which calls a function each time it occurs.
+func addSwitch(fs *pflag.FlagSet, name, short, usage string, set func()) {
+	fs.BoolFuncP(name, short, usage, func(text string) error {
+		on, err := strconv.ParseBool(text)
+		if on {
+			set()
+		}
+		return err
+	})
 }
 
 // maxInput limits the size of input read from a file or standard input.
@@ -80,13 +93,13 @@ func parse(text []byte, err error, source string) (*etree.Element, error) {
 	return nil, exit.Errorf(exit.Config, "Couldn't parse input from %s.\n  %w", source, err)
 }
 
-// withTimeout returns a context that expires after the given number of seconds. If the
-// number is not positive, the context never expires.
-func withTimeout(ctx context.Context, seconds int) (context.Context, context.CancelFunc) {
-	if seconds <= 0 {
+// withTimeout returns a context that expires after the given time. If the time is not positive, the context never
+// expires.
+func withTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	if timeout <= 0 {
 		return context.WithCancel(ctx)
 	}
-	return context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
+	return context.WithTimeout(ctx, timeout)
 }
 
 // closeInBackground starts to close a store, and returns without waiting. For a short-lived tool, waiting for the

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/internal/quote"
 )
@@ -34,7 +35,7 @@ type verifyFlags struct {
 }
 
 func crmVerify(ctx context.Context, io *cli.IO, args []string, schedule func(*etree.Element) ([]string, []string)) int {
-	f := verifyFlags{args: append([]string{"crm_verify"}, args...), schedule: schedule}
+	f := verifyFlags{args: io.CommandLine("crm_verify", args), schedule: schedule}
 	cmd := &cobra.Command{Use: "crm_verify", Short: "check a Pacemaker configuration for errors", Args: cobra.ArbitraryArgs}
 	fs := cmd.Flags()
 	fs.BoolVarP(&f.live, "live-check", "L", false, "Check the configuration used by the running cluster")
@@ -47,13 +48,14 @@ func crmVerify(ctx context.Context, io *cli.IO, args []string, schedule func(*et
 	fs.StringVar(&f.as, "output-as", "text", "Output format: text, xml")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), io) }
 	output.ToFile(cmd, io)
+	formats.Add(cmd, io, args)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (f *verifyFlags) run(ctx context.Context, io *cli.IO) error {
 	as, err := output.ParseFormat(f.as, output.Text, output.XML)
 	if err != nil {
-		return exit.Errorf(exit.Usage, "crm_verify: %w", err)
+		return exit.Errorf(exit.Error, "crm_verify: %w", err)
 	}
 	messages, err := f.check(ctx, io)
 	if as == output.XML {

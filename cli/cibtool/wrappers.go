@@ -5,7 +5,6 @@ package cibtool
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"regexp"
 	"strconv"
@@ -22,6 +21,7 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/internal/value"
 )
@@ -35,20 +35,6 @@ type nodeFlags struct {
 	verbose                       int
 }
 
-// currentSpelling maps the deprecated name of an option to its current name. Agents that are still in use, such as PAF,
-// pass the deprecated names.
-func currentSpelling(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-	current := map[string]string{
-		"attr-id":     "id",
-		"attr-value":  "update",
-		"delete-attr": "delete",
-		"get-value":   "query",
-		"resource-id": "resource",
-		"uname":       "node",
-	}
-	return pflag.NormalizedName(cmp.Or(current[name], name))
-}
-
 func (f *nodeFlags) command(use, short string) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short}
 	fs := cmd.Flags()
@@ -56,18 +42,34 @@ func (f *nodeFlags) command(use, short string) *cobra.Command {
 	cli.AddVerb(fs, &f.verb, nil, "delete", "D", false, "Delete the value")
 	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Print only the value (if querying)")
 	fs.StringVarP(&f.node, "node", "N", "", "Operate on the named node instead of the current one")
-	fs.StringVarP(&f.node, "node-uname", "U", "", "")
-	_ = fs.MarkHidden("node-uname")
-	fs.BoolVarP(&f.quiet, "old-quiet", "Q", false, "")
-	_ = fs.MarkHidden("old-quiet")
-	fs.SetNormalizeFunc(currentSpelling)
+	// Agents that are still in use, such as those of DRBD and PAF, pass the deprecated spellings.
+	argv.Alias(fs, "node", "uname", "U")
+	argv.Alias(fs, "node", "node-uname", "")
+	argv.Alias(fs, "quiet", "old-quiet", "Q")
+	argv.Alias(fs, "query", "get-value", "")
+	argv.Alias(fs, "delete", "delete-attr", "")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")
 	return cmd
+}
+
+// executeWrapper declares the remaining deprecated spellings of a wrapper's options, and runs the wrapper.
+func executeWrapper(ctx context.Context, io *cli.IO, cmd *cobra.Command, args []string) int {
+	fs := cmd.Flags()
+	argv.Alias(fs, "update", "attr-value", "")
+	argv.Alias(fs, "id", "attr-id", "")
+	exceptions := []string{"node-uname", "old-quiet"}
+	if fs.Lookup("resource") != nil {
+		argv.Alias(fs, "resource", "resource-id", "")
+		exceptions = append(exceptions, "resource-id")
+	}
+	argv.AllowAbbreviations(fs, exceptions...)
+	return cli.Execute(ctx, io, cmd, args)
 }
 
 func crmStandby(ctx context.Context, io *cli.IO, args []string) int {
 	var f nodeFlags
 	cmd := f.command("crm_standby", "query, enable, or disable standby mode for a node")
+	argv.ExitLikeScript(cmd)
 	fs := cmd.Flags()
 	cli.AddVerb(fs, &f.verb, &f.update, "update", "v", true, "Update the value of standby mode (on/off)")
 	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "How long the setting lasts: reboot, forever")
@@ -79,7 +81,7 @@ func crmStandby(ctx context.Context, io *cli.IO, args []string) int {
 		}
 		return f.standby(cmd.Context(), io, base)
 	}
-	return cli.Execute(ctx, io, cmd, args)
+	return executeWrapper(ctx, io, cmd, args)
 }
 
 func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string) error {
@@ -109,7 +111,7 @@ func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string) erro
 		quiet = append(quiet, "--quiet")
 	}
 	if f.lifetime != "" {
-		return run(io, append(quiet, "--lifetime", f.lifetime, "--default", "off")...)
+		return run(io, append(quiet, "--lifetime", f.lifetime)...)
 	}
 	// Report the permanent value if there is one, and the transient value otherwise.
 	mute := *io
@@ -130,6 +132,7 @@ func (f *nodeFlags) target(ctx context.Context, io *cli.IO) string {
 func crmMaster(ctx context.Context, io *cli.IO, args []string) int {
 	var f nodeFlags
 	cmd := f.command("crm_master", "query, update, or delete a resource's promotion score (deprecated; use crm_attribute --promotion)")
+	argv.ExitLikeScript(cmd)
 	fs := cmd.Flags()
 	cli.AddVerb(fs, &f.verb, &f.update, "update", "v", true, "Update the value of the promotion score")
 	fs.StringVarP(&f.lifetime, "lifetime", "l", "forever", "How long the setting lasts: reboot, forever")
@@ -142,7 +145,7 @@ func crmMaster(ctx context.Context, io *cli.IO, args []string) int {
 			rsc = io.Env("OCF_RESOURCE_INSTANCE")
 		}
 		if rsc == "" {
-			return exit.Errorf(exit.Usage, "This program should normally only be invoked from inside an OCF resource agent.\n"+
+			return exit.Errorf(exit.Error, "This program should normally only be invoked from inside an OCF resource agent.\n"+
 				"To do so here, use --resource or set OCF_RESOURCE_INSTANCE.")
 		}
 		more := []string{"--promotion=" + rsc, "--node", f.target(cmd.Context(), io), "--lifetime", f.lifetime}
@@ -165,7 +168,7 @@ func crmMaster(ctx context.Context, io *cli.IO, args []string) int {
 		}
 		return nil
 	}
-	return cli.Execute(ctx, io, cmd, args)
+	return executeWrapper(ctx, io, cmd, args)
 }
 
 func crmFailcount(ctx context.Context, io *cli.IO, args []string) int {
@@ -174,7 +177,7 @@ func crmFailcount(ctx context.Context, io *cli.IO, args []string) int {
 	fs := cmd.Flags()
 	fs.StringVarP(&f.resource, "resource", "r", "", "Name of the resource to use (required)")
 	fs.StringVarP(&f.operation, "operation", "n", "", "Name of operation to use (instead of all operations)")
-	fs.StringVarP(&f.interval, "interval", "I", "", "Interval of the operation given with --operation")
+	fs.StringVarP(&f.interval, "interval", "I", "", "Interval of the operation given with --operation (default: 0)")
 	f.declareDeprecatedFailcountOptions(fs, io)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if f.resource == "" {
@@ -188,7 +191,7 @@ func crmFailcount(ctx context.Context, io *cli.IO, args []string) int {
 		}
 		return f.count(cmd.Context(), io)
 	}
-	return cli.Execute(ctx, io, cmd, args)
+	return executeWrapper(ctx, io, cmd, args)
 }
 
 // declareDeprecatedFailcountOptions adds the options from the time when a fail count was an ordinary attribute. Only
@@ -220,11 +223,13 @@ func (f *nodeFlags) matches(name string) bool {
 	if !ok || (rest != "" && rest[0] != '#') {
 		return false
 	}
-	if f.operation == "" {
-		return true
-	}
-	op, interval, _ := strings.Cut(strings.TrimPrefix(rest, "#"), "_")
-	return op == f.operation && (f.interval == "" || f.milliseconds() == interval)
+	return f.operation == "" || rest == f.operationSuffix()
+}
+
+// operationSuffix returns the end of the names of the attributes that belong to the requested operation. The interval
+// is 0 unless --interval is given.
+func (f *nodeFlags) operationSuffix() string {
+	return "#" + f.operation + "_" + strconv.FormatInt(f.parsedInterval().Milliseconds(), 10)
 }
 
 // parsedInterval returns the --interval option as a duration. The option has already been
@@ -232,12 +237,6 @@ func (f *nodeFlags) matches(name string) bool {
 func (f *nodeFlags) parsedInterval() time.Duration {
 	d, _ := value.Duration(f.interval)
 	return d
-}
-
-// milliseconds returns the --interval option in milliseconds, the unit used in the names of fail
-// count attributes.
-func (f *nodeFlags) milliseconds() string {
-	return strconv.FormatInt(f.parsedInterval().Milliseconds(), 10)
 }
 
 func (f *nodeFlags) count(ctx context.Context, io *cli.IO) error {
@@ -266,8 +265,8 @@ func (f *nodeFlags) count(ctx context.Context, io *cli.IO) error {
 		return nil
 	}
 	name := f.resource
-	if f.operation != "" && f.interval != "" {
-		name += "#" + f.operation + "_" + f.milliseconds()
+	if f.operation != "" {
+		name += f.operationSuffix()
 	}
 	io.Printf("scope=status  name=fail-count-%s value=%s\n", name, operation.ScoreText(total))
 	return nil
@@ -282,10 +281,8 @@ func (f *nodeFlags) clearFailures(ctx context.Context, io *cli.IO) error {
 		}
 		defer func() { _ = store.Close() }()
 		of := "(#.*)?"
-		if f.operation != "" && f.interval != "" {
-			of = "#" + regexp.QuoteMeta(f.operation) + "_" + f.milliseconds()
-		} else if f.operation != "" {
-			of = "#" + regexp.QuoteMeta(f.operation) + "_[0-9]+"
+		if f.operation != "" {
+			of = regexp.QuoteMeta(f.operationSuffix())
 		}
 		pattern := "^(fail-count|last-failure)-" + regexp.QuoteMeta(f.resource) + of + "$"
 		if err := store.SetAttr(ctx, cib.AttrUpdate{Node: node, Name: pattern, Pattern: true, Delete: true}); err != nil {

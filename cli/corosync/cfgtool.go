@@ -34,8 +34,13 @@ options:
 		--force will shut down corosync regardless of daemon vetos
 `
 
+var cfgtoolLongOptions = map[string]string{
+	"if": "i", "status": "s", "nodes": "n", "brief": "b", "reload": "R", "reopen": "L", "kill": "k", "address": "a",
+	"shutdown": "H", "force": "F", "help": "h",
+}
+
 func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
-	opts, _, err := getopt("corosync-cfgtool", args, "i:snbrRLk:a:hHF", map[string]string{"force": "F"})
+	opts, _, err := getopt("corosync-cfgtool", args, "i:snbrRLk:a:hHF", cfgtoolLongOptions)
 	if err != nil {
 		io.Errorf("%s\n", err)
 		return exitError

@@ -17,6 +17,7 @@ import (
 
 const corosyncUsage = `usage:
         -c     : Corosync config file path.
+        -l     : Accepted for compatibility; the daemon needs no lock file.
         -f     : Start application in foreground.
         -t     : Test configuration and exit.
         -v     : Display version, git revision and some useful information about Corosync and exit.
@@ -26,7 +27,7 @@ const corosyncUsage = `usage:
 const exitConfig = 8
 
 func runCorosync(ctx context.Context, io *cli.IO, args []string) int {
-	opts, _, err := getopt("corosync", args, "c:ftv", nil)
+	opts, _, err := getopt("corosync", args, "c:l:ftv", nil)
 	if err != nil {
 		io.Errorf("%s\n%s", err, corosyncUsage)
 		return exitError

@@ -22,7 +22,17 @@ type option struct {
 //
 // The "long" argument maps long option names to letters. It is nil for a tool that has no
 // long options. Such a tool treats a long option as a group of unknown letters.
+//
+// If the options include -h, getopt returns only that option, so that a request for help never runs a command.
 func getopt(tool string, args []string, spec string, long map[string]string) (opts []option, operands []string, err error) {
+	opts, operands, err = scanOptions(tool, args, spec, long)
+	if help := (option{name: "h"}); slices.Contains(opts, help) {
+		opts = []option{help}
+	}
+	return opts, operands, err
+}
+
+func scanOptions(tool string, args []string, spec string, long map[string]string) (opts []option, operands []string, err error) {
 	for i := 0; i < len(args); i++ {
 		a := args[i]
 		switch {

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 )
 
@@ -48,6 +49,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	cli.AddVerb(fs, &kind, nil, "exit", "X", false, "Interpret the codes as exit codes of tools")
 	cli.AddVerb(fs, &kind, nil, "rc", "r", false, "Interpret the codes as return codes of functions")
 	out.Flags(fs)
+	formats.Add(cmd, io, args).HandlesNone = true
 	return cli.Execute(ctx, io, cmd, args)
 }
 

@@ -4,6 +4,7 @@
 package crmmon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,8 @@ import (
 
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/statusview"
 	"github.com/quorate/quorate/internal/value"
@@ -33,6 +36,8 @@ func Tools() []cli.Tool {
 type options struct {
 	show    statusview.Options
 	request []string
+	style   *formats.Style
+	tool    string // the name under which the tool was called, for messages
 
 	as, to, title, stylesheet string
 	once, legacyXML, cgi      bool
@@ -44,9 +49,12 @@ type options struct {
 	changes                   []sectionChange
 	enabledByFlags            statusview.Section // sections enabled by their own options instead of by --include
 	hideHeaders, watchFencing bool
-	noCurses, fancy, pending  bool
+	noCurses, pending         bool
 	intervalText, bans, file  string
 }
+
+// defaultInterval is the time between updates if --interval is missing or 0.
+const defaultInterval = 5 * time.Second
 
 // sectionChange is one --include or --exclude option.
 type sectionChange struct {
@@ -56,7 +64,7 @@ type sectionChange struct {
 
 // Run implements crm_mon.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
-	o := &options{request: append([]string{io.Tool}, args...)}
+	o := &options{tool: io.Tool, request: io.CommandLine(io.Tool, args)}
 	cmd := &cobra.Command{
 		Use: io.Tool, Short: "show the state of the cluster",
 		Args: cobra.ArbitraryArgs, // some callers pass extra arguments, which are ignored
@@ -72,16 +80,16 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	o.defineFlags(cmd.Flags())
+	o.style = formats.Declare(cmd, io, args)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (o *options) defineFlags(fs *pflag.FlagSet) {
-	fs.StringVar(&o.as, "output-as", "", "output format: console (default), html, text, xml")
+	fs.StringVar(&o.as, "output-as", "", "output format: console (default), html, none, text, xml")
 	fs.StringVar(&o.to, "output-to", "", "write the output to this `file` (- means standard output)")
 	fs.BoolVar(&o.cgi, "html-cgi", false, "add CGI headers (with --output-as=html)")
 	fs.StringVar(&o.stylesheet, "html-stylesheet", "", "link to a style sheet (with --output-as=html)")
 	fs.StringVar(&o.title, "html-title", "Cluster Status", "title of the page (with --output-as=html)")
-	fs.BoolVar(&o.fancy, "text-fancy", false, "accepted for compatibility")
 	fs.VarP(&sectionListFlag{o, false}, "include", "I", "additional `sections` to show")
 	fs.VarP(&sectionListFlag{o, true}, "exclude", "U", "`sections` to hide")
 	fs.StringVar(&o.show.Node, "node", "", "show only this `node`, or the nodes with this tag")
@@ -95,17 +103,18 @@ func (o *options) defineFlags(fs *pflag.FlagSet) {
 	fs.StringVarP(&o.fencing, "fence-history", "m", "1",
 		"how much fencing history to show: 0 shows none, 1 shows failed and pending actions, 2 adds successful actions, "+
 			"and 3 adds repeated actions")
-	fs.Lookup("fence-history").NoOptDefVal = "2"
+	argv.OptionalValue(fs.Lookup("fence-history"), "2")
 	fs.StringVarP(&o.bans, "neg-locations", "L", "",
 		"show negative location constraints, optionally only those whose ID starts with `prefix`")
-	fs.Lookup("neg-locations").NoOptDefVal = anyBan
+	argv.OptionalValue(fs.Lookup("neg-locations"), anyBan)
 	o.sectionFlag(fs, "show-node-attributes", "A", statusview.SecAttributes, "show node attributes")
 	fs.BoolVarP(&o.hideHeaders, "hide-headers", "D", false, "hide the summary")
 	fs.BoolVarP(&o.show.Detail, "show-detail", "R", false, "show node IDs and individual clone instances")
 	fs.BoolVar(&o.show.Descriptions, "show-description", false, "show the descriptions of resources")
 	fs.BoolVarP(&o.show.Brief, "brief", "b", false, "show resources in a brief format")
 	fs.BoolVarP(&o.simple, "simple-status", "s", false, "show the status as one line, for Nagios")
-	fs.StringVarP(&o.intervalText, "interval", "i", "5s", "`time` between updates of the display when the cluster does not change")
+	fs.StringVarP(&o.intervalText, "interval", "i", defaultInterval.String(),
+		"`time` between updates of the display when the cluster does not change")
 	fs.BoolVarP(&o.once, "one-shot", "1", false, "show the state once and exit")
 	fs.BoolVarP(&o.daemonize, "daemonize", "d", false, "run in the background (needs --output-to or --external-agent)")
 	fs.StringVarP(&o.pidFile, "pid-file", "p", "/tmp/ClusterMon.pid", "with --daemonize, write the process ID to this `file`")
@@ -177,7 +186,7 @@ func (c *sectionListFlag) Set(v string) error {
 
 // complete validates the flags and derives the remaining options from them.
 func (o *options) complete(fs *pflag.FlagSet) error {
-	if on, _ := fs.GetBool("web-cgi"); on || strings.HasSuffix(o.request[0], ".cgi") {
+	if on, _ := fs.GetBool("web-cgi"); on || strings.HasSuffix(o.tool, ".cgi") {
 		o.as, o.cgi, o.once = "html", true, true
 	}
 	if o.asHTML != "" {
@@ -188,19 +197,20 @@ func (o *options) complete(fs *pflag.FlagSet) error {
 	}
 	switch o.as {
 	case "xml":
+		o.legacyXML = o.legacyXML || o.style.Legacy
 		o.once = o.once || o.to == "" || o.to == "-"
-	case "", "console", "text", "html":
+	case "", "console", "text", "html", "none":
 	default:
-		return exit.Errorf(exit.Usage, "%s: Invalid output format: %s", o.request[0], o.as)
+		return exit.Errorf(exit.Usage, "%s: Invalid output format: %s", o.tool, o.as)
 	}
 	if o.simple {
 		o.once = true
 	}
 	d, ok := value.Duration(o.intervalText)
-	if !ok || d == 0 {
-		return exit.Errorf(exit.Usage, "%s: Invalid value for -i: %s", o.request[0], o.intervalText)
+	if !ok {
+		return exit.Errorf(exit.Usage, "%s: Invalid value for -i: %s", o.tool, o.intervalText)
 	}
-	o.interval = d
+	o.interval = cmp.Or(d, defaultInterval)
 	if o.agent != "" {
 		if err := o.findAgent(); err != nil {
 			return err
@@ -219,13 +229,13 @@ func (o *options) selectSections(bans bool) error {
 	for _, c := range o.changes {
 		if c.exclude {
 			if err := s.Exclude(c.list); err != nil {
-				return exit.Errorf(exit.Usage, "%s: %v", o.request[0], err)
+				return exit.Errorf(exit.Usage, "%s: %v", o.tool, err)
 			}
 			continue
 		}
 		prefix, err := s.Include(c.list, def)
 		if err != nil {
-			return exit.Errorf(exit.Usage, "%s: %v", o.request[0], err)
+			return exit.Errorf(exit.Usage, "%s: %v", o.tool, err)
 		}
 		o.show.BanPrefix = prefix
 	}
@@ -256,7 +266,7 @@ func (o *options) selectSections(bans bool) error {
 			s |= statusview.SecFencing
 			o.show.FullFencing = true
 		default:
-			return exit.Errorf(exit.Usage, "%s: Fence history must be 0-3", o.request[0])
+			return exit.Errorf(exit.Usage, "%s: Fence history must be 0-3", o.tool)
 		}
 	}
 	o.show.FullFencing = o.show.FullFencing || o.as == "xml"
@@ -337,6 +347,7 @@ func (o *options) emit(io *cli.IO, v *statusview.View, err error) error {
 		err = writeLegacyXML(w, v.XML())
 	case o.as == "xml":
 		err = output.Result{Request: o.request, Body: v.XML()}.Write(w)
+	case o.as == "none":
 	case o.as == "html":
 		if o.cgi {
 			fmt.Fprint(w, "Content-Type: text/html\n\n")
@@ -350,7 +361,7 @@ func (o *options) emit(io *cli.IO, v *statusview.View, err error) error {
 
 // fail reports an error from fetching the status.
 func (o *options) fail(stdio *cli.IO, err error) error {
-	code, lines := describeError(o.request[0], o.simple, err)
+	code, lines := describeError(o.tool, o.simple, err)
 	switch {
 	case o.legacyXML:
 		if werr := writeLegacyXML(stdio.Stdout, nil); werr != nil {

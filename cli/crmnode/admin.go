@@ -4,6 +4,7 @@
 package crmnode
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,8 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/internal/value"
@@ -32,41 +35,47 @@ type adminOptions struct {
 
 // RunAdmin is the entry point of crmadmin.
 func RunAdmin(ctx context.Context, io *cli.IO, args []string) int {
-	o := adminOptions{request: append([]string{"crmadmin"}, args...)}
+	o := adminOptions{request: io.CommandLine("crmadmin", args)}
 	cmd := &cobra.Command{
-		Use: "crmadmin", Short: "query the cluster's controllers", Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if o.verb == "nodes" && o.arg == "all" && len(args) > 0 {
-				o.arg = args[0] // the user wrote "-N TYPE", so the type was parsed as a separate argument
-			}
-			return o.run(cmd.Context(), io)
-		},
+		Use: "crmadmin", Short: "query the cluster's controllers", Args: argv.IgnoreOperands,
+		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd.Context(), io) },
 	}
 	fs := cmd.Flags()
 	cli.AddVerb(fs, &o.verb, &o.arg, "status", "S", true, "show the state of the controller on the given `node`")
 	cli.AddVerb(fs, &o.verb, &o.arg, "pacemakerd", "P", false, "show the state of the daemons on the local node")
 	cli.AddVerb(fs, &o.verb, &o.arg, "dc_lookup", "D", false, "show which node is the designated controller")
-	cli.AddVerb(fs, &o.verb, &o.arg, "nodes", "N", true, "list the nodes of this `type`: all, cluster, guest, remote").NoOptDefVal = "all"
+	nodes := cli.AddVerb(fs, &o.verb, &o.arg, "nodes", "N", true, "list the nodes of this `type`: all, cluster, guest, remote")
+	argv.OptionalValue(nodes, "all")
 	fs.StringVarP(&o.timeout, "timeout", "t", "30s", "`time` to wait for an answer")
 	fs.BoolVarP(&o.bash, "bash-export", "B", false, "with -N, print the nodes as shell export commands")
 	fs.BoolVarP(&o.quiet, "quiet", "q", false, "print only the value")
 	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
-	fs.BoolP("ipc-name", "i", false, "accepted for compatibility")
+	fs.StringP("ipc-name", "i", "", "accepted for compatibility")
 	fs.BoolP("health", "H", false, "accepted for compatibility")
 	_, _ = fs.MarkHidden("ipc-name"), fs.MarkHidden("health")
 	output.ToFile(cmd, io)
 	fs.CountP("verbose", "V", "accepted for compatibility")
+	formats.Add(cmd, io, args).List = o.listHeading
 	return cli.Execute(ctx, io, cmd, args)
+}
+
+// listHeading implements [formats.Style.List].
+func (o *adminOptions) listHeading() (heading, prefix string) {
+	if o.verb == "nodes" {
+		return "nodes", ""
+	}
+	return "", ""
 }
 
 func (o *adminOptions) run(ctx context.Context, io *cli.IO) error {
 	if _, err := output.ParseFormat(o.as, output.Text, output.XML); err != nil {
-		return exit.Errorf(exit.Usage, "crmadmin: %v", err)
+		return exit.Errorf(exit.Error, "crmadmin: %v", err)
 	}
 	timeout, ok := value.Duration(o.timeout)
-	if !ok || timeout == 0 {
+	if !ok {
 		return exit.Errorf(exit.Usage, "crmadmin: invalid timeout: %s", o.timeout)
 	}
+	timeout = cmp.Or(timeout, defaultTimeout)
 	err := o.runCommand(ctx, io, timeout)
 	if err != nil {
 		err = commandFailed(err, timeout)

@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/crmd"
 )
@@ -56,6 +57,7 @@ func RunNode(ctx context.Context, io *cli.IO, args []string) int {
 	_ = fs.MarkHidden("corosync")
 	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
 	output.ToFile(cmd, io)
+	formats.Add(cmd, io, args)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
@@ -63,7 +65,7 @@ func RunNode(ctx context.Context, io *cli.IO, args []string) int {
 func (o *nodeOptions) runAndPrint(ctx context.Context, io *cli.IO, args []string) error {
 	as, err := output.ParseFormat(o.as, output.Text, output.XML)
 	if err != nil {
-		return exit.Errorf(exit.Usage, "crm_node: %w", err)
+		return exit.Errorf(exit.Error, "crm_node: %w", err)
 	}
 	if as != output.XML {
 		return o.run(ctx, io)
@@ -71,7 +73,7 @@ func (o *nodeOptions) runAndPrint(ctx context.Context, io *cli.IO, args []string
 	silent := *io
 	silent.Stdout = stdio.Discard
 	err = o.run(ctx, &silent)
-	res := output.Result{Request: append([]string{"crm_node"}, args...), Code: exit.Of(err)}
+	res := output.Result{Request: io.CommandLine("crm_node", args), Code: exit.Of(err)}
 	if err != nil {
 		res.Errors = strings.Split(err.Error(), "\n")
 		return errors.Join(res.Write(io.Stdout), exit.Silent(res.Code))

@@ -53,7 +53,7 @@ func (k *invocation) listProviders() error {
 		return exit.Errorf(exit.Error, "crm_resource: %w", err)
 	}
 	if len(names) == 0 && k.o.arg != "" {
-		return exit.Errorf(exit.Error, "No OCF providers found for %s", k.o.arg)
+		return exit.Errorf(exit.NoSuch, "No OCF providers found for %s", k.o.arg)
 	}
 	list := document.New("providers", "standard", "ocf")
 	if k.o.arg != "" {

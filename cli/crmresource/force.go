@@ -44,6 +44,9 @@ func (o *options) namesAgent() bool { return o.class != "" || o.provider != "" |
 func (o *options) checkAgent() error {
 	wrong := func(text string) error { return exit.Errorf(exit.Usage, "crm_resource: %s", text) }
 	runs := o.verb == "validate" || strings.HasPrefix(o.verb, "force-")
+	if _, err := strconv.Atoi(o.arg); err != nil && (o.verb == "validate" || o.verb == "force-check") {
+		return wrong("Invalid check level setting: " + o.arg)
+	}
 	switch {
 	case !o.namesAgent():
 		if len(o.option) > 0 {
@@ -213,7 +216,7 @@ func (k *invocation) showResult(a agentCall, res agents.Result) {
 		reason = ": " + res.Reason
 	}
 	if res.Status != agents.StatusDone {
-		k.io.Errorf("Operation %s (%s) could not be executed (%s%s)\n", what, agent, res.Status.Label(), reason)
+		k.io.Errorf("Operation %s (%s) could not be executed (%s%s)\n", what, agent, res.Status.String(), reason)
 		return
 	}
 	k.io.Printf("Operation %s (%s) returned %d (%s%s)\n", what, agent, int(res.Exit), res.Exit, reason)
@@ -238,8 +241,8 @@ func (a agentCall) element(overrides map[string]string, res agents.Result) *etre
 			document.Set(o, "rsc", a.rsc)
 		}
 	}
-	st := document.Add(e, "agent-status", "code", strconv.Itoa(int(res.Exit)), "message", res.Exit.String(),
-		"execution_code", strconv.Itoa(int(res.Status)), "execution_message", res.Status.Label())
+	st := document.Add(e, "agent-status", "code", strconv.Itoa(int(res.Exit)), "message", res.Exit.Word(),
+		"execution_code", strconv.Itoa(int(res.Status)), "execution_message", res.Status.String())
 	if res.Reason != "" {
 		document.Set(st, "reason", res.Reason)
 	}

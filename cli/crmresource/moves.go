@@ -189,7 +189,7 @@ const endForm = "2006-01-02 15:04:05Z"
 func (k *invocation) lifetime() (iso8601.Duration, error) {
 	d, err := iso8601.ParseDuration(cmp.Or(k.o.lifetime, "PT0S"))
 	if err != nil {
-		return d, exit.Errorf(exit.DataErr, "crm_resource: Invalid duration specified: %s\n"+
+		return d, exit.Errorf(exit.Usage, "crm_resource: Invalid duration specified: %s\n"+
 			"Please refer to https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", k.o.lifetime)
 	}
 	return d, nil

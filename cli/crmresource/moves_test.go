@@ -61,7 +61,7 @@ func TestMoveCreatesExpectedConstraints(t *testing.T) {
 		{"-r db -M -N beta --force", exit.OK, "cli-prefer-db beta Started, cli-ban-db-on-alpha alpha Started"},
 		{"-r db -M -N beta --promoted", exit.OK, "cli-prefer-db beta Started"},
 		{"-r db -M -N alpha --force; -r db -B -N beta; -r db -M -N beta", exit.OK, "cli-prefer-db beta Started"},
-		{"-r db -M -N alpha --force; -r db -M -N beta --lifetime=1h", exit.DataErr, "cli-prefer-db alpha Started"},
+		{"-r db -M -N alpha --force; -r db -M -N beta --lifetime=1h", exit.Usage, "cli-prefer-db alpha Started"},
 		{"-r web-clone -M", exit.Usage, ""},
 		{"-r web-clone -M -N beta --force", exit.OK, "cli-prefer-web-clone beta Started"},
 		{"-r stores -B", exit.OK, "cli-ban-stores-on-beta beta Started"},

@@ -64,7 +64,7 @@ func (k *invocation) showValue(v string, ok bool) error {
 // deleteResource deletes a resource from the configuration.
 func (k *invocation) deleteResource() error {
 	if k.o.typ == "" {
-		return exit.Errorf(exit.Usage, "crm_resource: You need to specify a resource type with -t")
+		return exit.Errorf(exit.NoSuch, "crm_resource: You need to specify a resource type with -t\nError performing operation: %s", exit.NoSuch)
 	}
 	return k.write(cib.Request{Op: cib.OpDelete, Section: "resources", Data: document.Compact(document.New(k.o.typ, "id", k.o.resource))})
 }

@@ -53,6 +53,48 @@ func (k *invocation) listRaw() error {
 	return nil
 }
 
+// listForCTS lists the resources and the colocations in the format that Pacemaker's cluster test suite parses.
+func (k *invocation) listForCTS() error {
+	for _, r := range k.c.Resources {
+		k.printForCTS(r)
+	}
+	for e := range document.Children(document.Section(k.root, "constraints"), "rsc_colocation") {
+		line := "Constraint " + e.Tag
+		for _, name := range []string{"id", "rsc", "with-rsc", "score", "rsc-role", "with-rsc-role"} {
+			line += " " + cmp.Or(document.Get(e, name), "NA")
+		}
+		k.printProgress("%s", line)
+	}
+	return nil
+}
+
+// printForCTS prints a line for a resource and for each of its descendants. The flags are those that the test suite
+// reads, with Pacemaker's bit values.
+func (k *invocation) printForCTS(r *status.Resource) {
+	parent, host, needsQuorum, flags := "NA", "NA", 1, 0
+	if r.Parent != nil {
+		parent = r.Parent.ID
+	}
+	if n := r.CurrentNode(); n != nil {
+		host = n.Name
+	}
+	class := cmp.Or(document.Get(r.XML, "class"), "(null)")
+	if class == "stonith" {
+		needsQuorum = 0
+	}
+	for flag, bit := range map[status.Flags]int{status.Removed: 0x1, status.Managed: 0x2, status.Unique: 0x20} {
+		if r.Is(flag) {
+			flags |= bit
+		}
+	}
+	k.printProgress("Resource: %s %s %s %s %s %s %s %s %d %d %#.16x", r.XML.Tag, r.ID, cmp.Or(r.HistoryID, r.ID), parent,
+		cmp.Or(document.Get(r.XML, "provider"), "NA"), class, cmp.Or(document.Get(r.XML, "type"), "(null)"),
+		host, needsQuorum, flags, flags)
+	for _, child := range r.Children {
+		k.printForCTS(child)
+	}
+}
+
 // primitives yields all primitives in order.
 func (k *invocation) primitives() func(func(*status.Resource) bool) {
 	return func(yield func(*status.Resource) bool) {
@@ -111,7 +153,7 @@ func (k *invocation) showOperation(list *etree.Element, r *status.Resource, n *s
 	code, _ := strconv.Atoi(document.Get(op, "op-status"))
 	// An old history entry has no operation_key attribute. Its ID is the operation key.
 	key := cmp.Or(document.Get(op, "operation_key"), document.ID(op))
-	call, rc, state := document.Get(op, "call-id"), document.Get(op, "rc-code"), outcome.Status(code).Label()
+	call, rc, state := document.Get(op, "call-id"), document.Get(op, "rc-code"), outcome.Status(code).String()
 	changed, took := "", document.Get(op, "exec-time")
 	if sec, err := strconv.ParseInt(document.Get(op, "last-rc-change"), 10, 64); err == nil && sec > 0 {
 		changed = time.Unix(sec, 0).Format(time.ANSIC)

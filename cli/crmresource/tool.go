@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,8 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/statusview"
 	"github.com/quorate/quorate/internal/ipc"
@@ -72,7 +75,9 @@ type options struct {
 	arg                               string // the verb's argument, if it takes one
 	resource, node, typ, value        string
 	as                                string
+	kind                              string // the last of the options --meta, --utilization and --element
 	meta, utilization, element        bool
+	file                              string
 	quiet, force, recursive, promoted bool
 	expired, all                      bool
 	verbose                           int
@@ -89,7 +94,7 @@ type options struct {
 var verbs = map[string]verb{
 	"list":                  {run: (*invocation).list},
 	"list-raw":              {run: (*invocation).listRaw},
-	"list-cts":              {run: (*invocation).listRaw},
+	"list-cts":              {run: (*invocation).listForCTS},
 	"list-operations":       {run: (*invocation).listOperations, anyInstance: true},
 	"list-all-operations":   {run: (*invocation).listOperations, anyInstance: true},
 	"list-standards":        {run: (*invocation).listStandards, needsNoCIB: true},
@@ -130,7 +135,7 @@ var verbs = map[string]verb{
 
 // Run is the entry point of crm_resource.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
-	o := &options{verb: "list", request: append([]string{io.Tool}, args...)}
+	o := &options{verb: "list", request: io.CommandLine(io.Tool, args)}
 	cmd := &cobra.Command{
 		Use: "crm_resource", Short: "perform tasks related to cluster resources", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -140,13 +145,16 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	}
 	o.flags(cmd.Flags())
 	output.ToFile(cmd, io)
+	formats.Add(cmd, io, args).List = o.listHeading
 	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (o *options) flags(fs *pflag.FlagSet) {
 	do := func(name, short, usage string) { cli.AddVerb(fs, &o.verb, &o.arg, name, short, false, usage) }
 	with := func(name, short, usage string) { cli.AddVerb(fs, &o.verb, &o.arg, name, short, true, usage) }
-	maybe := func(name, usage string) { cli.AddVerb(fs, &o.verb, &o.arg, name, "", true, usage).NoOptDefVal = "0" }
+	maybe := func(name, usage string) {
+		argv.OptionalValue(cli.AddVerb(fs, &o.verb, &o.arg, name, "", true, usage), "0")
+	}
 	do("list", "L", "list all resources with their state")
 	do("list-raw", "l", "list the IDs of all resource instances")
 	do("list-cts", "c", "")
@@ -199,9 +207,9 @@ func (o *options) defineModifierFlags(fs *pflag.FlagSet) {
 	fs.StringVarP(&o.value, "parameter-value", "v", "", "`value` to set with -p")
 	fs.StringVar(&o.value, "property-value", "", "")
 	fs.StringVar(&o.ifValue, "if-value", "", "")
-	fs.BoolVarP(&o.meta, "meta", "m", false, "operate on meta attributes instead of parameters")
-	fs.BoolVarP(&o.utilization, "utilization", "z", false, "operate on utilization attributes instead of parameters")
-	fs.BoolVar(&o.element, "element", false, "operate on attributes of the resource's XML element instead of parameters")
+	cli.AddVerb(fs, &o.kind, nil, "meta", "m", false, "operate on meta attributes instead of parameters")
+	cli.AddVerb(fs, &o.kind, nil, "utilization", "z", false, "operate on utilization attributes instead of parameters")
+	cli.AddVerb(fs, &o.kind, nil, "element", "", false, "operate on attributes of the resource's XML element instead of parameters")
 	fs.StringVarP(&o.set, "set-name", "s", "", "`id` of the attribute set")
 	fs.StringVarP(&o.id, "nvpair", "i", "", "`id` of the attribute")
 	fs.BoolVar(&o.recursive, "recursive", false, "also include colocated resources when showing constraints or setting a meta attribute")
@@ -220,15 +228,34 @@ func (o *options) defineModifierFlags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.quiet, "quiet", "Q", false, "print less output")
 	fs.CountVarP(&o.verbose, "verbose", "V", "show the agent's output")
 	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
-	fs.StringP("xml-file", "x", "", "")
+	fs.StringVarP(&o.file, "xml-file", "x", "", "")
 	for _, name := range []string{"list-cts", "set-property", "get-property", "host-uname", "property-value", "master", "xml-file", "if-value"} {
 		_ = fs.MarkHidden(name)
 	}
 }
 
+// listHeading implements [formats.Style.List].
+func (o *options) listHeading() (heading, prefix string) {
+	list := map[string][2]string{
+		"list-raw":              {"Resource Names", "resource: "},
+		"list-operations":       {"Resource Operations", ""},
+		"list-all-operations":   {"Resource Operations", ""},
+		"list-standards":        {"standards", ""},
+		"list-ocf-providers":    {"OCF providers", ""},
+		"list-ocf-alternatives": {"OCF providers", ""},
+		"list-agents":           {"agents", ""},
+		"locate":                {"Nodes", "node: "},
+	}[o.verb]
+	return list[0], "  * " + list[1]
+}
+
 func (o *options) run(ctx context.Context, io *cli.IO) error {
 	if _, err := output.ParseFormat(o.as, output.Text, output.XML); err != nil {
-		return exit.Errorf(exit.Usage, "crm_resource: %v", err)
+		return exit.Errorf(exit.Error, "crm_resource: %v", err)
+	}
+	o.meta, o.utilization, o.element = o.kind == "meta", o.kind == "utilization", o.kind == "element"
+	if o.expired && o.verb != "clear" {
+		return exit.Errorf(exit.Usage, "crm_resource: --expired requires --clear or -U")
 	}
 	if err := o.checkAgent(); err != nil {
 		return err
@@ -291,7 +318,7 @@ func (k *invocation) do(v verb) error {
 		return v.run(k)
 	}
 	var err error
-	if k.store, err = cibsource.Open(k.io); err != nil {
+	if k.store, err = cibsource.Open(k.source(v)); err != nil {
 		return cibError(err)
 	}
 	defer func() { _ = k.store.Close() }()
@@ -316,6 +343,27 @@ func (k *invocation) do(v verb) error {
 		}
 	}
 	return k.runAndConfirm(v)
+}
+
+// source returns the environment that selects the CIB for a command. The option --xml-file replaces the CIB only for
+// commands that change nothing, because a change that is computed from another file might not fit the cluster.
+func (k *invocation) source(v verb) *cli.IO {
+	if k.o.file == "" {
+		return k.io
+	}
+	if v.edits || slices.Contains([]string{"cleanup", "refresh", "fail", "wait"}, k.o.verb) {
+		k.io.Errorf("crm_resource: warning: --%s ignores --xml-file; set CIB_file to work on a file\n", k.o.verb)
+		return k.io
+	}
+	sys := cibsource.Real(k.io)
+	env := sys.Env
+	sys.Env = func(name string) string {
+		if name == "CIB_file" {
+			return k.o.file
+		}
+		return env(name)
+	}
+	return sys
 }
 
 // runAndConfirm runs a command. If a command that edits the configuration succeeds without writing anything,

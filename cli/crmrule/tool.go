@@ -18,6 +18,8 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/internal/iso8601"
 )
@@ -40,7 +42,7 @@ type options struct {
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	o := &options{out: output.NewReport("crm_rule", args)}
 	cmd := &cobra.Command{
-		Use: "crm_rule", Short: "evaluate rules from the Pacemaker configuration", Args: cobra.NoArgs,
+		Use: "crm_rule", Short: "evaluate rules from the Pacemaker configuration", Args: argv.IgnoreOperands,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return o.out.Run(io, func() error { return o.run(cmd.Context(), io) })
 		},
@@ -51,6 +53,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	fs.StringVarP(&o.date, "date", "d", "", "Evaluate the rules for this `date` instead of the current time")
 	fs.StringVarP(&o.xml, "xml-text", "X", "", "Look for the rules in this `XML` instead of the CIB (- means standard input)")
 	o.out.Flags(fs)
+	formats.Add(cmd, io, args).HandlesNone = true
 	return cli.Execute(ctx, io, cmd, args)
 }
 

@@ -13,6 +13,8 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 )
 
@@ -37,12 +39,16 @@ type invocation struct {
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := &invocation{io: io, real: cibsource.Real(io), active: io.Env("CIB_shadow"), out: output.NewReport("crm_shadow", args)}
 	cmd := &cobra.Command{
-		Use: "crm_shadow", Short: "perform Pacemaker configuration changes in a sandbox", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Use: "crm_shadow", Short: "perform Pacemaker configuration changes in a sandbox", Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, operands []string) error {
+			if len(operands) > 0 {
+				return exit.Errorf(exit.Usage, "crm_shadow: %q is not an option or the value of one; see --help", operands[0])
+			}
 			return c.out.Run(io, func() error { return c.run(cmd.Context()) })
 		},
 	}
 	c.flags(cmd.Flags())
+	formats.Add(cmd, io, args).HandlesNone = true
 	return cli.Execute(ctx, io, cmd, args)
 }
 
@@ -65,6 +71,7 @@ func (c *invocation) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&c.all, "all", "a", false, "With --commit, commit the whole CIB. A running cluster keeps its own status section")
 	fs.StringVarP(&c.schema, "validate-with", "v", "", "With --create-empty, the `schema` of the configuration")
 	c.out.Flags(fs)
+	argv.AllowAbbreviations(fs, "output-as", "output-to")
 }
 
 func (c *invocation) run(ctx context.Context) error {

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/xpath"
+	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/value"
@@ -25,16 +26,18 @@ import (
 // ticketChanges holds the changes to a ticket that the command line requests. The options -S and -v
 // come in pairs: names[i] is set to values[i].
 type ticketChanges struct {
-	grant, revoke, standby, activate bool
-	names, values, remove            []string
+	// The field access is "grant" or "revoke", and the field mode is "standby" or "activate". Each holds the last of
+	// its two options, or "" if neither is given.
+	access, mode          string
+	names, values, remove []string
 }
 
 func (w *ticketChanges) flags(fs *pflag.FlagSet) {
-	fs.BoolVarP(&w.grant, "grant", "g", false, "Grant a ticket to this site (needs --force)")
-	fs.BoolVarP(&w.revoke, "revoke", "r", false, "Revoke a ticket from this site (needs --force)")
-	fs.BoolVarP(&w.standby, "standby", "s", false,
+	cli.AddVerb(fs, &w.access, nil, "grant", "g", false, "Grant a ticket to this site (needs --force)")
+	cli.AddVerb(fs, &w.access, nil, "revoke", "r", false, "Revoke a ticket from this site (needs --force)")
+	cli.AddVerb(fs, &w.mode, nil, "standby", "s", false,
 		"Cleanly stop the resources that depend on a ticket, in preparation for revoking the ticket")
-	fs.BoolVarP(&w.activate, "activate", "a", false, "Undo --standby")
+	cli.AddVerb(fs, &w.mode, nil, "activate", "a", false, "Undo --standby")
 	fs.StringArrayVarP(&w.names, "set-attr", "S", nil, "Set this `attribute` of a ticket to the value given with -v")
 	fs.StringArrayVarP(&w.values, "attr-value", "v", nil, "The `value` to set with -S")
 	fs.StringArrayVarP(&w.remove, "delete-attr", "D", nil, "Delete this `attribute` of a ticket")
@@ -49,7 +52,7 @@ func (w *ticketChanges) check() error {
 		return exit.Errorf(exit.Usage, "Must supply attribute name with -S for -v %s", w.values[given])
 	case slices.Contains(w.names, "") || slices.Contains(w.names, "id") || slices.Contains(w.remove, "id"):
 		return exit.Errorf(exit.Usage, "A ticket attribute name must not be empty or 'id'")
-	case given+len(w.remove) == 0 && !w.grant && !w.revoke && !w.standby && !w.activate:
+	case given+len(w.remove) == 0 && w.access == "" && w.mode == "":
 		return exit.Errorf(exit.Usage, "Must supply a command")
 	}
 	return nil
@@ -58,13 +61,11 @@ func (w *ticketChanges) check() error {
 // update returns a ticket_state element that contains only the attributes to be set.
 func (w *ticketChanges) update(current *etree.Element, now time.Time) *etree.Element {
 	e := document.New("ticket_state", "id", document.ID(current))
-	for _, s := range []struct {
-		on          bool
-		name, value string
-	}{{w.grant, "granted", "true"}, {w.revoke, "granted", "false"}, {w.standby, "standby", "true"}, {w.activate, "standby", "false"}} {
-		if s.on {
-			document.Set(e, s.name, s.value)
-		}
+	if w.access != "" {
+		document.Set(e, "granted", strconv.FormatBool(w.access == "grant"))
+	}
+	if w.mode != "" {
+		document.Set(e, "standby", strconv.FormatBool(w.mode == "standby"))
 	}
 	for i, name := range w.names {
 		document.Set(e, name, w.values[i])
@@ -77,13 +78,13 @@ func (w *ticketChanges) update(current *etree.Element, now time.Time) *etree.Ele
 
 // needsForce reports whether the changes grant or revoke the ticket. Such changes require --force.
 func (w *ticketChanges) needsForce() bool {
-	return w.grant || w.revoke || slices.Contains(w.names, "granted") || slices.Contains(w.remove, "granted")
+	return w.access != "" || slices.Contains(w.names, "granted") || slices.Contains(w.remove, "granted")
 }
 
 // grants reports whether the changes grant the ticket.
 func (w *ticketChanges) grants() bool {
 	i := slices.Index(w.names, "granted")
-	return w.grant || i >= 0 && value.True(w.values[i])
+	return w.access == "grant" || i >= 0 && value.True(w.values[i])
 }
 
 // modifyTicket writes the attributes that the command line asks for.
@@ -95,7 +96,7 @@ func (c *invocation) modifyTicket(ctx context.Context) error {
 		} else {
 			c.warnOfLoss()
 		}
-		return exit.Errorf(exit.Unsafe, "Ticket modification not allowed without --force")
+		return exit.Errorf(exit.InsufficientPriv, "Ticket modification not allowed without --force")
 	}
 	if len(c.state.remove) > 0 {
 		return c.replaceTicket(ctx)

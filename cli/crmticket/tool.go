@@ -15,6 +15,8 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 )
 
@@ -41,13 +43,14 @@ type invocation struct {
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := &invocation{out: output.NewReport("crm_ticket", args)}
 	cmd := &cobra.Command{
-		Use: "crm_ticket", Short: "perform tasks related to cluster tickets", Args: cobra.NoArgs,
+		Use: "crm_ticket", Short: "perform tasks related to cluster tickets", Args: argv.IgnoreOperands,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c.hasFallback = cmd.Flags().Changed("default")
 			return c.out.Run(io, func() error { return c.run(cmd.Context(), io) })
 		},
 	}
 	c.flags(cmd.Flags())
+	formats.Add(cmd, io, args).HandlesNone = true
 	return cli.Execute(ctx, io, cmd, args)
 }
 

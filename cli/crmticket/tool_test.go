@@ -111,7 +111,7 @@ func TestXMLOutputListsEachResourceOnce(t *testing.T) {
 func TestGrantAndRevokeRequireForce(t *testing.T) {
 	b := newFixture(t)
 	for _, args := range []string{"-t east -g", "-t west -r", "-t west -D granted", "-t east -S granted -v true"} {
-		if _, errOut, code := b.call(args); code != exit.Unsafe || !strings.Contains(errOut, "--force") {
+		if _, errOut, code := b.call(args); code != exit.InsufficientPriv || !strings.Contains(errOut, "--force") {
 			t.Errorf("%s: exit code %d, %q", args, code, errOut)
 		}
 	}

@@ -14,6 +14,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/internal/iso8601"
 )
@@ -26,7 +28,7 @@ func Tools() []cli.Tool {
 // options holds the parsed command line.
 type options struct {
 	timeFormat
-	now                              bool
+	start                            string // "now" or "date", whichever of these options came last; "" if there is none
 	date, duration, period, expected string
 	given                            func(option string) bool
 	out                              *output.Report
@@ -41,17 +43,19 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		zone: time.Local, //nolint:gosmopolitan // the user enters dates in local time
 	}
 	cmd := &cobra.Command{
-		Use: "iso8601", Short: "display and parse ISO 8601 dates, times, durations and intervals", Args: cobra.NoArgs,
+		Use: "iso8601", Short: "display and parse ISO 8601 dates, times, durations and intervals", Args: argv.IgnoreOperands,
 		RunE: func(*cobra.Command, []string) error { return o.out.Run(io, o.run) },
 	}
 	o.flags(cmd.Flags())
 	o.given = cmd.Flags().Changed
+	formats.Add(cmd, io, args).HandlesNone = true
 	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (o *options) flags(fs *pflag.FlagSet) {
-	fs.BoolVarP(&o.now, "now", "n", false, "Show the current time")
-	fs.StringVarP(&o.date, "date", "d", "", "Parse this `date`, such as '2019-09-24 00:30:00+01:00', 2019-040 or 2019-W07-1")
+	cli.AddVerb(fs, &o.start, nil, "now", "n", false, "Show the current time")
+	cli.AddVerb(fs, &o.start, &o.date, "date", "d", true,
+		"Parse this `date`, such as '2019-09-24 00:30:00+01:00', 2019-040 or 2019-W07-1")
 	fs.StringVarP(&o.period, "period", "p", "", "Parse this `interval`, such as 2005-040/2005-043 or 2005-040/P3D")
 	fs.StringVarP(&o.duration, "duration", "D", "", "Parse this `duration`, such as P1M; if a start date is given, also show the end date")
 	fs.StringVarP(&o.expected, "expected", "E", "", "Fail unless the resulting date (with --duration, "+
@@ -65,7 +69,7 @@ func (o *options) flags(fs *pflag.FlagSet) {
 }
 
 func (o *options) run() error {
-	hasDate, hasDuration := o.now || o.given("date"), o.given("duration")
+	hasDate, hasDuration := o.start != "", o.given("duration")
 	if !hasDate && !hasDuration && !o.given("period") {
 		return exit.Errorf(exit.Usage, "nothing to show: specify --date, --duration, --period or --now")
 	}
@@ -104,7 +108,7 @@ func (o *options) run() error {
 }
 
 func (o *options) showDate() (time.Time, error) {
-	if o.now || strings.EqualFold(o.date, "now") {
+	if o.start == "now" || strings.EqualFold(o.date, "now") {
 		o.show("Current date/time", "date", o.format(o.clock))
 		return o.clock, nil
 	}

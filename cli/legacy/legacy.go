@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/settings"
 )
 
@@ -20,8 +20,7 @@ const dir = "lib/pacemaker"
 
 // Tools returns the stand-ins for pacemakerd and Pacemaker's other daemons.
 func Tools() []cli.Tool {
-	tools := []cli.Tool{{Name: "pacemakerd", Short: "show the version, or shut down the cluster on this node " +
-		"(a stand-in for Pacemaker's daemon)", Run: runPacemakerd}}
+	tools := []cli.Tool{{Name: "pacemakerd", Short: pacemakerdSummary, Run: runPacemakerd}}
 	for _, d := range daemons {
 		tools = append(tools, cli.Tool{
 			Name: d.name, Short: "show the version or the supported options (a stand-in for Pacemaker's daemon)", Dir: dir,
@@ -45,9 +44,6 @@ var daemons = []program{
 	{"pacemaker-fenced", "Parameters that every fence device has", options.Fenced},
 }
 
-// build is the text that version strings show in place of Pacemaker's commit hash.
-const build = "quorate-" + cli.Release
-
 func (p program) run(io *cli.IO, args []string) int {
 	if len(args) == 0 {
 		io.Errorf("%s: Quorate's daemons run as separate systemd units (systemctl status quorate.target); "+
@@ -56,7 +52,7 @@ func (p program) run(io *cli.IO, args []string) int {
 	}
 	switch strings.TrimLeft(args[0], "-") {
 	case "version", "$":
-		io.Printf("CRM Version: %s (%s)\n", cli.PacemakerVersion, build)
+		io.Printf("CRM Version: %s (%s)\n", cli.PacemakerVersion, formats.Build)
 		return 0
 	case "metadata", "meta-data":
 		io.Printf("<?xml version=\"1.0\"?>\n%s", document.Format(settings.Metadata(p.documents, p.name, p.short)))
@@ -64,47 +60,4 @@ func (p program) run(io *cli.IO, args []string) int {
 	}
 	io.Errorf("%s: unknown argument %q; expected version or metadata\n", p.name, args[0])
 	return int(exit.Usage)
-}
-
-// runPacemakerd handles the pacemakerd options that agents and clients use.
-func runPacemakerd(ctx context.Context, io *cli.IO, args []string) int {
-	if len(args) == 0 {
-		io.Errorf("pacemakerd: start the stack with systemctl start quorate.target, or quorate run\n")
-		return int(exit.Usage)
-	}
-	switch args[0] {
-	case "-$", "--version":
-		cli.PrintVersion(io)
-		return 0
-	case "-F", "--features":
-		io.Printf("Pacemaker %s (Build: %s)\n Supporting v%s: corosync-ge-2 systemd\n", cli.PacemakerVersion, build, cli.FeatureSet)
-		return 0
-	case "-?", "--help":
-		io.Printf("Usage:\n  pacemakerd --version|--features|--shutdown\n")
-		return 0
-	case "--complete-word":
-		for _, option := range []string{"--features", "--help", "--shutdown", "--version"} {
-			if strings.HasPrefix(option, args[len(args)-1]) {
-				io.Printf("%s\n", option)
-			}
-		}
-		return 0
-	case "-S", "--shutdown":
-		return shutdown(ctx, io)
-	}
-	io.Errorf("pacemakerd: Unknown option %s\n", args[0])
-	return int(exit.Usage)
-}
-
-// shutdown asks the controller to stop this node's resources and shut down.
-func shutdown(ctx context.Context, io *cli.IO) int {
-	c, err := cibsource.Controller(io)
-	if err == nil {
-		defer func() { _ = c.Close() }()
-		err = c.RequestShutdown(ctx)
-	}
-	if err != nil {
-		io.Errorf("pacemakerd: %v\n", err)
-	}
-	return int(cibsource.Code(err))
 }

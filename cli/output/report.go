@@ -23,6 +23,7 @@ import (
 type Report struct {
 	tool    string
 	args    []string
+	request []string // the command line as the XML result repeats it
 	as, to  string
 	format  Format
 	stdout  io.Writer
@@ -84,9 +85,9 @@ func (r *Report) Log(level, format string, args ...any) {
 func (r *Report) Run(sys *cli.IO, work func() error) error {
 	var err error
 	if r.format, err = ParseFormat(r.as, Text, XML, None); err != nil {
-		return exit.Errorf(exit.Usage, "%s: %w", r.tool, err)
+		return exit.Errorf(exit.Error, "%s: %w", r.tool, err)
 	}
-	r.stdout, r.stderr = sys.Stdout, sys.Stderr
+	r.stdout, r.stderr, r.request = sys.Stdout, sys.Stderr, sys.CommandLine(r.tool, r.args)
 	if r.to == "" || r.to == "-" {
 		return r.finish(work())
 	}
@@ -109,7 +110,7 @@ func (r *Report) finish(err error) error {
 		r.Complain("%s: %s", r.tool, err)
 	}
 	if r.format == XML {
-		res := Result{Request: append([]string{r.tool}, r.args...), Body: r.body, Code: code, Errors: r.errors}
+		res := Result{Request: r.request, Body: r.body, Code: code, Errors: r.errors}
 		if werr := res.Write(r.stdout); werr != nil {
 			return exit.Errorf(exit.IOErr, "%s: %w", r.tool, werr)
 		}

@@ -61,7 +61,7 @@ func TestReportUsesTheRequestedFormat(t *testing.T) {
 			t.Errorf("%s: ends in %v with code %d", c.as, err, exit.Of(err))
 		}
 	}
-	if _, _, err := report(t, "--output-as=json"); exit.Of(err) != exit.Usage {
+	if _, _, err := report(t, "--output-as=json"); exit.Of(err) != exit.Error {
 		t.Errorf("json: %v", err)
 	}
 }

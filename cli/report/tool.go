@@ -4,6 +4,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -18,6 +19,8 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/argv"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/remote"
 )
 
@@ -30,15 +33,18 @@ type call struct {
 	io  *cli.IO
 	now time.Time
 	request
-	from, to       string
-	nodes          []string
-	patterns       []string
-	noSearch       bool
-	single, asIs   bool
-	collect        bool
-	dest           string
-	rsh, user      string
-	cluster, depth string
+	from, to        string
+	nodes           []string
+	patterns        []string
+	noSearch        bool
+	single, asIs    bool
+	collect         bool
+	dest            string
+	rsh, user       string
+	cluster, depth  string
+	features, trace bool
+	tests           []string // the values of --cts
+	testLog         string
 }
 
 // Run is the entry point of crm_report.
@@ -52,7 +58,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 			if len(args) == 1 {
 				c.dest = args[0]
 			}
-			return c.run(cmd.Context())
+			return c.dispatch(cmd.Context())
 		},
 	}
 	c.flags(cmd)
@@ -82,15 +88,68 @@ func (c *call) flags(cmd *cobra.Command) {
 	fs.BoolVar(&c.single, "sos-mode", false, "Collect from this node only (used by sosreport)")
 	fs.BoolVar(&c.collect, "collect", false, "Write this node's data to standard output as a tar archive")
 	fs.BoolP("version", "v", false, "Display software version and exit")
+	fs.BoolVar(&c.features, "features", false, "Display software version and features, and exit")
+	fs.StringArrayVarP(&c.tests, "cts", "T", nil, "Collect the period of these `tests` of a cluster test run, such as 3 or 1-4,7")
+	fs.StringVar(&c.testLog, "cts-log", "", "The log `file` of the cluster test run")
+	fs.BoolVarP(&c.trace, "trace", "x", false, "")
 	// Other programs pass these options. They are accepted and ignored.
 	fs.StringVarP(&c.cluster, "cluster", "c", "", "")
 	fs.BoolP("corosync", "C", false, "")
 	fs.StringVarP(&c.depth, "max-depth", "D", "", "")
 	fs.CountP("verbose", "V", "")
 	fs.BoolP("hb-report", "s", false, "")
-	for _, name := range []string{"node", "collect", "cluster", "corosync", "max-depth", "verbose", "hb-report"} {
+	for _, name := range []string{"node", "collect", "cluster", "corosync", "max-depth", "verbose", "hb-report", "trace"} {
 		_ = fs.MarkHidden(name) // fails only for an unknown flag
 	}
+	argv.AllowAbbreviations(fs, "quick", "no-search", "sanitize", "pattern", "collect", "verbose", "hb-report", "trace")
+}
+
+// dispatch runs the command that the options select.
+func (c *call) dispatch(ctx context.Context) error {
+	if c.trace {
+		c.io.Errorf("crm_report: warning: -x has no effect, because this tool is not a shell script\n")
+	}
+	switch {
+	case c.features:
+		c.io.Printf("%s-%s: %s\n", cli.PacemakerVersion, formats.Build, formats.Features)
+		return nil
+	case len(c.tests) > 0:
+		return c.reportTests(ctx)
+	}
+	return c.run(ctx)
+}
+
+// reportTests creates one report for each test or range of tests that --cts names.
+func (c *call) reportTests(ctx context.Context) error {
+	if c.testLog == "" {
+		return exit.Errorf(exit.Usage, "crm_report: --cts needs the log of the test run; specify it with --cts-log")
+	}
+	log, err := os.ReadFile(c.testLog)
+	if err != nil {
+		return exit.Errorf(exit.NoInput, "crm_report: %w", err)
+	}
+	sets := strings.Fields(strings.ReplaceAll(strings.Join(c.tests, " "), ",", " "))
+	for _, set := range sets {
+		period, err := testPeriod(log, set, c.now)
+		if err != nil {
+			return exit.Errorf(exit.Error, "crm_report: %s: %w", c.testLog, err)
+		}
+		one := *c
+		one.from, one.to = period.from.Format(time.RFC3339), period.to.Format(time.RFC3339)
+		one.logs = append(slices.Clone(c.logs), c.testLog)
+		if c.dest == "" {
+			one.dest = filepath.Join(cmp.Or(c.io.Env("HOME"), "."), "CTS-"+set+"-"+c.now.Format("Jan-02-2006"))
+		} else if len(sets) > 1 {
+			one.dest += "-" + set
+		}
+		if len(c.nodes) == 0 {
+			one.nodes = testNodes(log)
+		}
+		if err := one.run(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *call) run(ctx context.Context) error {

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/internal/iso8601"
 	"github.com/quorate/quorate/pengine/simulate"
@@ -53,7 +54,7 @@ type flags struct {
 }
 
 func runSimulate(ctx context.Context, stdio *cli.IO, args []string) int {
-	f := &flags{file: "-", args: append([]string{"crm_simulate"}, args...)}
+	f := &flags{file: "-", args: stdio.CommandLine("crm_simulate", args)}
 	cmd := &cobra.Command{
 		Use: "crm_simulate [options]", Short: "simulate a cluster's response to events", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.execute(cmd.Context(), stdio) },
@@ -68,6 +69,7 @@ func runSimulate(ctx context.Context, stdio *cli.IO, args []string) int {
 	fs.StringVarP(&f.as, "output-as", "o", "text", "Specify output `FORMAT` as one of: text (default), xml")
 	fs.StringVar(&f.to, "output-to", "", "Write the output to the file `DEST` (or \"-\" for stdout)")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output (may be specified multiple times)")
+	formats.Add(cmd, stdio, args).HandlesNone = true
 	return cli.Execute(ctx, stdio, cmd, args)
 }
 

@@ -4,6 +4,7 @@
 package statusview
 
 import (
+	"cmp"
 	"fmt"
 	"html"
 	"io"
@@ -163,8 +164,8 @@ func (v *View) writeSummary(s sink) {
 	}
 	if v.has(shown) {
 		s.Begin("Cluster Summary")
-		if stack := c.Options.Text("cluster-infrastructure"); v.has(SecStack) && stack != "" {
-			s.Item("Stack: " + stack)
+		if v.has(SecStack) {
+			s.Item("Stack: " + v.stack())
 		}
 		if v.has(SecDC) {
 			s.Item("Current DC: " + v.dcText())
@@ -276,4 +277,9 @@ func (v *View) writeOptions(s sink) {
 		s.Item("Resource management: enabled")
 	}
 	s.End()
+}
+
+// stack returns the name of the messaging layer. A CIB that no cluster has written does not record that name.
+func (v *View) stack() string {
+	return cmp.Or(v.Cluster.Options.Text("cluster-infrastructure"), "unknown")
 }

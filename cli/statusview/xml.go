@@ -34,11 +34,26 @@ func (v *View) XML() []*etree.Element {
 	add(v.has(SecResources), show.ResourcesXML(v.Cluster, o))
 	add(v.has(SecAttributes), show.AttributesXML(v.Cluster, o))
 	add(v.has(SecOperations|SecFailcounts), v.historyXML())
-	add(v.has(SecFailures), show.FailuresXML(v.shownFailures()))
+	add(v.has(SecFailures), v.failuresXML())
 	add(v.has(SecFencing), v.fencingXML())
 	add(v.has(SecTickets), v.ticketsXML())
 	add(v.has(SecBans), v.bansXML())
 	return out
+}
+
+// failuresXML returns the failed actions in the words of the Pacemaker version that the tools report, such as
+// "complete". The scheduler's own output uses the words of Pacemaker 3.
+func (v *View) failuresXML() *etree.Element {
+	failures := v.shownFailures()
+	list := show.FailuresXML(failures)
+	if list == nil {
+		return nil
+	}
+	for i, e := range list.ChildElements() {
+		document.Set(e, "exitstatus", failures[i].Exit.Word())
+		document.Set(e, "status", failures[i].Status.String())
+	}
+	return list
 }
 
 func formatBool(b bool) string { return strconv.FormatBool(b) }
@@ -46,8 +61,8 @@ func formatBool(b bool) string { return strconv.FormatBool(b) }
 func (v *View) summaryXML() *etree.Element {
 	c := v.Cluster
 	e := document.New("summary")
-	if stack := c.Options.Text("cluster-infrastructure"); v.has(SecStack) && stack != "" {
-		document.Add(e, "stack", "type", stack)
+	if v.has(SecStack) {
+		document.Add(e, "stack", "type", v.stack())
 	}
 	if v.has(SecDC) {
 		if c.DC == nil {
@@ -112,7 +127,7 @@ func (v *View) resourceHistoryXML(r resourceHistory) *etree.Element {
 	for _, op := range r.ops {
 		rc, _ := strconv.Atoi(document.Get(op, "rc-code"))
 		oe := document.Add(e, "operation_history", "call", document.Get(op, "call-id"), "task", opTask(op),
-			"rc", strconv.Itoa(rc), "rc_text", status.ExitCode(rc).String())
+			"rc", strconv.Itoa(rc), "rc_text", status.ExitCode(rc).Word())
 		if i := document.Get(op, "interval"); i != "" && i != "0" {
 			document.Set(oe, "interval", i+"ms")
 		}

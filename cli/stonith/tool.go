@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/statusview"
 	"github.com/quorate/quorate/crmd"
@@ -55,14 +56,26 @@ type options struct {
 
 // Run implements stonith_admin.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
-	o := &options{request: append([]string{"stonith_admin"}, args...)}
+	o := &options{request: io.CommandLine("stonith_admin", args)}
 	cmd := &cobra.Command{
 		Use: "stonith_admin", Short: "fence nodes and manage fence devices", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd.Context(), io) },
 	}
 	o.flags(cmd.Flags())
 	output.ToFile(cmd, io)
+	style := formats.Add(cmd, io, args)
+	style.AddHTML(cmd)
+	style.List = func() (heading, prefix string) { return listHeadings[o.verb], "  * " }
 	return cli.Execute(ctx, io, cmd, args)
+}
+
+// listHeadings maps the commands that print a list to its heading, for --text-fancy.
+var listHeadings = map[string]string{
+	"history":         "Fencing history",
+	"list":            "Registered fence devices",
+	"list-installed":  "Installed fence devices",
+	"list-registered": "Registered fence devices",
+	"list-targets":    "Fence Targets",
 }
 
 func (o *options) flags(fs *pflag.FlagSet) {
@@ -101,7 +114,7 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.byID, "as-node-id", "n", false, "with --last, identify the node by its ID instead of its name")
 	fs.BoolVarP(&o.cleanup, "cleanup", "c", false, "with --history, clear the history on all nodes")
 	fs.BoolP("broadcast", "b", false, "accepted for compatibility; every node has the whole history")
-	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
+	fs.StringVar(&o.as, "output-as", "", "output format: text, xml, html")
 	fs.CountVarP(&o.verbose, "verbose", "V", "show more output")
 	fs.BoolVarP(&o.quiet, "quiet", "q", false, "show less output")
 }
@@ -118,7 +131,7 @@ func (o *options) setTolerance(text string) error {
 
 func (o *options) run(ctx context.Context, io *cli.IO) error {
 	if _, err := output.ParseFormat(o.as, output.Text, output.XML); err != nil {
-		return exit.Errorf(exit.Usage, "stonith_admin: %v", err)
+		return exit.Errorf(exit.Error, "stonith_admin: %v", err)
 	}
 	err := o.do(ctx, io)
 	if o.as != "xml" || o.verb == "" {
@@ -371,12 +384,9 @@ func (o *options) showLastFenced(ctx context.Context, io *cli.IO, c crmd.Control
 		}
 	}
 	switch {
+	case o.as == "xml" && when.IsZero(): // Callers expect no element for a node that has never been fenced.
 	case o.as == "xml":
-		e := document.New("last-fenced", "target", o.arg)
-		if !when.IsZero() {
-			document.Set(e, "when", when.Format(time.ANSIC))
-		}
-		o.body = []*etree.Element{e}
+		o.body = []*etree.Element{document.New("last-fenced", "target", o.arg, "when", withZone(when))}
 	case o.quiet && !when.IsZero():
 		io.Printf("%d\n", when.Unix())
 	case o.quiet:
@@ -387,6 +397,15 @@ func (o *options) showLastFenced(ctx context.Context, io *cli.IO, c crmd.Control
 		io.Printf("Node %s last fenced at: %s\n", o.arg, when.Format(time.ANSIC))
 	}
 	return nil
+}
+
+// withZone formats a time as Pacemaker does in XML output, in local time with the offset from UTC.
+func withZone(t time.Time) string {
+	t = t.Local() //nolint:gosmopolitan // Pacemaker's tool shows local time
+	if _, offset := t.Zone(); offset == 0 {
+		return t.Format("2006-01-02 15:04:05Z")
+	}
+	return t.Format("2006-01-02 15:04:05 -07:00")
 }
 
 // showHistory prints the target's latest successful fencing event, or all its events if --verbose is

@@ -137,10 +137,14 @@ func TestStonithAdminPrintsTheExpectedOutput(t *testing.T) {
 		{"-B node1", exit.Error, "fencing failed"},
 		{"-U node7", exit.OK, ""},
 		{"--last node7", exit.OK, "has never been fenced"},
+		{"--last node7 --output-as=xml", exit.OK, "xml\">\n  <status code=\"0\""},
+		{"--list node7 --text-fancy -q", exit.OK, "Registered fence devices:\n  * ups"},
+		{"--list node7 -q --output-as=html", exit.OK, "<body>\n<div>ups</div>\n</body>\n</html>"},
 		{"-F node7 --tag drbd", exit.OK, "might be outdated. Check afterward that node7 is really down"},
 		{"-F node7 --tolerance 10min --tag needless", exit.OK, ""},
+		{"--tolerance 5s --tag needless --fence node7", exit.OK, ""},
 		{"-H node7 --output-as=xml", exit.OK, `client="drbd"`},
-		{"--last 7 --as-node-id --output-as=xml", exit.OK, `target="7" when=`},
+		{"--last 7 --as-node-id --output-as=xml", exit.OK, `target="7" when="2`},
 		{"-U node7", exit.OK, ""},
 		{"-F node7 --tolerance 600 --tag again", exit.OK, ""},
 		{"-H node7 --output-as=xml", exit.OK, `client="again"`},
@@ -155,5 +159,14 @@ func TestStonithAdminPrintsTheExpectedOutput(t *testing.T) {
 		if got := strings.TrimSpace(out.String()); code != int(tc.code) || !has(got, tc.want) {
 			t.Errorf("%s: code %d, prints\n%s\nwant code %d,\n%s", tc.args, code, got, tc.code, tc.want)
 		}
+	}
+}
+
+func TestLastFencingInXMLHasATimeZone(t *testing.T) {
+	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	text := withZone(at)
+	parsed, err := time.Parse("2006-01-02 15:04:05Z07:00", strings.NewReplacer(" +", "+", " -", "-").Replace(text))
+	if err != nil || !parsed.Equal(at) {
+		t.Errorf("%v is formatted as %q (error: %v)", at, text, err)
 	}
 }

@@ -30,6 +30,7 @@ func main() {
 				early.RestoreProcessors()
 			}
 			stdio := cli.OS(name)
+			stdio.Program = os.Args[0]
 			os.Exit(quick.CarryOut(signalContext(t.Brief && cibsource.File(stdio) == ""), t, stdio, os.Args[1:]))
 		}
 	}

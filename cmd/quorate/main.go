@@ -34,7 +34,9 @@ func main() {
 func dispatch(ctx context.Context, argv []string) int {
 	name, args := filepath.Base(argv[0]), argv[1:]
 	if tool, ok := find(name); ok {
-		return quick.CarryOut(ctx, tool, cli.OS(name), args)
+		stdio := cli.OS(name)
+		stdio.Program = argv[0]
+		return quick.CarryOut(ctx, tool, stdio, args)
 	}
 	if len(args) == 0 {
 		list(os.Stderr)

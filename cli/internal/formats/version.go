@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package formats
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/output"
+)
+
+const (
+	// Build is the text that version strings show in place of Pacemaker's commit hash.
+	Build = "quorate-" + cli.Release
+	// Features lists the optional features of a Pacemaker build that Quorate has too.
+	Features = "cibsecrets corosync-ge-2 lha monotonic remote systemd"
+)
+
+// Declare adds the style options to a command that has --output-as, and makes --version honor the XML format. The
+// caller must apply the styles itself. Most tools call [Add] instead.
+func Declare(cmd *cobra.Command, io *cli.IO, args []string) *Style {
+	s := &Style{}
+	fs := cmd.Flags()
+	fs.BoolVar(&s.Legacy, "xml-legacy", false, "")
+	fs.BoolVar(&s.simpleLists, "xml-simple-list", false, "")
+	fs.Bool("xml-substitute", false, "") // Our lists always have the names that this option selects.
+	fs.BoolVar(&s.fancy, "text-fancy", false, "")
+	for _, name := range []string{"xml-legacy", "xml-simple-list", "xml-substitute", "text-fancy"} {
+		_ = fs.MarkHidden(name) // fails only for an unknown flag
+	}
+	cmd.PreRun = func(cmd *cobra.Command, _ []string) {
+		if on, _ := fs.GetBool("version"); on && selected(cmd) == output.XML {
+			cmd.RunE = func(*cobra.Command, []string) error { return writeVersion(io, io.CommandLine(cmd.Name(), args)) }
+		}
+	}
+	return s
+}
+
+// selected returns the value of --output-as.
+func selected(cmd *cobra.Command) output.Format {
+	return output.Format(cmd.Flags().Lookup("output-as").Value.String())
+}
+
+func writeVersion(io *cli.IO, request []string) error {
+	res := output.Result{Request: request}
+	res.Body = append(res.Body, document.New("version", "program", "Pacemaker", "version", cli.PacemakerVersion,
+		"author", "the Quorate authors", "build", Build, "features", Features))
+	return res.Write(io.Stdout)
+}
