@@ -88,6 +88,7 @@ system() {
 	done
 	rm -f "$t"
 	put 755 dist/start-daemons "$libexec/start-daemons"
+	put 755 dist/unit-helper "$libexec/unit-helper"
 	put 755 dist/generators/quorate "${units%/system}/system-generators/quorate"
 	put 644 dist/sysusers.d/quorate.conf /usr/lib/sysusers.d/quorate.conf
 	put 644 dist/tmpfiles.d/quorate.conf /usr/lib/tmpfiles.d/quorate.conf
@@ -187,7 +188,7 @@ install)
 	everything
 	;;
 remove)
-	if machine && [ -d /run/systemd/system ]; then systemctl stop 'quorate-drain.*' 'cluster-hold-*'; fi
+	if machine && [ -d /run/systemd/system ]; then systemctl stop 'quorate-drain.*' 'quorate-stop.*' 'cluster-hold-*'; fi
 	everything
 	rm -rf "$DESTDIR$libexec"
 	for d in /usr/lib/quorate "$share/doc/quorate" /usr/lib/ocf/resource.d/quorate; do
@@ -207,4 +208,8 @@ if machine; then
 		if command -v systemd-tmpfiles >/dev/null; then systemd-tmpfiles --create quorate.conf || true; fi
 	fi
 	if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
+	# On a node that an older release started, this activates the units that order its stop.
+	if [ "$mode" = install ] && systemctl --quiet is-active quorate-messagingd.service 2>/dev/null; then
+		systemctl start --no-block quorate-state@corosync.service quorate-state@pacemaker.service
+	fi
 fi

@@ -39,6 +39,16 @@ check_sbd() {
 	echo "$said" | sed -n 's/^./remark &/p'
 }
 
+# check_drop_in FILE: reports the settings of a drop-in that Quorate's units do not support.
+check_drop_in() {
+	keys=$(sed -n '/^[[:space:]]*\[Service\]/,/^[[:space:]]*\[[UI]/s/^[[:space:]]*\([A-Z][A-Za-z0-9]*\)[[:space:]]*=.*/\1=/p' "$1" | sort -u)
+	if echo "$keys" | grep -qx ExecStart=; then
+		echo "obstacle $1 replaces the command that starts Quorate's daemons: remove its ExecStart="
+	fi
+	keys=$(echo "$keys" | grep -vxE '(Environment(File)?|(Pass|Unset)Environment|Limit[A-Z]+|CPUAffinity|Exec[A-Za-z]+|TimeoutStartSec)=' | xargs)
+	if [ -n "$keys" ]; then echo "remark $keys in $1 will not reach the daemons, whose units are quorate-*.service"; fi
+}
+
 check_for_quorate() {
 	if [ ! -x "$program" ]; then
 		echo "obstacle there is no $program: install quorate-common, or copy the program there"
@@ -54,9 +64,7 @@ check_for_quorate() {
 	for file in $(systemctl show -P FragmentPath corosync.service pacemaker.service | grep ^/etc/); do
 		echo "obstacle $file would hide the unit of Quorate: remove it"
 	done
-	for file in $(systemctl show -P DropInPaths corosync.service pacemaker.service); do
-		echo "remark $file will not reach the daemons, whose units are quorate-*.service"
-	done
+	for file in $(systemctl show -P DropInPaths corosync.service pacemaker.service); do check_drop_in "$file"; done
 	command -v dpkg-divert >/dev/null || echo "remark Pacemaker's programs will be overwritten: --back will not work"
 }
 

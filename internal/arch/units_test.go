@@ -97,7 +97,9 @@ func runGenerator(t *testing.T, service, conf, capabilities string) string {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), filepath.Join(root, "dist/generators/quorate"), dir)
-	cmd.Env = append(os.Environ(), "QUORATE_CONF="+file, "QUORATE_STATUS="+status)
+	// The defaults hide this machine's own settings, unless the test's environment overrides them.
+	defaults := []string{"QUORATE_UNIT_PATH=", "QUORATE_DEFAULTS=" + os.DevNull}
+	cmd.Env = slices.Concat(defaults, os.Environ(), []string{"QUORATE_CONF=" + file, "QUORATE_STATUS=" + status})
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
