@@ -106,9 +106,9 @@ CONCURRENT_SIMULATIONS = ^(TestRings|TestRingRecoversFromEveryPacketLoss|TestRan
 RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -short -timeout $(TEST_TIMEOUT)
 
 # check must pass before each commit. It checks formatting, runs golangci-lint (which
-# includes vet) and the race detector, and verifies generated code. atexit_sleep_ms=0
-# removes the race detector's one-second wait at exit, which slows down tests that run
-# their own binary as a subprocess.
+# includes vet) and the race detector, verifies generated code, and compares the API with
+# that of the last release. atexit_sleep_ms=0 removes the race detector's one-second wait
+# at exit, which slows down tests that run their own binary as a subprocess.
 check: tools
 	@out=$$($(TOOLS)/gofumpt -l $$(git ls-files '*.go' | grep -v '\.pb\.go$$')); \
 	  if [ -n "$$out" ]; then echo "gofumpt wants changes in:"; echo "$$out"; exit 1; fi
@@ -117,6 +117,7 @@ check: tools
 	$(RACE_TEST) $(CONCURRENT)
 	$(RACE_TEST) $(SIMULATIONS) -run '$(CONCURRENT_SIMULATIONS)'
 	$(MAKE) --no-print-directory verify
+	GO='$(GO)' test/api/check.sh
 
 # bench runs the benchmarks. To compare with Pacemaker, install it as docs/testing.md
 # describes. The comparison takes minutes.

@@ -18,9 +18,10 @@ apt_install() {
 	apt-get -qq -y --no-install-recommends -o DPkg::Lock::Timeout=300 install "$@" >/dev/null
 }
 
+installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' 2>/dev/null | sed -n 's/^installed //p' | tr '\n' ' ')
 missing=
 for p in $(grep -v '^#' e2e/packages.txt); do
-	[ "$(dpkg-query -W -f '${db:Status-Status}' "$p" 2>/dev/null)" = installed ] || missing="$missing $p"
+	case " $installed" in *" $p "*) ;; *) missing="$missing $p" ;; esac
 done
 # axe-core checks the console's accessibility. It is published only as an npm package.
 [ -s "$axe/axe.min.js" ] || command -v npm >/dev/null || missing="$missing npm"
@@ -42,6 +43,6 @@ fi
 if [ ! -s "$axe/axe.min.js" ]; then
 	(
 		mkdir -p "$axe" && cd "$axe" && timeout 120 npm pack --silent "axe-core@$axe_version" &&
-			tar -xzf "axe-core-$axe_version.tgz" --strip-components=1 package/axe.min.js
+			tar -xzf "axe-core-$axe_version.tgz" --strip-components=1 package/axe.min.js && rm "axe-core-$axe_version.tgz"
 	) >/dev/null 2>&1 || echo "npm cannot download axe-core into $axe, so the console's accessibility cannot be checked."
 fi

@@ -6,6 +6,7 @@ package plan
 import (
 	"cmp"
 	"context"
+	"flag"
 	"fmt"
 	"net/url"
 	"os"
@@ -110,11 +111,12 @@ func planText(p *Plan) string {
 	return strings.Join(lines, "\n")
 }
 
+var thirdPartyCIBs = flag.String("cibs", "../../pengine/explain/testdata/*.xml", "a glob `pattern` for the CIBs to display")
+
 // TestThirdPartyCIBsCauseNoPanic builds page content and plans from CIBs that the console did
-// not write, and checks that nothing panics. Set CONSOLE_CORPUS to a glob pattern to use other
-// CIB files.
+// not write, and checks that nothing panics.
 func TestThirdPartyCIBsCauseNoPanic(t *testing.T) {
-	inputs, _ := filepath.Glob(cmp.Or(os.Getenv("CONSOLE_CORPUS"), "../../pengine/explain/testdata/*.xml"))
+	inputs, _ := filepath.Glob(*thirdPartyCIBs)
 	shown := 0
 	for _, file := range inputs {
 		text, _ := os.ReadFile(file)

@@ -38,7 +38,10 @@ colocation report-with-db inf: report db:Promoted
 rsc_defaults resource-stickiness=100
 `
 
-var everything = tier.IsFull()
+var (
+	everything = tier.IsFull()
+	part       = tier.PartFlag()
+)
 
 func TestMain(m *testing.M) {
 	lab.Reap()
@@ -166,7 +169,7 @@ func (c *cluster) restoreBaseline() {
 
 func TestWebConsoleUserScenarios(t *testing.T) {
 	shared := newCluster(t)
-	for _, j := range []struct {
+	for i, j := range []struct {
 		name   string
 		always bool
 		walk   func(*tab)
@@ -197,6 +200,9 @@ func TestWebConsoleUserScenarios(t *testing.T) {
 		{"06 timer", true, timer},
 		{"23 many services", false, manyServices},
 	} {
+		if !part.Includes(i) {
+			continue
+		}
 		t.Run(j.name, func(t *testing.T) {
 			if !j.always {
 				tier.RequireFull(t)

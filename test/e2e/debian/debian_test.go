@@ -29,6 +29,8 @@ const (
 	settleTimeout  = 90 * time.Second
 )
 
+var part = tier.PartFlag()
+
 func TestMain(m *testing.M) {
 	lab.Reap()
 	os.Exit(m.Run())
@@ -69,7 +71,10 @@ func TestScripts(t *testing.T) {
 		}
 	})
 	scripts, _ := filepath.Glob("testdata/*.txtar")
-	for _, file := range scripts {
+	for i, file := range scripts {
+		if !part.Includes(i) {
+			continue
+		}
 		// Use one subtest per script, because testscript would otherwise run the scripts in parallel.
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			// The summary of a test run can report this reason for a skip, but not a reason in the script's log.

@@ -38,10 +38,10 @@ var rules = []rule{
 	{name: "pacemaker", uses: []string{"tier.PacemakerSimulator", "tier.PacemakerSchemas", "tier.PacemakerSource"}, shardSize: 4},
 	{name: "corpora", uses: []string{"tier.Corpus"}},
 
-	{name: "mutants-rings", dirs: []string{"test/sim"}, tests: "^TestCheckersCatchMutants$", parts: parts(6)},
+	{name: "mutants-rings", dirs: []string{"test/sim"}, tests: "^TestCheckersCatchMutants$", parts: parts(8)},
 	{name: "mutants-controller", dirs: []string{"crmd/core"}, tests: "^TestClusterSimulationsDetectMutants$", parts: parts(4)},
 	{name: "mutants-stack", dirs: []string{stackDir}, tests: "^TestMutantsAreCaught$|Rediscover"},
-	{name: "simulation-rings", dirs: []string{"test/sim"}},
+	{name: "simulation-rings", dirs: []string{"test/sim"}, shardSize: 25},
 	{name: "simulation-cluster", dirs: []string{stackDir, "crmd/core", "messaging/engine"}},
 	{name: "seeds-controller", dirs: []string{"crmd/core"}, tests: "Random", flags: []string{"-sim.seeds=2400"}, repeats: true},
 	{name: "seeds-stack", dirs: []string{stackDir}, tests: "^TestRandomScenarios", flags: []string{"-seeds=5000"}, repeats: true},
@@ -50,16 +50,17 @@ var rules = []rule{
 	{name: "seeds-late", dirs: []string{stackDir}, tests: "^TestRandomLate", flags: []string{"-seeds=2000"}, repeats: true},
 
 	// These tests spend most of their time waiting, so more of them run at once than there are cores.
-	{name: "safety", dirs: []string{"test/e2e/safety"}, flags: []string{"-parallel=4"}, shardSize: 20},
-	{name: "console", dirs: []string{"test/e2e/console"}},
-	{name: "debian", dirs: []string{"test/e2e/debian"}},
+	{name: "safety", dirs: []string{"test/e2e/safety"}, flags: []string{"-parallel=4"}, shardSize: 16},
+	{name: "console", dirs: []string{"test/e2e/console"}, tests: "^TestWebConsoleUserScenarios$", parts: parts(2)},
+	{name: "debian", dirs: []string{"test/e2e/debian"}, tests: "^TestScripts$", parts: parts(3)},
 	{name: "cables", dirs: []string{"test/e2e/cables"}},
-	{name: "servers", dirs: []string{"test/e2e"}, uses: []string{"needPackages", "debianServers"}, shardSize: 3},
+	{name: "servers", dirs: []string{"test/e2e"}, uses: []string{"needPackages", "debianServers"}, shardSize: 2},
 	{name: "nodes", dirs: []string{"test/e2e"}, shardSize: 24},
 	{name: "faults", dirs: []string{"test/faults"}, shardSize: 40},
 	{name: "soak", dirs: []string{"test/internal/soak"}},
 	{name: "corosync", dirs: []string{"test/peertools", "test/ringbench"}},
 	{name: "watchdog-guests", dirs: []string{"lrmd/reset"}, uses: []string{"tier.Debian"}, flags: []string{"-parallel=2"}, shardSize: 4},
+	{name: "vms", dirs: []string{"test/vms"}, shardSize: 3},
 	{name: unitSuite, dirs: []string{"test/internal", "test/release", "test/bench"}},
 }
 
