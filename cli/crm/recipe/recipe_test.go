@@ -45,6 +45,7 @@ func TestRecipesCombineResourcesAndRejectBadParameters(t *testing.T) {
 		"nginx id=w ip=192.0.2.7":                        "group g-w w-ip w\n",
 		"nginx id=w ip=192.0.2.7 virtual-ip:id=a" + disk: "group g-w w-fs a w\n",
 		"drbd id=d drbd_resource=r0" + disk:              "d-clone:promote d-fs:start\n",
+		"lvm id=v vgname=store" + disk:                   "group g-v v v-fs\n",
 		"nginx id=w ip=192.0.2.7 device=/dev/sdb":        "filesystem:directory is missing",
 		"nginx id=w ip=192.0.2.7/24":                     "is not an IP address",
 		"nginx id=w;x ip=192.0.2.7":                      "is not a valid ID",

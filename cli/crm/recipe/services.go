@@ -31,6 +31,13 @@ func All() []Recipe {
 		},
 		{Name: fs, Short: "a file system that one node mounts at a time", Needs: shared, parts: []part{filesystem()}},
 		{
+			Name:           "lvm",
+			Short:          "an LVM volume group that is active on one node at a time",
+			Needs:          `lvm2 with system_id_source = "uname"; a volume group on ` + shared,
+			parts:          []part{volumeGroup(), disk.asOptional()},
+			writeRelations: asGroup(mainService, fs),
+		},
+		{
 			Name:           "apache",
 			Short:          "the Apache web server with a virtual IP address",
 			Needs:          "Apache with mod_status, with its systemd unit disabled",
@@ -141,6 +148,14 @@ func filesystem() part {
 		{Name: "fstype", Short: "the file system type, such as ext4", Required: true},
 		{Name: "options", Short: "the mount options"},
 	}}
+}
+
+func volumeGroup() part {
+	return part{
+		agent: "ocf:heartbeat:LVM-activate", ops: ops(90, 90, 90),
+		params:  []Param{{Name: "vgname", Short: "the name of the volume group", Required: true}},
+		derived: func(*builder) []string { return []string{"vg_access_mode=system_id"} },
+	}
 }
 
 func webServer(agent, config string) part {

@@ -102,8 +102,8 @@ func buildImage(ctx context.Context, dir string, packages []string) error {
 	})
 }
 
-// layerScript builds the archive that a guest unpacks at its first boot. The archive omits the commit, the
-// documentation and the files' times, so that it changes only if the software does.
+// layerScript builds the archive that a guest unpacks at its first boot. The archive omits the commit and the
+// files' times, so that the same sources produce the same archive.
 const layerScript = `tree=$1/layer
 trap 'rm -rf "$tree"' EXIT
 rm -rf "$tree"
