@@ -21,7 +21,7 @@ func TestDeprecatedNamesDriveAController(t *testing.T) {
 	if effects := c.Step(Time{}, step.Shutdown{Token: Token(1)}); !slices.ContainsFunc(effects, setsTimer) {
 		t.Errorf("the controller sets no timer: %#v", effects)
 	}
-	if !errors.Is(local.ErrFenced, ErrFenced) {
+	if !errors.Is(ErrFenced, local.ErrFenced) {
 		t.Error("ErrFenced does not match the error of a fenced controller")
 	}
 }
