@@ -143,7 +143,8 @@ func TestMessagingDaemonGetsMinimalPrivileges(t *testing.T) {
 		{"", "00000000fdecafff", asRoot}, // a container without CAP_NET_ADMIN
 		{"", "00000000fdecffff", ""},
 	} {
-		if got := runGenerator(t, "quorate-messagingd", c.conf, c.capabilities); got != c.want {
+		got := runGenerator(t, "quorate-messagingd", c.conf, c.capabilities)
+		if got, _, _ = strings.Cut(got, "[Unit]\n"); got != c.want { // The [Unit] section only orders the daemon.
 			t.Errorf("%s\n%s: %q, want %q", c.conf, c.capabilities, got, c.want)
 		}
 	}
