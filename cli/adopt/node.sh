@@ -11,10 +11,18 @@ export LC_ALL=C DEBIAN_FRONTEND=noninteractive
 
 packaged() { dpkg-query -S /usr/sbin/quorate >/dev/null 2>&1; }
 
-packages() {
-	if [ "$to" = Quorate ]; then set -- "$@" quorate; else set -- "$@" corosync pacemaker pacemaker-cli-utils; fi
+packages() (
+	if [ "$to" = Quorate ]; then
+		set -- "$@" quorate
+	else
+		# Quorate's package pins Debian's stack out. Give apt all preferences except that pin.
+		preferences=$(mktemp -d) || exit
+		trap 'rm -rf "$preferences"' EXIT
+		find /etc/apt/preferences.d -mindepth 1 -maxdepth 1 ! -name quorate-cli-utils.pref -exec ln -s -t "$preferences" {} +
+		set -- "$@" -o Dir::Etc::PreferencesParts="$preferences" corosync pacemaker pacemaker-cli-utils
+	fi
 	apt-get install -qq --no-install-recommends -o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout=60 "$@"
-}
+)
 
 installed() {
 	case $(pacemakerd --version 2>/dev/null) in

@@ -4,7 +4,8 @@
 #
 # Builds Debian packages from a built tree, and an index that lets apt use their directory
 # as a source: dist/deb/build.sh DIRECTORY. Called by make deb. The same commit and Go
-# release produce identical packages. DEB_VERSION overrides their version.
+# release produce identical packages. DEB_VERSION overrides their version, and
+# DEB_MAINTAINER their maintainer.
 set -eu
 umask 022
 export LC_ALL=C TZ=UTC
@@ -50,10 +51,37 @@ control() {
 		Source: quorate
 		Version: $DEB_VERSION
 		Architecture: $arch
-		Maintainer: The Quorate authors <quorate@localhost>
+		Maintainer: $DEB_MAINTAINER
 		Section: admin
 		Priority: optional
 		Installed-Size: $(find "$stage/$1/usr" -type f -printf '%s\n' | awk '{ k += int(($1 + 1023) / 1024) } END { print k }')
+	END
+}
+
+# pin keeps apt from installing the named Debian packages while $package is installed, because
+# that would remove $package. Asked for such a name, apt then selects the package that provides it.
+# The file in /etc is a link and not a conffile, so that a removal lifts the pin without a purge.
+pin() {
+	file=usr/share/quorate/apt/$package.pref link=etc/apt/preferences.d/$package.pref
+	mkdir -p "$all/${file%/*}" "$all/${link%/*}"
+	cat >"$all/$file" <<-END
+		Explanation: Installing these packages would remove $package.
+		Package: $*
+		Pin: version *
+		Pin-Priority: -1
+	END
+	ln -s "/$file" "$all/$link"
+	printf '%s\n' "$file" "$link" >>"$stage/$package.list"
+}
+
+# changelog prints a package's changelog in Debian's format.
+changelog() {
+	cat <<-END
+		quorate ($DEB_VERSION) unstable; urgency=medium
+
+		  * The changes are listed in /usr/share/doc/quorate/CHANGELOG.md.
+
+		 -- $DEB_MAINTAINER  $(date -R -d "@$SOURCE_DATE_EPOCH")
 	END
 }
 
@@ -63,8 +91,10 @@ pack() {
 	mkdir -p "$tree/DEBIAN"
 	(cd "$all" && xargs -d '\n' cp -al --parents -t "$tree" <"$tree.list")
 	install -D -m 644 dist/deb/copyright "$tree/usr/share/doc/$1/copyright"
+	changelog | gzip -9n >"$tree/usr/share/doc/$1/changelog.gz"
 	control "$1" >"$tree/DEBIAN/control"
-	if [ -d "$tree/etc" ]; then sed -n 's|^etc/|/&|p' "$tree.list" >"$tree/DEBIAN/conffiles"; fi
+	conffiles=$(cd "$tree" && find . -path './etc/*' -type f -printf '/%P\n' | sort)
+	if [ -n "$conffiles" ]; then echo "$conffiles" >"$tree/DEBIAN/conffiles"; fi
 	units=$(sed -n 's|^usr/lib/systemd/system/\([^/@]*\)$|\1|p' "$tree.list" | xargs)
 	for script in preinst postinst prerm postrm; do
 		sed "s/@UNITS@/$units/" "dist/deb/$script" >"$tree/DEBIAN/$script"
@@ -78,6 +108,7 @@ pack() {
 }
 
 : "${DEB_VERSION:=$(version)}" "${SOURCE_DATE_EPOCH:=$(history log -1 --format=%ct || stat -c %Y go.mod)}"
+: "${DEB_MAINTAINER:=The Quorate authors <quorate@localhost>}"
 export SOURCE_DATE_EPOCH DPKG_DEB_COMPRESSOR_TYPE="${DPKG_DEB_COMPRESSOR_TYPE:-zstd}"
 arch=$(dpkg --print-architecture)
 stage=$(mktemp -d)
@@ -91,6 +122,10 @@ find "$all" ! -type d -printf '%P\n' | sort | while read -r file; do
 	owner "$file"
 	echo "$file" >>"$stage/$package.list"
 done
+package=quorate-cli-utils
+pin corosync corosync-qdevice pacemaker pacemaker-cli-utils pacemaker-remote heartbeat cman rgmanager
+package=quorate-qnetd
+pin corosync-qnetd
 
 rm -f "$out"/quorate*.deb
 for list in "$stage"/*.list; do pack "$(basename "$list" .list)"; done >"$out/Packages"
