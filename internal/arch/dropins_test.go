@@ -67,8 +67,9 @@ func TestNoUnitPropagatesDaemonCrash(t *testing.T) {
 				t.Errorf("%s has %s=%v", name, setting, u[setting])
 			}
 		}
-		if isDaemon(name) && strings.Contains(strings.Join(u["Wants"], " "), "gate@") {
-			t.Errorf("a restart of %s would wait for a gate: Wants=%v", name, u["Wants"])
+		isHelper := func(other string) bool { return strings.Contains(other, "@") && strings.HasSuffix(other, ".service") }
+		if isDaemon(name) && slices.ContainsFunc(u["Wants"], isHelper) {
+			t.Errorf("a crash of %s would run a helper that delays the restart: Wants=%v", name, u["Wants"])
 		}
 	}
 }
