@@ -9,6 +9,7 @@ for source in /srv/apt/quorate /srv/apt/debian; do
 	if [ -d "$source" ]; then echo "deb [trusted=yes] file:$source ./"; fi
 done >/etc/apt/sources.list
 echo 'APT::Get::Assume-Yes "true"; quiet "2"; Dpkg::Use-Pty "false";' >/etc/apt/apt.conf.d/99lab
+echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/lab
 apt-get update
 if [ -e /srv/id_ed25519 ]; then
 	install -D -m 600 /srv/id_ed25519 /root/.ssh/id_ed25519
