@@ -21,7 +21,8 @@
 //
 //   - If the new graph contains all running actions of the set, and none of them has to wait
 //     for an unfinished action, the new graph takes those actions over. This is safe because
-//     executing the new graph could have led to the current state.
+//     executing the new graph could have led to the current state. As an exception, a new graph
+//     does not add a promotion to a clone in which another promotion is running.
 //   - Otherwise, the set gets no new actions. Only its running actions and the notifications
 //     that follow them are completed. When all of these have finished, [Ledger.Ended]
 //     requests another plan.

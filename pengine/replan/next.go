@@ -144,6 +144,7 @@ func (n *planner) findBlockedSets() {
 			n.block(n.counterparts[a.ID])
 		}
 	}
+	n.blockNewPromotions()
 	for _, a := range n.l.acts { // the iteration order does not matter
 		if !a.outcomeUnknown || !n.isBlocked(a.src) {
 			continue
