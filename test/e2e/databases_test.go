@@ -4,12 +4,14 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -23,6 +25,8 @@ import (
 // A databaseRecipe describes how to test one page of the manual.
 type databaseRecipe struct {
 	page string
+	// server is the name of the database's processes.
+	server string
 	// write stores record n through the floating address, and reports whether the database acknowledged the record
 	// as the page defines it.
 	write func(c *cluster, n int) bool
@@ -36,11 +40,14 @@ type databaseRecipe struct {
 	replicationPort int
 	// expectedFailure is part of the exit reason of the only failed operation that the page announces.
 	expectedFailure string
+	// crashFailure is the start of the key of the failed operation that the status shows after the server has crashed.
+	crashFailure string
 }
 
 func TestGaleraRecipeKeepsAcknowledgedRecords(t *testing.T) {
 	testDatabaseRecipe(t, databaseRecipe{
-		page: "galera",
+		page:   "galera",
+		server: "mariadbd",
 		write: func(c *cluster, n int) bool {
 			return c.query(c.clientNode(), "mariadb", "-h", floatingIP.String(), "-u", "shop", "-psecret2",
 				"--connect-timeout=1", "shop", "-e", fmt.Sprintf("insert into orders values (%d)", n)).Code == 0
@@ -61,6 +68,7 @@ func TestGaleraRecipeKeepsAcknowledgedRecords(t *testing.T) {
 			}
 			return peers
 		},
+		crashFailure: "db_monitor_",
 	})
 }
 
@@ -70,7 +78,8 @@ func TestPAFRecipeKeepsAcknowledgedRecords(t *testing.T) {
 		return []string{"setpriv", "--reuid=postgres", psql, "-XAt", "shop", "-c", sql}
 	}
 	testDatabaseRecipe(t, databaseRecipe{
-		page: "paf",
+		page:   "paf",
+		server: "postgres",
 		write: func(c *cluster, n int) bool {
 			server := fmt.Sprintf("host=%s user=shop password=secret2 connect_timeout=2", floatingIP)
 			r := c.query(c.clientNode(), psql, "-X", server, "-c", fmt.Sprintf("insert into orders values (%d)", n))
@@ -86,13 +95,15 @@ func TestPAFRecipeKeepsAcknowledgedRecords(t *testing.T) {
 		},
 		replicationPort: 5432,
 		expectedFailure: "is the best candidate to promote",
+		crashFailure:    "db_monitor_",
 	})
 }
 
 func TestRedisRecipeKeepsAcknowledgedRecords(t *testing.T) {
 	const client = "redis-cli --no-auth-warning -a secret1"
 	testDatabaseRecipe(t, databaseRecipe{
-		page: "redis",
+		page:   "redis",
+		server: "redis-server",
 		write: func(c *cluster, n int) bool {
 			replicas := -1
 			for _, node := range c.members() {
@@ -111,11 +122,13 @@ func TestRedisRecipeKeepsAcknowledgedRecords(t *testing.T) {
 			return []*lab.Node{n}
 		},
 		replicationPort: 6379,
+		// The agent reports "not running" when it is told to demote a dead server. That failure replaces the monitor's.
+		crashFailure: "db_demote_",
 	})
 }
 
 // testDatabaseRecipe runs a recipe from its first command to its last. A client writes numbered records during the
-// planned move to node2, the power cut of node2 and the return of that node.
+// planned move to node2, the power cut of node2, the return of that node and a crash of the primary's server.
 func testDatabaseRecipe(t *testing.T, r databaseRecipe) {
 	c := databaseCluster(t)
 	lost := c.Node(2)
@@ -144,11 +157,14 @@ func testDatabaseRecipe(t *testing.T, r databaseRecipe) {
 	w.awaitRecords("after the power cut")
 	c.runRecipeSection(r.page, "Bringing the node back")
 	w.awaitRecords("after the return")
+	c.checkFailures(r.expectedFailure)
+
+	c.crashServer(r.server, r.crashFailure)
+	w.awaitRecords("after the crash")
 	w.stop()
 
 	w.checkRecords()
 	w.checkPrimaries()
-	c.checkFailures(r.expectedFailure)
 	c.runRecipeSection(r.page, "Undoing")
 	if left := c.run(lost, "crm", "configure", "show"); regexp.MustCompile(`\bdb`).MatchString(left) {
 		t.Errorf("the configuration still mentions the database:\n%s", left)
@@ -241,6 +257,37 @@ func (c *cluster) starveSuccessor(primary *lab.Node, port int) {
 		}
 	}
 	c.t.Fatalf("no replica would be promoted after the loss of %s:\n%s", primary.Name, plan)
+}
+
+// crashServer kills the server on the node that has the address, and waits until the cluster has recovered it. The status
+// must then show one failed operation, whose key starts with failure.
+func (c *cluster) crashServer(process, failure string) {
+	c.t.Helper()
+	admin := c.clientNode()
+	settle := func() {
+		if err := c.runManualCommand(admin, "root", "crm_resource --wait"); err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	c.run(admin, "crm_resource", "--cleanup")
+	settle()
+	holders := c.witness.Holders(addressThing)
+	if len(holders) != 1 || c.ByName(holders[0]).Signal(process, syscall.SIGKILL) == 0 {
+		c.t.Fatalf("the address is on %v, and no %s runs there", holders, process)
+	}
+	c.awaitStatus(admin, pageTimeout, "the crash is detected", func(s *lab.Status) error {
+		if len(s.Failures) == 0 {
+			return errors.New("no operation has failed")
+		}
+		return nil
+	})
+	settle()
+	c.awaitStatus(admin, 0, "only "+failure+" has failed", func(s *lab.Status) error {
+		if len(s.Failures) != 1 || !strings.HasPrefix(s.Failures[0].Op, failure) {
+			return fmt.Errorf("the failures are %+v", s.Failures)
+		}
+		return nil
+	})
 }
 
 // addressIsOn returns a check that only the given node has the floating address.

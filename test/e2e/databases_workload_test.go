@@ -77,7 +77,7 @@ func (w *databaseWorkload) write(n int) {
 	w.lastWrite = time.Now()
 }
 
-// sampleRoles looks for two primaries that do not count each other as peers. The servers answer one after the other, so
+// sampleRoles looks for two primaries that omit each other from their peers. The servers answer one after the other, so
 // an orderly handover could look like such a pair. The pair counts only if the first server confirms its answer after
 // the second server has answered.
 func (w *databaseWorkload) sampleRoles() {
