@@ -238,6 +238,9 @@ func optionList(flags *pflag.FlagSet) string {
 	shown.SortFlags = flags.SortFlags
 	flags.VisitAll(func(f *pflag.Flag) {
 		plain := *f
+		if f.NoOptDefVal == "\x00" { // This marks a missing optional value, and must not be printed.
+			plain.NoOptDefVal = ""
+		}
 		if f.Value.Type() == "bool" {
 			plain.Value = struct{ pflag.Value }{f.Value} // This hides the method by which the library recognizes a switch.
 		}

@@ -4,6 +4,7 @@
 package cli
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/spf13/pflag"
@@ -17,5 +18,15 @@ func TestHelpShowsSwitchesByTheirBareNames(t *testing.T) {
 	const want = "  -w, --wait        wait for the cluster\n      --node name   act on this name\n"
 	if got := optionList(flags); got != want {
 		t.Errorf("the options are listed as\n%swant\n%s", got, want)
+	}
+}
+
+// Some tools mark a missing optional value with a NUL character, which makes grep treat the help as a binary file.
+func TestHelpHasNoNULCharacter(t *testing.T) {
+	flags := pflag.NewFlagSet("tool", pflag.ContinueOnError)
+	flags.String("promotion", "", "usage")
+	flags.Lookup("promotion").NoOptDefVal = "\x00"
+	if got := optionList(flags); strings.Contains(got, "\x00") {
+		t.Errorf("the options are listed as %q", got)
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
-// An arity says whether an option takes a value. It is the option's suffix in testdata/options.txt.
+// An arity describes the value that an option takes. It is the option's suffix in testdata/options.txt.
 type arity string
 
 const (
