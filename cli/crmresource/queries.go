@@ -59,11 +59,11 @@ func (k *invocation) listForCTS() error {
 		k.printForCTS(r)
 	}
 	for e := range document.Children(document.Section(k.root, "constraints"), "rsc_colocation") {
-		line := "Constraint " + e.Tag
+		words := []string{"Constraint", e.Tag}
 		for _, name := range []string{"id", "rsc", "with-rsc", "score", "rsc-role", "with-rsc-role"} {
-			line += " " + cmp.Or(document.Get(e, name), "NA")
+			words = append(words, cmp.Or(document.Get(e, name), "NA"))
 		}
-		k.printProgress("%s", line)
+		k.printProgress("%s", strings.Join(words, " "))
 	}
 	return nil
 }
