@@ -18,9 +18,13 @@ const (
 	export      = "exportfs"
 )
 
+// shared is a prerequisite of several recipes.
+const shared = "storage that all nodes can access and that is not listed in /etc/fstab"
+
 // All returns the recipes.
-func All() []Recipe {
-	const shared = "storage that all nodes can access and that is not listed in /etc/fstab"
+func All() []Recipe { return append(services(), blockStorage()...) }
+
+func services() []Recipe {
 	ip, disk := address().withName(vip, "ip"), filesystem().withName(fs, "fs")
 	return []Recipe{
 		{
@@ -30,13 +34,6 @@ func All() []Recipe {
 			parts: []part{address()},
 		},
 		{Name: fs, Short: "a file system that one node mounts at a time", Needs: shared, parts: []part{filesystem()}},
-		{
-			Name:           "lvm",
-			Short:          "an LVM volume group that is active on one node at a time",
-			Needs:          `lvm2 with system_id_source = "uname"; a volume group on ` + shared,
-			parts:          []part{volumeGroup(), disk.asOptional()},
-			writeRelations: asGroup(mainService, fs),
-		},
 		{
 			Name:           "apache",
 			Short:          "the Apache web server with a virtual IP address",
@@ -91,6 +88,19 @@ func All() []Recipe {
 			Short: "a load balancer on each node, with a virtual IP address that follows a running instance",
 			Needs: "HAProxy listening on all addresses, with its systemd unit disabled",
 			parts: []part{unit("haproxy"), ip}, writeRelations: asClone(vip),
+		},
+	}
+}
+
+func blockStorage() []Recipe {
+	ip, disk := address().withName(vip, "ip"), filesystem().withName(fs, "fs")
+	return []Recipe{
+		{
+			Name:           "lvm",
+			Short:          "an LVM volume group that is active on one node at a time",
+			Needs:          `lvm2 with system_id_source = "uname"; a volume group on ` + shared,
+			parts:          []part{volumeGroup(), disk.asOptional()},
+			writeRelations: asGroup(mainService, fs),
 		},
 		{
 			Name:           "iscsi",
