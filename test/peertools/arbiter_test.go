@@ -17,10 +17,6 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// deviceClient is the path of corosync-qdevice, which these tests need in addition to
-// corosync itself.
-const deviceClient = "/usr/sbin/corosync-qdevice"
-
 // A site consists of two nodes that run corosync and corosync-qdevice, and a third
 // machine that runs our qnetd.
 type site struct {
