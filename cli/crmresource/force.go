@@ -219,7 +219,7 @@ func (k *invocation) showResult(a agentCall, res agents.Result) {
 		k.io.Errorf("Operation %s (%s) could not be executed (%s%s)\n", what, agent, res.Status.String(), reason)
 		return
 	}
-	k.io.Printf("Operation %s (%s) returned %d (%s%s)\n", what, agent, int(res.Exit), res.Exit, reason)
+	k.io.Printf("Operation %s (%s) returned %d (%s%s)\n", what, agent, int(res.Exit), res.Exit.Word(), reason)
 	if k.o.verbose > 0 {
 		k.io.Printf("%s", res.Stdout)
 		k.io.Errorf("%s", res.Stderr)
