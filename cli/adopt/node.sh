@@ -68,7 +68,7 @@ check_for_quorate() {
 	if systemctl --quiet is-active sbd.service; then check_sbd; fi
 	if systemctl --quiet is-active corosync-notifyd.service; then echo "remark corosync-notifyd will not work: use alerts"; fi
 	grep -shE '^(PCMK_[a-z_]*|COROSYNC_OPTIONS)="?[^"]' /etc/default/pacemaker /etc/default/corosync /etc/sysconfig/pacemaker /etc/sysconfig/corosync |
-		sed 's/^\([^=]*\).*/remark the daemons of Quorate do not get \1/'
+		sed -E '/^PCMK_(node_start_state|authkey_location)=/d; s/^([^=]*).*/remark \1 has no effect on the daemons of Quorate/'
 	for file in $(systemctl show -P FragmentPath corosync.service pacemaker.service | grep ^/etc/); do
 		echo "obstacle $file would hide the unit of Quorate: remove it"
 	done
@@ -148,5 +148,9 @@ prepare)
 stop-manager) systemctl stop pacemaker.service || [ $? = 5 ] ;;
 stop-ring) for unit in corosync.service quorate.target; do systemctl stop $unit || [ $? = 5 ]; done ;;
 switch) switch ;;
-start) systemctl start corosync.service pacemaker.service ;;
+start)
+	# With this file, crmd ignores PCMK_node_start_state, which would stop the running services.
+	if [ -d /run/quorate ]; then : >/run/quorate/controller-started; fi
+	systemctl start corosync.service pacemaker.service
+	;;
 esac
