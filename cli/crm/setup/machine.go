@@ -65,10 +65,11 @@ func parseMachine(host, text string) machine {
 	return m
 }
 
-// lacksAddress reports whether addr is an IP address that the machine does not have.
+// lacksAddress reports whether addr is an IP address that the machine does not have. The machine's link-local
+// addresses are not known.
 func (m machine) lacksAddress(addr string) bool {
 	ip, err := netip.ParseAddr(addr)
-	return err == nil && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
+	return err == nil && !ip.IsLinkLocalUnicast() && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
 }
 
 // chooseAddress chooses the machine's address for one link. Two optional arguments guide the choice:
