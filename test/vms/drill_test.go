@@ -134,7 +134,16 @@ func (d *drill) wantEvents(want ...vm.Event) {
 // wantNoFailures checks that no resource operation or fencing has failed.
 func (d *drill) wantNoFailures() {
 	d.t.Helper()
-	if status := d.run(d.running()[0], "crm_mon -1rf"); strings.Contains(strings.ToLower(status), "fail") {
+	var status string
+	d.until(func() error {
+		// crm_mon omits the fencing history if a starved controller answers late, so ask again.
+		status = d.run(d.running()[0], "crm_mon -1rf")
+		if strings.Contains(status, "Failed to get fencing history") {
+			return fmt.Errorf("the status is incomplete:\n%s", status)
+		}
+		return nil
+	})
+	if strings.Contains(strings.ToLower(status), "fail") {
 		d.t.Fatalf("the cluster reports failures:\n%s", status)
 	}
 }
