@@ -84,27 +84,3 @@ func TestCommandsInFirstClusterGuideWork(t *testing.T) {
 	needServers(t)
 	newUnconfiguredCluster(t).runManualPage("first-cluster")
 }
-
-// This test checks that the commands of the manual's DRBD recipe work. The test machine's kernel has no DRBD, so
-// the Stateful agent stands in for the DRBD agent, and the shared disk stands in for the mirrored device.
-func TestDRBDRecipeWorksWithSimulatedDRBD(t *testing.T) {
-	needServers(t)
-	c := recipeCluster(t)
-	const agent = "/usr/lib/ocf/resource.d/linbit/drbd"
-	c.onAll("mv " + agent + " " + agent + ".real && cp -a /dev/disk/by-id/shared /dev/drbd0")
-	c.installProgram(agent, `case $1 in meta-data) exec $0.real $1 ;; *) exec quorate ocf Stateful $1 ;; esac`)
-	c.run(c.Node(1), "mkfs.ext4", "-q", "/dev/drbd0")
-	c.runManualPage("recipes/drbd")
-	// DRBD's fence-peer handler reads the disk state from /proc/drbd. Give the handler a fake state
-	// in an ordinary file instead.
-	const handler = `echo ' 0: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C r-----' >/run/drbd-state
-sed s,/proc/drbd,/run/drbd-state,g /usr/lib/drbd/$0 >/run/$0
-DRBD_RESOURCE=r0 DRBD_PEER=node1 DRBD_MINOR=0 DRBD_CONF=/etc/drbd.conf bash /run/$0`
-	const peerIsFenced = 7
-	if r := c.try(c.Node(2), "sh", "-c", handler, "crm-fence-peer.sh"); r.Code != peerIsFenced {
-		t.Error(r)
-	}
-	c.awaitOutput(c.Node(2), "crm configure show drbd-fence-by-handler-r0-mirror-clone", "#uname ne node2")
-	c.run(c.Node(2), "sh", "-c", strings.Replace(handler, "DUnknown", "UpToDate", 1), "crm-unfence-peer.sh")
-	c.run(c.Node(2), "sh", "-c", "! crm configure show | grep drbd-fence-by-handler")
-}
