@@ -185,7 +185,7 @@ func TestOnlyWritesAreBlockedWhileMessagingIsDown(t *testing.T) {
 		}
 		// The engine must refuse an expensive XPath expression without sending it to the other nodes, because
 		// evaluating the expression would stall them all.
-		_, err = e.Do(t.Context(), cib.Request{Op: cib.OpDelete, XPath: `//*[replace(@id,'.','aaaa')='x']`})
+		_, err = e.Do(t.Context(), cib.Request{Op: cib.OpDelete, XPath: `//*[replace(@id,'.',@id)='x']`})
 		if !errors.As(err, &ce) || ce.Code != cib.CodeUsage {
 			t.Errorf("a bad XPath: %v", err)
 		}

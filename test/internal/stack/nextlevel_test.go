@@ -30,7 +30,7 @@ kill node=node3 daemon=crmd for=15m`}.play(t, 0)
 	}
 }
 
-// This test checks that the cluster waits for a fence device's configured delay only once. The device fails, and
+// This test checks that the cluster waits for a fence device's configured delay only once. Both levels fail, and
 // other nodes retry the device without the delay. One wait is enough, because the delay only serves to decide a
 // fencing race between two halves of the cluster.
 func TestFenceDelayIsNotRepeatedOnRetry(t *testing.T) {
@@ -39,10 +39,12 @@ device kind=switch delay=30s
 device kind=strips
 resource name=web prefer=node3
 break-device device=switch how=fails for=20m
-partition node=node3 for=10m`}.play(t, 0)
+break-device device=strips-a how=fails for=2m after=1s
+partition node=node3 for=10m after=1s`}.play(t, 0)
 	if failure != nil {
 		t.Error(failure)
 	}
+	trace, _, _ = strings.Cut(trace, "Operation 'reboot' targeting node3") // Count only the first operation's runs.
 	const order = "target node3 device switch action reboot delay "
 	if delayed, immediate := strings.Count(trace, order+"30s"), strings.Count(trace, order+"0s"); delayed != 1 || immediate != 3 {
 		t.Errorf("the device ran %d times with its delay and %d times without it, want 1 and 3", delayed, immediate)
