@@ -295,10 +295,6 @@ func (e *Engine) executeAction(a step.Action) {
 		e.wg.Go(func() { e.vouch(x) })
 	case step.Feed:
 		e.wg.Go(func() { e.feed(x) })
-	case step.StartStateDone:
-		if e.cfg.StartStateDone != nil {
-			e.wg.Go(e.cfg.StartStateDone)
-		}
 	case step.Alert:
 		e.wg.Go(func() { e.alert(x) })
 	case step.SetTimer:
@@ -313,9 +309,13 @@ func (e *Engine) executeAction(a step.Action) {
 	}
 }
 
-// executeReport executes the actions that log, update metrics, answer callers or end the process.
+// executeReport executes the actions that log, record progress, update metrics, answer callers or end the process.
 func (e *Engine) executeReport(a step.Action) {
 	switch x := a.(type) {
+	case step.StartStateDone:
+		if e.cfg.StartStateDone != nil {
+			e.wg.Go(e.cfg.StartStateDone)
+		}
 	case step.Reply:
 		if ch := e.replies[x.Token]; ch != nil {
 			delete(e.replies, x.Token)
