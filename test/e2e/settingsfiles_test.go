@@ -42,15 +42,15 @@ func TestPacemakerSettingsFileTakesEffect(t *testing.T) {
 	expectStarted := func(when string, want bool) {
 		t.Helper()
 		c.awaitIdle()
-		if _, err := node.ReadFile("/run/agent-environment"); (err == nil) != want {
-			t.Fatalf("%s: got started=%t on %s, want %t", when, err == nil, node.Name, want)
+		if started := c.try(node, "test", "-e", "/run/agent-environment").Code == 0; started != want {
+			t.Fatalf("%s: got started=%t on %s, want %t", when, started, node.Name, want)
 		}
 	}
 	expectStarted("after the first start", false)
 
 	c.run(node, "crm", "-w", "node", "online")
 	expectStarted("after crm node online", true)
-	environment, _ := node.ReadFile("/run/agent-environment")
+	environment := c.run(node, "cat", "/run/agent-environment") + "\n"
 	for _, want := range []string{":/bin:/opt/bin\n", "SBD_DEVICE=/dev/a;/dev/b\n"} {
 		if !strings.Contains(environment, want) {
 			t.Errorf("the agent's environment lacks %q:\n%s", want, environment)
