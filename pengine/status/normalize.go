@@ -48,7 +48,7 @@ func normalize(root *etree.Element) *etree.Element {
 	return root
 }
 
-// supplyExitCodes gives an exit code to each history entry that lacks one. Pacemaker 2.1 reads a missing rc-code as
+// supplyExitCodes sets the exit code of each history entry that lacks one. Pacemaker 2.1 reads a missing rc-code as
 // 0, and CIBs that were written by hand rely on that. The status section is copied first, because it may be shared.
 //
 // Quorate's controllers always record the exit code. In their CIB, an entry without it is damaged and must not pass
