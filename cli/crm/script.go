@@ -45,7 +45,7 @@ func scriptLevel() *level {
 }
 
 func listRecipes(_ context.Context, sh *shell, args []string) error {
-	for _, r := range recipe.All() {
+	for _, r := range recipe.Scripts() {
 		if slices.Contains(args, "names") {
 			sh.io.Printf("%s\n", r.Name)
 		} else {

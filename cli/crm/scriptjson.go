@@ -53,7 +53,7 @@ func answerScriptRequest(ctx context.Context, sh *shell, text string) ([]jsonObj
 	switch n := len(request); {
 	case verb == "list" && n == 1:
 		var list []jsonObject
-		for _, r := range recipe.All() {
+		for _, r := range recipe.Scripts() {
 			list = append(list, summarizeRecipe(r))
 		}
 		return list, nil

@@ -23,7 +23,7 @@ type Recipe struct {
 	Needs       string // what must be set up on the nodes beforehand
 	parts       []part // the service itself, followed by its auxiliary resources
 	// writeRelations writes the groups, clones and constraints that connect the recipe's primitives.
-	// It is nil if the recipe has only one primitive.
+	// It is nil if the recipe creates nothing but one primitive.
 	writeRelations func(*builder)
 }
 
@@ -47,7 +47,7 @@ type Param struct {
 // Find returns the recipe with the given name.
 func Find(name string) (Recipe, error) {
 	var names []string
-	for _, r := range All() {
+	for _, r := range Scripts() {
 		if r.Name == name {
 			return r, nil
 		}

@@ -14,7 +14,7 @@ import (
 
 func TestEveryRecipeProducesValidConfiguration(t *testing.T) {
 	const awkward = `/srv/it's "a" b`
-	for _, r := range All() {
+	for _, r := range Scripts() {
 		values := map[string]string{"id": "x", "ip": "192.0.2.7", "virtual-ip:ip": "192.0.2.7"}
 		for _, p := range r.Params() {
 			if values[p.Name] == "" && !strings.HasSuffix(p.Name, ":id") {
