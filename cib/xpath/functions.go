@@ -10,8 +10,8 @@ import (
 )
 
 // functionCosts maps each allowed XPath function to its cost per byte of text. The map has the functions of XPath
-// 1.0 and the six functions from later versions that the XPath library supports. The functions replace() and
-// string-join() have further costs; see [callCost.addGrowth].
+// 1.0 and the six functions from later versions that the XPath library supports. The functions matches(), replace()
+// and string-join() have further costs; see [callCost.addGrowth].
 var functionCosts = map[string]int64{
 	"boolean": 0, "ceiling": 0, "count": 0, "false": 0, "floor": 0, "last": 0, "local-name": 0, "name": 0,
 	"namespace-uri": 0, "not": 0, "number": 1, "position": 0, "round": 0, "sum": 1, "true": 0,
@@ -25,12 +25,10 @@ var laterFunctions = []string{"ends-with", "lower-case", "matches", "replace", "
 
 // LaterFunction looks in an expression for a call to a function that is newer than XPath 1.0, and returns the
 // function's name. It returns "" if there is no such call. It also returns "" if the expression calls any function
-// that this package does not allow.
+// that this package does not allow. Arguments that this package refuses make no difference, because an older release may
+// accept them.
 func LaterFunction(expr string) string {
-	calls, err := checkFunctions(expr)
-	if err != nil {
-		return ""
-	}
+	calls, _ := checkFunctions(expr)
 	return calls.later
 }
 
@@ -52,7 +50,7 @@ const bytesPerCall = 8
 type callCost struct {
 	value int64 // cost per byte of a value, for the most expensive chain of nested calls
 	fixed int64 // cost per evaluation, for the calls and their string literals
-	// searches has an entry for each call of replace().
+	// searches has an entry for each call of matches() or replace().
 	searches []search
 	// If the expression calls any of the functions in laterFunctions, the field "later" holds the name of one of
 	// them. Otherwise the field is empty.
@@ -87,15 +85,12 @@ func checkFunctions(expr string) (callCost, error) {
 		case c == '(':
 			own, ok := functionCosts[word]
 			if !ok && word != "" && !notFunctions[word] {
-				return p, fmt.Errorf("%w: %s() is not a function of XPath 1.0", ErrSyntax, word)
+				return callCost{}, fmt.Errorf("%w: %s() is not a function of XPath 1.0", ErrSyntax, word)
 			}
 			if slices.Contains(laterFunctions, word) {
 				p.later = word
 			}
-			if word == "matches" {
-				own *= int64(1 + len(expr)/32) // the cost of matching also grows with the pattern length
-			}
-			if word == "replace" || word == "string-join" {
+			if word == "matches" || word == "replace" || word == "string-join" {
 				growing = append(growing, growingCall{name: word, start: i + 1, args: splitArguments(expr[i+1:])})
 			}
 			p.fixed += own * bytesPerCall

@@ -11,7 +11,8 @@ import (
 )
 
 // This file bounds replace() and string-join(), the two functions whose results can be much longer than their
-// arguments. The XPath library cannot be interrupted during a call, so the worst case is charged in advance.
+// arguments, and the regular expression searches of replace() and matches(). The XPath library cannot be interrupted
+// during a call, so the worst case is charged in advance.
 
 const (
 	// maxGrowth limits the factor by which nested calls of replace() may lengthen a string.
@@ -20,21 +21,25 @@ const (
 	unaffordable = 1 << 40
 	// costPerInstruction is the cost of running one instruction of a regular expression on one byte.
 	costPerInstruction = 4
+	// maxInstructions limits the size of a regular expression. The library compiles it before any cost is charged.
+	maxInstructions = 1 << 16
 	// longestNumber is an upper bound on the length of a computed number as a string.
 	longestNumber = 350
 	// longestCount is an upper bound on the length of a count, position or boolean as a string.
 	longestCount = 8
 )
 
-// A growingCall is a call of replace() or string-join().
+// A growingCall is a call of matches(), replace() or string-join().
 type growingCall struct {
 	name  string
 	start int      // offset of the first argument in the expression
 	args  []string // the source text of the arguments
 }
 
-// A search describes the regular expression search of one replace() call.
+// A search describes the regular expression search of one call of matches() or replace().
 type search struct {
+	// once is set if the search stops at the first match. It then reads each byte only once.
+	once         bool
 	instructions int64 // the size of the pattern
 	// repeats is set if the pattern can match text of any length. The search for each match may then read the rest of
 	// the string, which takes quadratic time.
@@ -46,7 +51,10 @@ type search struct {
 // cost returns the cost of the search if its string is made of texts of at most n bytes.
 func (s search) cost(n int) int64 {
 	length, lookahead := product(int64(n), s.scale), s.instructions
-	if s.repeats {
+	switch {
+	case s.once:
+		lookahead = 1
+	case s.repeats:
 		lookahead = length
 	}
 	return product(length, lookahead, s.instructions, costPerInstruction)
@@ -61,7 +69,7 @@ func (p *callCost) addGrowth(calls []growingCall) error {
 	}
 	var growth, fixed int64 = 1, 0
 	for i, c := range calls {
-		if c.name != "replace" {
+		if c.name == "string-join" {
 			continue
 		}
 		inner := c.nested(calls[i+1:])
@@ -84,7 +92,10 @@ func (p *callCost) addGrowth(calls []growingCall) error {
 // checkArguments requires string literals for all arguments but the first. Their size is then known in advance.
 func (c growingCall) checkArguments() error {
 	count, literals := 3, "the pattern and the replacement"
-	if c.name == "string-join" {
+	switch c.name {
+	case "matches":
+		count, literals = 2, "the pattern"
+	case "string-join":
 		count, literals = 2, "the separator"
 	}
 	if len(c.args) != count {
@@ -106,8 +117,8 @@ func (c growingCall) nested(later []growingCall) []growingCall {
 	return later
 }
 
-// growth returns the factor by which the call can lengthen its first argument. It is 1 for string-join(), whose
-// separator is charged with each step, like every other literal.
+// growth returns the factor by which the call can lengthen its first argument. It is 1 for matches(), and for
+// string-join(), whose separator is charged with each step, like every other literal.
 func (c growingCall) growth() int64 {
 	if c.name != "replace" {
 		return 1
@@ -124,15 +135,22 @@ func growthOf(calls []growingCall) int64 {
 	return growth
 }
 
-// search describes the search of a replace() call. The argument lists the calls that produce the searched string.
+// search describes the search of a call of matches() or replace(). The argument lists the calls that produce the
+// searched string.
 func (c growingCall) search(inner []growingCall) (search, error) {
 	pattern, _ := literalValue(c.args[1])
 	re, err := syntax.Parse(pattern, syntax.Perl)
 	if err != nil {
-		return search{}, fmt.Errorf("%w: the pattern of replace(): %w", ErrSyntax, err)
+		return search{}, fmt.Errorf("%w: the pattern of %s(): %w", ErrSyntax, c.name, err)
 	}
-	s := search{scale: growthOf(inner)}
+	s := search{once: c.name == "matches", scale: growthOf(inner)}
 	s.instructions, s.repeats = measure(re)
+	if s.instructions > maxInstructions {
+		return search{}, fmt.Errorf("%w: the pattern of %s() repeats too much text", ErrBound, c.name)
+	}
+	if s.once {
+		return s, nil // The cost is linear, so it does not matter how the string is put together.
+	}
 	// Each thread of the search carries a copy of the submatches.
 	s.instructions = product(s.instructions, int64(1+re.MaxCap()/8))
 	if strings.Contains(c.args[0], "concat") {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -47,8 +48,50 @@ func TestReplaceAndStringJoinWorkOnALargeDocument(t *testing.T) {
 	}
 }
 
+func TestMatchesWorksOnALargeDocument(t *testing.T) {
+	root := groups(5000)
+	for expr, want := range map[string]int{
+		`//*[matches(@id, '^web-7$')]`:                            1,
+		`//*[matches(@id, '^(web|db)-[0-9]{1,2}$')]`:              200,
+		`//*[matches(name(), '^gr.*p$')]`:                         5000,
+		`//*[matches(replace(@id, '-', ''), '(?i)^WEB7$')]`:       1,
+		`//group[matches(string-join(*/@id, ' '), '^web-7 .*7')]`: 1,
+	} {
+		if found, err := Elements(root, expr); err != nil || len(found) != want {
+			t.Errorf("%s selects %d elements (error: %v), want %d", expr, len(found), err, want)
+		}
+	}
+}
+
+// The time of a match is the product of the sizes of the text and the compiled pattern.
+func TestMatchesIsChargedForItsPattern(t *testing.T) {
+	root := groups(1)
+	long, pattern := strings.Repeat("a", 100_000), strings.Repeat("a?", 5000)+"b"
+	document.Set(root, "long", long)
+	document.Set(root, "pattern", pattern)
+	document.Add(root, long)
+	repeated := "'" + strings.Repeat("(?:a?){1000}", 5) + "b'"
+	for name, tc := range map[string]struct {
+		expr string
+		want error
+	}{
+		"pattern in the document": {`/*[matches(@long, string(@pattern))]`, ErrSyntax},
+		"counted repetition":      {`/*[matches(@long, ` + repeated + `)]`, ErrBound},
+		"long name":               {`/*/*[matches(name(), ` + repeated + `)]`, ErrBound},
+		"huge compiled pattern":   {`/*[matches('', '` + strings.Repeat("a{1000}", 500) + `')]`, ErrBound},
+	} {
+		began := time.Now()
+		if _, err := Select(root, tc.expr); !errors.Is(err, tc.want) {
+			t.Errorf("%s: error %v after %v, want %v", name, err, time.Since(began), tc.want)
+		}
+	}
+}
+
 func TestArgumentsOfUnknownSizeAreRefused(t *testing.T) {
 	for expr, want := range map[string]string{
+		`//*[matches(@id, concat('^', @id))]`:     "as quoted text",
+		`//*[matches(@id)]`:                       "takes 2 arguments",
+		`//*[matches(@id, '(')]`:                  "the pattern of matches()",
 		`//*[replace(@id, @id, 'x')]`:             "as quoted text",
 		`//*[replace(@id, 'x', @id)]`:             "as quoted text",
 		`//*[replace(@id, 'x', 'a' or 'b')]`:      "as quoted text",

@@ -76,8 +76,8 @@ func (n *navigator) chargeForText(s string) string {
 	return s
 }
 
-// chargeForSearches returns s unchanged. It charges the budget for the calls of replace() that may search s. That cost
-// is not linear, so s must be a whole name or value.
+// chargeForSearches returns s unchanged. It charges the budget for the calls of matches() and replace() that may
+// search s. The cost of replace() is not linear, so s must be a whole name or value.
 func (n *navigator) chargeForSearches(s string) string {
 	for _, search := range n.budget.price.searches {
 		n.budget.spend(search.cost(len(s)) / bytesPerStep)

@@ -183,6 +183,8 @@ func TestFunctionsNewerThanXPath1AreDetected(t *testing.T) {
 		"//a[contains(@id, 'matches(')]": "",
 		"//a[replace(@id, 'x', '')]":     "replace",
 		"//a[string-join(b, ',')]":       "string-join",
+		"//a[matches(@id, string(@b))]":  "matches",
+		"//a[replace(@id, @b, '')]":      "replace",
 		"//reverse[@matches]":            "",
 	} {
 		if got := LaterFunction(expr); got != want {
