@@ -22,18 +22,15 @@ const pacemakerdSummary = "show the version, or shut down the cluster on this no
 
 // runPacemakerd implements the commands of pacemakerd other than running the daemon.
 func runPacemakerd(ctx context.Context, io *cli.IO, args []string) int {
-	var features, stop, standby bool
+	var features, stop bool
 	out := output.NewReport("pacemakerd", args)
 	cmd := &cobra.Command{Use: "pacemakerd", Short: pacemakerdSummary, Args: argv.IgnoreOperands}
 	fs := cmd.Flags()
 	fs.BoolVarP(&features, "features", "F", false, "Show the version and the supported features")
 	fs.BoolVarP(&stop, "shutdown", "S", false, "Stop this node's resources and leave the cluster")
-	fs.BoolVarP(&standby, "standby", "s", false, "")
-	fs.BoolP("foreground", "f", false, "")
-	fs.StringP("pid-file", "p", "", "")
-	for _, name := range []string{"standby", "foreground", "pid-file"} {
-		_ = fs.MarkHidden(name) // These options matter only for starting the daemon.
-	}
+	fs.BoolP("standby", "s", false, "Not supported: set PCMK_node_start_state=standby in /etc/default/pacemaker")
+	fs.BoolP("foreground", "f", false, "Not supported: use quorate run to run the stack in the foreground")
+	fs.StringP("pid-file", "p", "", "Not supported: use systemctl is-active pacemaker instead of a PID `file`")
 	out.Flags(fs)
 	formats.Add(cmd, io, args).HandlesNone = true
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -44,14 +41,29 @@ func runPacemakerd(ctx context.Context, io *cli.IO, args []string) int {
 				return nil
 			case stop:
 				return shutdown(cmd.Context(), io)
-			case standby:
-				return exit.Errorf(exit.Usage, "--standby cannot start the stack; set PCMK_node_start_state=standby in "+
-					"/etc/default/pacemaker, and then run systemctl start quorate.target")
 			}
-			return exit.Errorf(exit.Usage, "start the stack with systemctl start quorate.target, or quorate run")
+			return refuseStart(cmd)
 		})
 	}
 	return cli.Execute(ctx, io, cmd, args)
+}
+
+// startOptions lists the options that matter only when Pacemaker's daemon starts, each with its replacement.
+var startOptions = []struct{ name, advice string }{
+	{"standby", "is not supported: to start in standby, first set PCMK_node_start_state=standby in /etc/default/pacemaker"},
+	{"foreground", "is not supported: to run the whole stack in the foreground, use quorate run"},
+	{"pid-file", "is not supported: there is no single process to watch, so use systemctl is-active pacemaker"},
+}
+
+// refuseStart returns the error for a command line that would start Pacemaker's daemon.
+func refuseStart(cmd *cobra.Command) error {
+	lines := []string{"this program cannot start the stack; use systemctl start quorate.target, or quorate run"}
+	for _, o := range startOptions {
+		if cmd.Flags().Changed(o.name) {
+			lines = append(lines, "--"+o.name+" "+o.advice)
+		}
+	}
+	return exit.Errorf(exit.Usage, "%s", strings.Join(lines, "\n"))
 }
 
 func showFeatures(out *output.Report) {
