@@ -12,7 +12,8 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
+
+	"github.com/quorate/quorate/cli/internal/untar"
 )
 
 // maxReport is the maximum size of an unpacked report, in bytes.
@@ -33,47 +34,10 @@ func unpackReport(archive, dir string) error {
 	} else if plain, err = gzip.NewReader(in); err != nil {
 		return fmt.Errorf("cannot unpack the report %s: %w; unpack it yourself, and name the directory", archive, err)
 	}
-	if err := extractRegularFiles(io.LimitReader(plain, maxReport), dir); err != nil {
+	if err := untar.Extract(io.LimitReader(plain, maxReport), dir, untar.Lenient); err != nil {
 		return fmt.Errorf("cannot unpack the report %s: %w", archive, err)
 	}
 	return nil
-}
-
-// extractRegularFiles unpacks a tar stream, and keeps the modification times. It never writes outside dir.
-func extractRegularFiles(stream io.Reader, dir string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	for archive := tar.NewReader(stream); ; {
-		head, err := archive.Next()
-		if errors.Is(err, io.EOF) {
-			_, err := io.Copy(io.Discard, stream) // the checksum is at the end of the stream
-			return err
-		}
-		if err == nil && head.Typeflag == tar.TypeReg {
-			err = extractFile(root, head, archive)
-		}
-		if err != nil {
-			return err
-		}
-	}
-}
-
-func extractFile(root *os.Root, head *tar.Header, content io.Reader) error {
-	if err := root.MkdirAll(filepath.Dir(head.Name), 0o700); err != nil {
-		return err
-	}
-	f, err := root.OpenFile(head.Name, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, content)
-	return errors.Join(err, f.Close(), root.Chtimes(head.Name, head.ModTime, head.ModTime))
 }
 
 // packDirectory writes the contents of dir to a tar archive that is compressed with gzip.

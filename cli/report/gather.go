@@ -20,6 +20,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/disk"
+	"github.com/quorate/quorate/cli/internal/untar"
 	"github.com/quorate/quorate/cli/remote"
 )
 
@@ -114,7 +115,7 @@ func (c *call) fetch(ctx context.Context, dir, node string, here bool) error {
 		}
 		w.CloseWithError(remote.Shell{Command: c.rsh, User: c.user}.Run(ctx, node, nil, w, argv...))
 	}()
-	err := unpack(io.LimitReader(r, maxNode), dir)
+	err := untar.Extract(io.LimitReader(r, maxNode), dir, untar.Strict)
 	_ = r.CloseWithError(errors.New("the receiver stopped reading the archive")) // stops the sender if unpacking failed
 	return err
 }
@@ -128,58 +129,12 @@ func Extract(archive, dir string) error {
 	defer f.Close()
 	z, err := gzip.NewReader(f)
 	if err == nil {
-		err = unpack(io.LimitReader(z, maxNode), dir)
+		err = untar.Extract(io.LimitReader(z, maxNode), dir, untar.Strict)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot unpack the report %s: %w", archive, err)
 	}
 	return nil
-}
-
-// unpack extracts an archive into a directory. It never writes outside that directory.
-func unpack(r io.Reader, dir string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	for t := tar.NewReader(r); ; {
-		head, err := t.Next()
-		if errors.Is(err, io.EOF) {
-			// Read the rest of the stream, because the sender's error arrives only at the end of the stream.
-			_, err := io.Copy(io.Discard, r)
-			return err
-		}
-		if err != nil {
-			return err
-		}
-		if head.Typeflag == tar.TypeDir {
-			continue
-		}
-		if head.Typeflag != tar.TypeReg {
-			return fmt.Errorf("%q is not a regular file", head.Name)
-		}
-		if err := write(root, head, t); err != nil {
-			return err
-		}
-	}
-}
-
-func write(root *os.Root, head *tar.Header, from io.Reader) error {
-	if dir := filepath.Dir(head.Name); dir != "." {
-		if err := root.MkdirAll(dir, 0o700); err != nil {
-			return err
-		}
-	}
-	f, err := root.OpenFile(head.Name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, from) //nolint:gosec // the total size of the node's archive is limited
-	return errors.Join(err, f.Close(), root.Chtimes(head.Name, head.ModTime, head.ModTime))
 }
 
 // pack archives a directory and then removes it.
