@@ -4,9 +4,11 @@
 package remotekey
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
+	"log/slog"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -18,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/atomicfile"
+	"github.com/quorate/quorate/internal/envfile"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/lrmd/link"
 )
@@ -32,7 +35,7 @@ func Tools() []cli.Tool {
 		cmd := &cobra.Command{
 			Use: "remote authkey|fingerprint", Short: short, Args: cobra.ArbitraryArgs,
 			RunE: func(_ *cobra.Command, words []string) error {
-				files := link.FilesOf(io.Paths, io.Env)
+				files := link.FilesOf(io.Paths, settings(io))
 				switch strings.Join(words, " ") {
 				case "authkey":
 					return failed(makeAuthkey(io, files.Authkey))
@@ -44,6 +47,13 @@ func Tools() []cli.Tool {
 		}
 		return cli.Execute(ctx, io, cmd, args)
 	}}}
+}
+
+// settings returns a function that looks up a variable in the caller's environment, and then in the settings files of
+// the daemons.
+func settings(io *cli.IO) func(string) string {
+	files := envfile.OfDaemons(io.Paths, slog.New(slog.NewTextHandler(io.Stderr, nil)))
+	return func(name string) string { return cmp.Or(io.Env(name), files.Get(name)) }
 }
 
 func failed(err error) error {

@@ -81,6 +81,13 @@ func Load(node paths.Tree, environ []string, log *slog.Logger) Environment {
 	return env
 }
 
+// OfDaemons returns the variables that the settings files give to a daemon that systemd starts. It is meant for tools,
+// whose own environment lacks the variables of Quorate's settings file. It logs the same warnings as [Load].
+func OfDaemons(node paths.Tree, log *slog.Logger) Environment {
+	text, _ := read(node.Abs(ownFile)) // systemd ignores this file too if it cannot be read.
+	return Load(node, Environment(ParseAsSystemd(text)).List(), log)
+}
+
 func read(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
