@@ -114,19 +114,16 @@ func opSubject(f *status.FailedOp) string {
 	return id + " " + f.Task
 }
 
-// writeFailedFencing writes the "Failed Fencing Actions" section. The other fencing events are
-// written later, by writeFencingHistory.
+// writeFailedFencing writes the "Failed Fencing Actions" section, or a warning if the fencing history is unknown. The
+// other fencing events are written later, by writeFencingHistory.
 func (v *View) writeFailedFencing(s sink) {
-	if !v.has(SecFencingFailed) {
-		return
+	// Pacemaker puts this warning among the failed actions, where people and monitoring checks take it for one.
+	if v.FencingUnknown && v.has(SecFencingFailed|SecFencingPending|SecFencingSucceeded) {
+		writeList(s, "Incomplete Status", []string{"Failed to get fencing history: the controller does not answer"})
 	}
-	if v.FencingUnknown {
-		s.Begin("Failed Fencing Actions")
-		s.Item("Failed to get fencing history: the controller does not answer")
-		s.End()
-		return
+	if v.has(SecFencingFailed) {
+		v.writeFenceEvents(s, "Failed Fencing Actions", "failed")
 	}
-	v.writeFenceEvents(s, "Failed Fencing Actions", "failed")
 }
 
 func (v *View) writeFencingHistory(s sink) {

@@ -102,6 +102,29 @@ func renderCase(t *testing.T, d *datadriven.TestData) string {
 	return b.String()
 }
 
+func TestUnknownFencingHistoryIsNotShownAsFailedFencing(t *testing.T) {
+	c, err := status.Unpack(document.Empty("pacemaker-3.9"), status.Settings{Now: now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const warning = "Failed to get fencing history"
+	for _, sections := range []Section{SecDefault, SecFencingFailed, SecFencingPending, SecFencingSucceeded, SecNodes} {
+		v := &View{Cluster: c, FencingUnknown: true, Options: Options{Sections: sections}}
+		var text, page bytes.Buffer
+		v.Text(&text)
+		v.HTML(&page, "", "")
+		want := 1
+		if sections == SecNodes {
+			want = 0
+		}
+		for _, out := range []string{text.String(), page.String()} {
+			if strings.Contains(out, "Fencing Actions") || strings.Count(out, warning) != want {
+				t.Errorf("sections %v: want %d warnings and no list of fencing actions, got:\n%s", sections, want, out)
+			}
+		}
+	}
+}
+
 func TestUnknownSectionIsRejected(t *testing.T) {
 	s := SecDefault
 	if _, err := s.Include("nodes,nosuch", SecDefault); err == nil {
