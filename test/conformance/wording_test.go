@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/crmmon"
 	"github.com/quorate/quorate/cli/quick"
 	"github.com/quorate/quorate/cli/simulate"
 )
@@ -53,7 +54,7 @@ var messageDifferences = []messageDifference{
 		"options are described in our own words, also in the metadata", 16,
 	},
 	{
-		"cibadmin -C -o nodes -X <node/>", "Call cib_create failed: Update does not conform to the configured schema\n  element node",
+		"cibadmin -C -o resources -X <node/>", "Call cib_create failed: Update does not conform to the configured schema\n  element node",
 		"names neither the call nor the error",
 		"Pacemaker 2.1.5 also names the call, and the validation error is shown immediately", 6,
 	},
@@ -77,17 +78,30 @@ var messageDifferences = []messageDifference{
 		"crm_resource --list-options=all", `"all" is neither primitive nor fencing`, "only says that the option is invalid",
 		"lists the valid values", 2,
 	},
+	{
+		"crm_mon --output-as=xml", `rc_text="ok"`, `rc_text="OK"`,
+		"as in 2.1.5, which is the version that the tools report", 26,
+	},
+	{
+		"crm_resource --list-operations", "): complete", `"Done" and "Pending"`,
+		"as in 2.1.5; resource agents look for these words", 2,
+	},
 }
 
 const (
 	wordingCIB = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config>` +
-		`<cluster_property_set id="o"><nvpair id="o1" name="cluster-delay" value="60s"/></cluster_property_set></crm_config><nodes/>` +
-		`<resources><primitive id="d" class="ocf" provider="pacemaker" type="Dummy"/></resources><constraints/></configuration><status/></cib>`
+		`<cluster_property_set id="o"><nvpair id="o1" name="cluster-delay" value="60s"/></cluster_property_set></crm_config>` +
+		`<nodes><node id="1" uname="n"/></nodes>` +
+		`<resources><primitive id="d" class="ocf" provider="pacemaker" type="Dummy"/></resources><constraints/></configuration>` +
+		`<status><node_state id="1" uname="n" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>` +
+		`<lrm_resource id="d" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="d_last_0" operation="start" ` +
+		`operation_key="d_start_0" call-id="1" rc-code="0" op-status="0" interval="0"/></lrm_resource>` +
+		`</lrm_resources></lrm></node_state></status></cib>`
 	wrongOrder = `<constraints><rsc_order id="x" first="d" first-action="break" then="d"/></constraints>`
 )
 
 func TestMessagesThatDifferFromPacemakerHaveTheIntendedWording(t *testing.T) {
-	tools := slices.Concat(quick.Tools(), simulate.Tools())
+	tools := slices.Concat(quick.Tools(), simulate.Tools(), crmmon.Tools())
 	tests := 0
 	for _, w := range messageDifferences {
 		tests += w.tests
