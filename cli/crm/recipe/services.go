@@ -51,7 +51,7 @@ func services() []Recipe {
 			// the export exists.
 			Name:           "nfsserver",
 			Short:          "an NFS server with an export and a virtual IP address",
-			Needs:          "the kernel NFS server, with its systemd unit disabled; " + shared,
+			Needs:          "the kernel NFS server, with its systemd unit disabled and its init script not executable; " + shared,
 			parts:          []part{nfsServer(), nfsExport().withName(export, "export"), ip, disk.asOptional()},
 			writeRelations: asGroup(fs, mainService, export, vip),
 		},
@@ -177,6 +177,7 @@ func webServer(agent, config string) part {
 func nfsServer() part {
 	return part{agent: "ocf:heartbeat:nfsserver", ops: ops(60, 60, 30), params: []Param{
 		{Name: "nfs_shared_infodir", Short: "a directory on the shared storage for the clients' lock state", Required: true},
+		{Name: "nfs_server_scope", Short: "a name for the server on all nodes; without it, a failover loses NFSv4 locks"},
 	}}
 }
 
