@@ -37,6 +37,7 @@ type client struct {
 	mu           sync.Mutex // guards the fields below
 	acknowledged []*vm.Node // the node through which each record was written
 	lastError    error
+	failures     int
 }
 
 // startClient starts a client that tries the nodes in turn, and stays with a node while writes succeed there.
@@ -82,6 +83,7 @@ func (c *client) note(n *vm.Node, err error) {
 	defer c.mu.Unlock()
 	if err != nil {
 		c.lastError = err
+		c.failures++
 		return
 	}
 	c.acknowledged = append(c.acknowledged, n)
@@ -116,6 +118,16 @@ func (c *client) verify(n *vm.Node, path string) {
 		c.d.t.Fatalf("of %d acknowledged records, %s lacks %v", count, n.Name, missing)
 	}
 	c.d.logf("%s has all %d acknowledged records", n.Name, count)
+}
+
+// wantNoErrors checks that the client saw each failover only as a pause.
+func (c *client) wantNoErrors() {
+	c.d.t.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.failures > 0 {
+		c.d.t.Fatalf("%d writes failed, the last with: %v", c.failures, c.lastError)
+	}
 }
 
 // missingRecords returns the numbers from 1 to count that are not among the stored lines.
