@@ -110,6 +110,13 @@ func blockStorage() []Recipe {
 			writeRelations: asGroup("daemon", mainService, "lun", vip),
 		},
 		{
+			Name:           "iscsi-lio",
+			Short:          "an iSCSI target in the kernel with one disk and a virtual IPv4 address",
+			Needs:          "targetcli-fb, with its systemd units disabled; " + shared,
+			parts:          []part{lioTarget(), lioDisk().withName("lun", "lun"), ip},
+			writeRelations: asGroup(mainService, "lun", vip),
+		},
+		{
 			Name:  "drbd",
 			Short: "a disk mirrored between two nodes and mounted on the promoted node",
 			Needs: "drbd-utils, and a DRBD resource that has completed its initial synchronization",
@@ -254,4 +261,29 @@ func iscsiDisk() part {
 			return []string{"implementation=tgt", "tgt_bsoflags=direct", "target_iqn=" + words.Quote(b.values["iqn"])}
 		},
 	}
+}
+
+func lioTarget() part {
+	return part{
+		agent: "ocf:heartbeat:iSCSITarget", ops: ops(60, 60, 20),
+		params: []Param{
+			{Name: "iqn", Short: "the target's name, such as iqn.2026-01.org.example:store", Required: true},
+			{Name: "allowed_initiators", Short: "the names (IQNs) that may log in, separated by spaces", Required: true},
+			{Name: "incoming_username", Short: "the CHAP user name"},
+			{Name: "incoming_password", Short: "the CHAP password"},
+		},
+		derived: func(b *builder) []string {
+			// The agent creates no portal for its default address. LIO can listen on an address before the node has it.
+			return []string{"implementation=lio-t", "portals=" + words.Quote(b.values[vip+":ip"]+":3260")}
+		},
+	}
+}
+
+func lioDisk() part {
+	p := iscsiDisk()
+	p.ops = ops(60, 60, 20)
+	p.derived = func(b *builder) []string {
+		return []string{"implementation=lio-t", "target_iqn=" + words.Quote(b.values["iqn"])}
+	}
+	return p
 }
