@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -178,13 +176,9 @@ func testDatabaseRecipe(t *testing.T, r databaseRecipe) {
 func databaseCluster(t *testing.T) *cluster {
 	t.Helper()
 	tier.RequireFull(t)
-	cache := tier.Software("databases")
 	needPackages(t, lab.Packages{
-		Names: []string{
-			versionedPlaceholder(t, cache), "galera-4", "mariadb-server", "postgresql", "redis-server",
-			"resource-agents-paf", "rsync",
-		},
-		Cache: cache,
+		Names: []string{"galera-4", "mariadb-server", "postgresql", "redis-server", "resource-agents-paf", "rsync"},
+		Cache: tier.Software("databases"),
 	})
 	c := newCluster(t, 3)
 	// Three database servers that start at once can keep a small machine busy for several seconds.
@@ -197,27 +191,6 @@ func databaseCluster(t *testing.T) *cluster {
 	c.configure(c.Node(1), options{}, fenceDevice)
 	c.run(c.Node(1), "crm", "configure", "rsc_defaults", "resource-stickiness=100")
 	return c
-}
-
-// versionedPlaceholder builds an empty package in dir, and returns its path. PAF depends on minimum versions of
-// pacemaker and corosync. The placeholder provides them as Quorate's own package does, so that apt does not install
-// Debian's cluster stack on the nodes.
-func versionedPlaceholder(t *testing.T, dir string) string {
-	t.Helper()
-	const control = `Package: quorate-lab-versions
-Version: 1
-Architecture: all
-Maintainer: The Quorate authors
-Provides: corosync (= 3.1.7-99), pacemaker (= 2.1.5-99)
-Description: placeholder for the versions of the stack that the lab installs
-`
-	const build = `mkdir -p "$1" "$2/DEBIAN" && cat >"$2/DEBIAN/control" && dpkg-deb --build "$2" "$1/versions.deb"`
-	cmd := exec.CommandContext(t.Context(), "sh", "-c", "umask 022 && "+build, "sh", dir, t.TempDir())
-	cmd.Stdin = strings.NewReader(control)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("cannot build the placeholder package: %v\n%s", err, out)
-	}
-	return filepath.Join(dir, "versions.deb")
 }
 
 // runRecipeSection runs the commands under one second-level heading of a recipe.

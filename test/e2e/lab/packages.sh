@@ -24,13 +24,14 @@ printf '#!/bin/sh\nexit 101\n' >root/usr/sbin/policy-rc.d
 chmod 755 root/usr/sbin/policy-rc.d
 
 # The nodes get Quorate without a package. This dummy package keeps apt from installing Debian's cluster stack.
+# It provides the same versions as Quorate's package, because packages such as PAF depend on minimum versions.
 mkdir -p root/tmp/stack/DEBIAN
 cat >root/tmp/stack/DEBIAN/control <<END
 Package: quorate-lab
-Version: 1
+Version: 2
 Architecture: all
 Maintainer: The Quorate authors
-Provides: pacemaker
+Provides: corosync (= 3.1.7-99), pacemaker (= 2.1.5-99)
 Description: placeholder for the stack that the lab installs
 END
 dpkg-deb --build root/tmp/stack
