@@ -11,6 +11,14 @@ export LC_ALL=C DEBIAN_FRONTEND=noninteractive
 
 packaged() { dpkg-query -S /usr/sbin/quorate >/dev/null 2>&1; }
 
+# debian_version NAME PREFERENCES: if Quorate's alias of a package is installed, prints "=" and the
+# version of Debian's package. apt would otherwise keep the alias, whose version is higher.
+debian_version() {
+	[ "$(dpkg-query -W -f '${Source}' "$1" 2>/dev/null)" = quorate-aliases ] || return 0
+	apt-cache -o Dir::Etc::PreferencesParts="$2" -o Dir::State::status=/dev/null -o Dir::Cache::pkgcache= policy "$1" |
+		sed -n 's/^ *Candidate: /=/p'
+}
+
 packages() (
 	if [ "$to" = Quorate ]; then
 		set -- "$@" quorate
@@ -19,7 +27,11 @@ packages() (
 		preferences=$(mktemp -d) || exit
 		trap 'rm -rf "$preferences"' EXIT
 		find /etc/apt/preferences.d -mindepth 1 -maxdepth 1 ! -name quorate-cli-utils.pref -exec ln -s -t "$preferences" {} +
-		set -- "$@" -o Dir::Etc::PreferencesParts="$preferences" corosync pacemaker pacemaker-cli-utils
+		# Pin Quorate's aliases of these packages out instead.
+		names='corosync pacemaker pacemaker-cli-utils'
+		printf 'Package: %s\nPin: version *-99\nPin-Priority: -1\n' "$names" >"$preferences/00-quorate-aliases.pref"
+		set -- "$@" -o Dir::Etc::PreferencesParts="$preferences" --allow-downgrades
+		for name in $names; do set -- "$@" "$name$(debian_version "$name" "$preferences")"; done
 	fi
 	apt-get install -qq --no-install-recommends -o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout=60 "$@"
 )

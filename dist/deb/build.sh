@@ -58,20 +58,90 @@ control() {
 	END
 }
 
-# pin keeps apt from installing the named Debian packages while $package is installed, because
-# that would remove $package. Asked for such a name, apt then selects the package that provides it.
-# The file in /etc is a link and not a conffile, so that a removal lifts the pin without a purge.
-pin() {
-	file=usr/share/quorate/apt/$package.pref link=etc/apt/preferences.d/$package.pref
+# apt_file adds its input to $package as a file of apt's configuration, given its path under /etc/apt.
+# The file in /etc is a link and not a conffile, so that a removal deletes it without a purge.
+apt_file() {
+	file=usr/share/quorate/apt/${1##*/} link=etc/apt/$1
 	mkdir -p "$all/${file%/*}" "$all/${link%/*}"
-	cat >"$all/$file" <<-END
+	cat >"$all/$file"
+	ln -s "/$file" "$all/$link"
+	printf '%s\n' "$file" "$link" >>"$stage/$package.list"
+}
+
+# pin keeps apt from installing the named Debian packages while $package is installed, because
+# that would remove $package. Asked for such a name, apt then selects its alias.
+pin() {
+	apt_file "preferences.d/$package.pref" <<-END
+		Explanation: These are the aliases of Quorate's packages.
+		Package: $*
+		Pin: version *-99
+		Pin-Priority: 500
+
 		Explanation: Installing these packages would remove $package.
 		Package: $*
 		Pin: version *
 		Pin-Priority: -1
 	END
-	ln -s "/$file" "$all/$link"
-	printf '%s\n' "$file" "$link" >>"$stage/$package.list"
+}
+
+# aliases adds an apt source to $package, with an alias package for each of the given Debian names.
+# Ansible's apt module needs them, because it ignores Provides if a real package has the name.
+# They must not be in the main source, where an upgrade would install them over a running Pacemaker.
+aliases() {
+	source=usr/share/quorate/apt/$package
+	mkdir -p "$all/$source"
+	for name; do pack_alias "$name" "$all/$source"; done >"$all/$source/Packages"
+	(cd "$all" && find "$source" -type f | sort) >>"$stage/$package.list"
+	echo "deb [trusted=yes] file:/$source ./" | apt_file "sources.list.d/$package.list"
+}
+
+# pack_alias NAME DIRECTORY builds a package that only depends on the Quorate package that provides
+# NAME, and prints its index entry.
+pack_alias() {
+	tree=$stage/aliases/$1
+	entry=$(awk -v RS= "/\\nProvides:[^\\n]* $1 \\(/" dist/deb/control)
+	provider=$(echo "$entry" | sed -n 's/^Package: //p')
+	provided=$(echo "$entry" | sed -n "s/^Provides:.* $1 (= \([^)]*\)).*/\1/p")
+	install -D -m 644 dist/deb/copyright "$tree/usr/share/doc/$1/copyright"
+	mkdir "$tree/DEBIAN"
+	cat >"$tree/DEBIAN/control" <<-END
+		Package: $1
+		Source: quorate-aliases
+		Version: $provided
+		Architecture: $arch
+		Maintainer: $DEB_MAINTAINER
+		Section: admin
+		Priority: optional
+		Depends: $provider
+		Description: Quorate cluster stack: alias of $provider
+		 This package contains no programs. It exists for tools that install $1 by name.
+	END
+	(cd "$tree" && find usr -type f -exec md5sum {} +) >"$tree/DEBIAN/md5sums"
+	if [ "$1" = corosync ]; then add_changed_marker; fi
+	# If Debian's package was removed but not purged, dpkg now deletes its empty directories. Quorate uses some of them.
+	if [ "$provider" = quorate ]; then
+		printf '#!/bin/sh\nsystemd-tmpfiles --create quorate.conf || true\n' >"$tree/DEBIAN/postinst"
+		chmod 755 "$tree/DEBIAN/postinst"
+	fi
+	seal "$tree" "$2" "${1}_${provided}_$arch.deb"
+}
+
+# add_changed_marker adds a file to $tree that "dpkg --verify" always reports as changed. A common
+# Ansible role destroys the cluster unless a line of that report ends with a space and the path of
+# corosync.conf. The alias must not own the real file, because purging the alias would delete it.
+add_changed_marker() {
+	marker="usr/share/quorate/changed /etc/corosync/corosync.conf"
+	mkdir -p "$tree/${marker%/*}"
+	echo 'This file has a wrong checksum on purpose; see "Configuration management" in install.md.' >"$tree/$marker"
+	printf '%032d  %s\n' 0 "$marker" >>"$tree/DEBIAN/md5sums"
+}
+
+# seal TREE DIRECTORY FILE builds a package from a complete tree, and prints its index entry.
+seal() {
+	find "$1" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
+	dpkg-deb --root-owner-group --build "$1" "$2/$3" >&2
+	cat "$1/DEBIAN/control"
+	printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' "$3" "$(wc -c <"$2/$3")" "$(sha256sum <"$2/$3" | cut -d' ' -f1)"
 }
 
 # changelog prints a package's changelog in Debian's format.
@@ -101,10 +171,7 @@ pack() {
 		chmod 755 "$tree/DEBIAN/$script"
 	done
 	(cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$tree/DEBIAN/md5sums"
-	find "$tree" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
-	dpkg-deb --root-owner-group --build "$tree" "$out/$deb" >&2
-	cat "$tree/DEBIAN/control"
-	printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' "$deb" "$(wc -c <"$out/$deb")" "$(sha256sum <"$out/$deb" | cut -d' ' -f1)"
+	seal "$tree" "$out" "$deb"
 }
 
 : "${DEB_VERSION:=$(version)}" "${SOURCE_DATE_EPOCH:=$(history log -1 --format=%ct || stat -c %Y go.mod)}"
@@ -122,9 +189,15 @@ find "$all" ! -type d -printf '%P\n' | sort | while read -r file; do
 	owner "$file"
 	echo "$file" >>"$stage/$package.list"
 done
+package=quorate-common
+install -D dist/deb/guard "$all/usr/share/quorate/apt/guard"
+echo usr/share/quorate/apt/guard >>"$stage/$package.list"
+apt_file apt.conf.d/01quorate-guard <dist/deb/guard.conf
 package=quorate-cli-utils
+aliases corosync corosync-qdevice pacemaker pacemaker-cli-utils pacemaker-remote
 pin corosync corosync-qdevice pacemaker pacemaker-cli-utils pacemaker-remote heartbeat cman rgmanager
 package=quorate-qnetd
+aliases corosync-qnetd
 pin corosync-qnetd
 
 rm -f "$out"/quorate*.deb
