@@ -5,6 +5,7 @@ package vms
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/quorate/quorate/test/internal/vm"
@@ -13,13 +14,18 @@ import (
 // watchdogTimeout is in seconds. The default of 5 s is too short for an emulated processor on a busy host.
 const watchdogTimeout = 15
 
+func (d *drill) awaitArmedWatchdog(n *vm.Node) {
+	d.t.Helper()
+	d.await(n, "cd /sys/class/watchdog/watchdog0 && echo $(cat identity state timeout)",
+		fmt.Sprintf("i6300ESB timer active %d\n", watchdogTimeout))
+}
+
 // startWatchedService waits until all hardware watchdogs are armed. It then mounts a shared disk on node1, and starts a
 // client.
 func (d *drill) startWatchedService() (c *client, file string) {
 	d.t.Helper()
 	for _, n := range d.Nodes {
-		d.await(n, "cd /sys/class/watchdog/watchdog0 && echo $(cat identity state timeout)",
-			fmt.Sprintf("i6300ESB timer active %d\n", watchdogTimeout))
+		d.awaitArmedWatchdog(n)
 	}
 	d.run(d.node1, `mkfs.ext4 -q /dev/disk/by-id/virtio-spare
 crm -w configure <<END
@@ -60,7 +66,33 @@ dmesg | grep -F 'Out of memory: Killed process' | grep -F '(dd)'`)
 	d.wantNoFailures()
 }
 
-func TestSBDFencesLostNodeButToleratesMemoryExhaustion(t *testing.T) {
+// awaitResetBeforeTakeover waits until a node has been reset for the given cause. It fails if the successor mounts the
+// shared disk while that node is still running.
+func (d *drill) awaitResetBeforeTakeover(n *vm.Node, cause vm.Cause, successor *vm.Node) {
+	d.t.Helper()
+	d.until(func() error {
+		if d.shows(successor, "mountpoint /srv/data") == nil && n.Running() {
+			d.t.Fatalf("%s mounted the disk before %s was reset", successor.Name, n.Name)
+		}
+		if !slices.Contains(d.Events(), vm.Event{Node: n.Name, Cause: cause}) {
+			return fmt.Errorf("%s has not been reset (%s); the events are %v", n.Name, cause, d.Events())
+		}
+		return nil
+	})
+	d.logf("%s has been reset (%s)", n.Name, cause)
+}
+
+// rejoin boots a node, and waits until it is a member with an armed watchdog and the cluster is idle.
+func (d *drill) rejoin(n *vm.Node) {
+	d.t.Helper()
+	d.powerOn(n)
+	d.await(d.node3, "crm_mon -1", "Online: [ node1 node2 node3 ]")
+	d.awaitArmedWatchdog(n)
+	d.run(d.node3, "crm_resource --wait")
+	d.logf("%s has rejoined", n.Name)
+}
+
+func TestSBDFencesNodesButToleratesMemoryExhaustion(t *testing.T) {
 	d := newDrill(t)
 	d.removePowerSwitch()
 	d.openPage("sbd", "shared create", fmt.Sprint("shared create -1 ", watchdogTimeout)).run("Setting it up")
@@ -69,8 +101,16 @@ func TestSBDFencesLostNodeButToleratesMemoryExhaustion(t *testing.T) {
 	d.node2.CutPower()
 	client.awaitWrites(d.node1)
 	d.await(d.node1, "stonith_admin --last node2", "Node node2 last fenced at")
-
-	d.exhaustMemory(d.node1, client)
-	client.verify(d.node1, file)
+	d.rejoin(d.node2)
 	d.wantEvents()
+
+	// A node that is cut off from the network still reads its slot, and resets itself before its watchdog expires.
+	d.node1.SetConnected(false)
+	d.awaitResetBeforeTakeover(d.node1, vm.Self, d.node2)
+	d.run(d.node2, `quorate sbd list | grep -E 'node1\s+reset'`)
+	client.awaitWrites(d.node2)
+
+	d.exhaustMemory(d.node2, client)
+	client.verify(d.node2, file)
+	d.wantEvents(vm.Event{Node: "node1", Cause: vm.Self})
 }
