@@ -154,6 +154,10 @@ type Node struct {
 	Addr   string // the node's first address
 	Votes  uint32
 	Member bool
+	// JoinedRing is the sequence number of the ring in which the node last joined the local node. It is 0 if the node
+	// is not a member, or if the daemon is too old to report it. If it differs between two views, the node was absent
+	// or restarted its messaging daemon in between, even if both views list it as a member.
+	JoinedRing uint64
 }
 
 // Status holds the information that the status tools display.

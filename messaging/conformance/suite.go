@@ -208,7 +208,7 @@ func testWatchQuorum(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) 
 		t.Fatal(err)
 	}
 	if !v.Quorate || v.Self != 2 || v.TotalVotes != 2 || v.Quorum != 2 ||
-		len(v.Nodes) != 2 || v.Nodes[0].Name != "node1" || !v.Nodes[1].Member {
+		len(v.Nodes) != 2 || v.Nodes[0].Name != "node1" || !v.Nodes[1].Member || v.Nodes[1].JoinedRing == 0 {
 		t.Errorf("view %+v", v)
 	}
 	if err := w.Close(); err != nil {

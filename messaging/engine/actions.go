@@ -114,6 +114,9 @@ func (e *Engine) onConfChange(c *totem.ConfChange) {
 	e.onRingFormed()
 	e.announceMembership(c)
 	e.ring, e.ringSet, e.protocol = c.Ring, slices.Clone(c.Members), c.Version
+	for _, id := range c.Joined {
+		e.joinedRings[id] = c.Ring.Seq
+	}
 	e.todo = slices.DeleteFunc(e.todo, isSyncEvent)
 	e.publishMembers(c)
 	e.handleReloadActions(e.reload.core.Changing(c.Ring))

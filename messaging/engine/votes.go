@@ -269,6 +269,11 @@ func (e *Engine) publishView() {
 			})
 		}
 	}
+	for i, n := range v.Nodes {
+		if n.Member {
+			v.Nodes[i].JoinedRing = e.joinedRings[n.ID]
+		}
+	}
 	slices.SortFunc(v.Nodes, func(a, b messaging.Node) int { return cmp.Compare(a.ID, b.ID) })
 	// Update the cmap keys before the view, because a watcher of the view may read the
 	// keys as soon as it is woken.

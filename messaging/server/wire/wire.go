@@ -96,7 +96,9 @@ func FromView(v messaging.QuorumView) *pb.QuorumView {
 		Self: uint32(v.Self), WaitForAll: v.WaitForAll, Flags: v.Flags, DeviceVotes: v.DeviceVotes,
 	}
 	for _, n := range v.Nodes {
-		out.Nodes = append(out.Nodes, &pb.Node{Id: uint32(n.ID), Name: n.Name, Addr: n.Addr, Votes: n.Votes, Member: n.Member})
+		out.Nodes = append(out.Nodes, &pb.Node{
+			Id: uint32(n.ID), Name: n.Name, Addr: n.Addr, Votes: n.Votes, Member: n.Member, JoinedRing: n.JoinedRing,
+		})
 	}
 	return out
 }
@@ -110,11 +112,12 @@ func ToView(v *pb.QuorumView) messaging.QuorumView {
 	}
 	for _, n := range v.GetNodes() {
 		out.Nodes = append(out.Nodes, messaging.Node{
-			ID:     messaging.NodeID(n.GetId()),
-			Name:   n.GetName(),
-			Addr:   n.GetAddr(),
-			Votes:  n.GetVotes(),
-			Member: n.GetMember(),
+			ID:         messaging.NodeID(n.GetId()),
+			Name:       n.GetName(),
+			Addr:       n.GetAddr(),
+			Votes:      n.GetVotes(),
+			Member:     n.GetMember(),
+			JoinedRing: n.GetJoinedRing(),
 		})
 	}
 	return out

@@ -1070,7 +1070,9 @@ type Node struct {
 	// The node's votes.
 	Votes uint32 `protobuf:"varint,4,opt,name=votes,proto3" json:"votes,omitempty"`
 	// Whether the node is currently in the ring.
-	Member        bool `protobuf:"varint,5,opt,name=member,proto3" json:"member,omitempty"`
+	Member bool `protobuf:"varint,5,opt,name=member,proto3" json:"member,omitempty"`
+	// The sequence number of the ring in which the node last joined the local node, or 0 if it is not a member.
+	JoinedRing    uint64 `protobuf:"varint,6,opt,name=joined_ring,json=joinedRing,proto3" json:"joined_ring,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1138,6 +1140,13 @@ func (x *Node) GetMember() bool {
 		return x.Member
 	}
 	return false
+}
+
+func (x *Node) GetJoinedRing() uint64 {
+	if x != nil {
+		return x.JoinedRing
+	}
+	return 0
 }
 
 // StatusRequest has no options.
@@ -2698,13 +2707,15 @@ const file_messaging_v1_messaging_proto_rawDesc = "" +
 	"waitForAll\x12\x14\n" +
 	"\x05flags\x18\t \x03(\tR\x05flags\x12!\n" +
 	"\fdevice_votes\x18\n" +
-	" \x01(\rR\vdeviceVotes\"l\n" +
+	" \x01(\rR\vdeviceVotes\"\x8d\x01\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04addr\x18\x03 \x01(\tR\x04addr\x12\x14\n" +
 	"\x05votes\x18\x04 \x01(\rR\x05votes\x12\x16\n" +
-	"\x06member\x18\x05 \x01(\bR\x06member\"\x0f\n" +
+	"\x06member\x18\x05 \x01(\bR\x06member\x12\x1f\n" +
+	"\vjoined_ring\x18\x06 \x01(\x04R\n" +
+	"joinedRing\"\x0f\n" +
 	"\rStatusRequest\"\xa2\x02\n" +
 	"\x0eStatusResponse\x12,\n" +
 	"\x04view\x18\x01 \x01(\v2\x18.messaging.v1.QuorumViewR\x04view\x12\x12\n" +

@@ -39,12 +39,13 @@ type pendingRing struct{ members []*bus }
 // The bus type simulates a messaging daemon.
 type bus struct {
 	*process
-	ring     *ring    // nil until the daemon has formed its first ring
-	waiting  []func() // the messages to deliver when the ring works again
-	groups   [groups]*member
-	sawAll   bool // the daemon has been in a ring with all nodes; two_node needs that for quorum
-	left     bool // the daemon has announced that it is stopping
-	watchers []func(messaging.QuorumView)
+	ring        *ring    // nil until the daemon has formed its first ring
+	waiting     []func() // the messages to deliver when the ring works again
+	groups      [groups]*member
+	sawAll      bool // the daemon has been in a ring with all nodes; two_node needs that for quorum
+	left        bool // the daemon has announced that it is stopping
+	watchers    []func(messaging.QuorumView)
+	joinedRings map[messaging.NodeID]uint64 // for each member of the ring; see [messaging.Node.JoinedRing]
 }
 
 func startBus(p *process) *bus {
@@ -89,7 +90,7 @@ func (b *bus) view() messaging.QuorumView {
 		if !member && !m.configured {
 			continue
 		}
-		v.Nodes = append(v.Nodes, messaging.Node{ID: m.id, Name: m.name, Votes: 1, Member: member})
+		v.Nodes = append(v.Nodes, messaging.Node{ID: m.id, Name: m.name, Votes: 1, Member: member, JoinedRing: b.joinedRings[m.id]})
 		v.ExpectedVotes++
 		if member {
 			v.TotalVotes++
@@ -226,6 +227,7 @@ func (n *network) install(members []*bus) {
 	}
 	n.w.onRingFormed(r, previous)
 	for _, b := range members {
+		b.noteJoins(r, previous)
 		b.ring = r
 		b.sawAll = b.sawAll || len(members) == 2
 		n.w.logf(b.m, "ring %v has %d members", r.id, len(members))
@@ -237,6 +239,18 @@ func (n *network) install(members []*bus) {
 		b.publishView()
 		b.flush()
 	}
+}
+
+// noteJoins records which members of a new ring do not come from the daemon's previous ring.
+func (b *bus) noteJoins(r *ring, previous map[*bus]*ring) {
+	joined := map[messaging.NodeID]uint64{}
+	for _, o := range r.members {
+		joined[o.m.id] = r.id.Seq
+		if previous[o] != nil && previous[o] == previous[b] {
+			joined[o.m.id] = b.joinedRings[o.m.id]
+		}
+	}
+	b.joinedRings = joined
 }
 
 // watch sends the current quorum view to a client, followed by every later view.
