@@ -10,7 +10,6 @@ import (
 
 	"github.com/quorate/quorate/crmd/alerts"
 	"github.com/quorate/quorate/crmd/fencing"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
@@ -61,8 +60,7 @@ func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 	// The fencing result might be outdated if this node was cut off from the others while the result was in transit.
 	e = v.VetFencing(e)
 	e.Back = e.Back || v.IsHearsay(from, e)
-	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
-	answeredAt := v.Fences.SwitchedOffAt(v.Now.Mono, e.ID)
+	times := c.deviceTimesOf(e.ID)
 	// This node might be the fencing target. While it was isolated, it might have recorded its own fencing as failed.
 	// If the fence device later reports success, that report replaces the recorded failure, and this node must react as
 	// a fenced node.
@@ -90,7 +88,7 @@ func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 		rc = outcome.GenericError
 	}
 	v.Tell(alerts.FencingEvent(e.Target, text, int(rc)))
-	e = c.applyFencing(e, nodes.Mark{At: orderedAt, Set: ordered}, answeredAt)
+	e = c.applyFencing(e, times)
 	if c.dc != nil {
 		c.dc.OnFenced(e)
 	}

@@ -223,6 +223,19 @@ func (c *Core) leftThroughFencing(left []*peer.Node) bool {
 	})
 }
 
+// reenteredNodes returns the nodes that are members in two successive quorum views, but were absent in between.
+func reenteredNodes(before, after messaging.QuorumView) []messaging.NodeID {
+	var ids []messaging.NodeID
+	for _, n := range after.Nodes {
+		if n.Member && slices.ContainsFunc(before.Nodes, func(was messaging.Node) bool {
+			return was.ID == n.ID && was.Member && was.JoinedRing != n.JoinedRing
+		}) {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}
+
 // onQuorum handles a new quorum view.
 func (c *Core) onQuorum(q messaging.QuorumView) {
 	v := c.view
@@ -233,6 +246,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		return
 	}
 	had, known, isNewRing := v.Quorum.Quorate, v.HaveQuorum, v.Quorum.Ring != q.Ring
+	reentered := reenteredNodes(v.Quorum, q)
 	left, entered := c.setRingView(q)
 	v.Quorum, v.HaveQuorum = q, true
 	v.WasQuorate = v.WasQuorate || q.Quorate
@@ -282,6 +296,12 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		v.Log(step.Info, "node entered the ring", "node", n.Name, "id", n.ID)
 		v.Tell(alerts.NodeEvent(n.Name, uint32(n.ID), "member"))
 		v.Record(n).Apply(nodes.RingEntered, v.Now.Mono)
+	}
+	for _, id := range reentered {
+		v.Record(v.Peers.Get(id)).Apply(nodes.RingReentered, v.Now.Mono)
+	}
+	if len(entered)+len(reentered) > 0 {
+		c.reviewReports()
 	}
 	if c.dc != nil {
 		c.dc.SyncQuorum()

@@ -18,13 +18,29 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
+// deviceTimes says when the devices of a fencing operation ran.
+type deviceTimes struct {
+	ordered    nodes.Mark    // when the first device was told to act
+	actedAfter time.Duration // the earliest time at which the last device can have switched the target off
+	answered   time.Duration // when the last device reported that the target was off
+}
+
+// deviceTimesOf must be called before the operation's result is recorded, because the log then forgets the device runs.
+func (c *Core) deviceTimesOf(op string) deviceTimes {
+	v := c.view
+	at, known := v.Fences.OrderedAt(op)
+	return deviceTimes{
+		ordered:    nodes.Mark{At: at, Set: known},
+		actedAfter: v.Fences.ActedAfter(v.Now.Mono, op),
+		answered:   v.Fences.SwitchedOffAt(v.Now.Mono, op),
+	}
+}
+
 // applyFencing applies a fencing result to the target's lifecycle record, and returns a copy
 // of the result. In the copy, the field Back is true if the target has rebooted after the
-// fencing, so that the result does not prove that the target is down now. The argument
-// "ordered" is the time at which the first fence device was told to act. The argument
-// "answeredAt" is the time at which the last fence device reported that the target was off.
-func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time.Duration) fencing.Event {
-	v := c.view
+// fencing, so that the result does not prove that the target is down now.
+func (c *Core) applyFencing(e fencing.Event, times deviceTimes) fencing.Event {
+	v, ordered := c.view, times.ordered
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
 	if n == nil {
 		if name := v.Remote(e.Target); name != "" && succeeded && !e.Back && e.Action != "on" {
@@ -48,11 +64,11 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 		}
 	case e.Back || r.Outlived(e.BootID) || c.hasBootedSinceOrder(n, e, ordered):
 		if ordered.Set {
-			r.FenceLate(c.newFencingReport(e), ordered.At, answeredAt)
+			r.FenceLate(c.newFencingReport(e, times), ordered.At, times.answered)
 		}
 		e.Back = !c.confirmLateFencing(n)
 	default:
-		report := c.newFencingReport(e)
+		report := c.newFencingReport(e, times)
 		report.ProvesIdle = v.IsWatchdog(e.Device) && !r.JoinedAfter(ordered.At)
 		report.CoversReturn = v.SendsPills(e.Device) && ordered.Set && r.OnlyReenteredAfter(ordered.At)
 		if c.isDatedByOrder(n, e) {
@@ -84,12 +100,14 @@ func (c *Core) isDatedByOrder(n *peer.Node, e fencing.Event) bool {
 
 // newFencingReport combines a successful fencing result with the deadlines by which the target
 // must be confirmed to be down.
-func (c *Core) newFencingReport(e fencing.Event) nodes.Report {
+func (c *Core) newFencingReport(e fencing.Event, times deviceTimes) nodes.Report {
 	v := c.view
 	return nodes.Report{
 		Event:          e,
 		CutsOff:        v.CutsOff(e.Device),
 		NeedsUnfencing: v.HasCutOff(e),
+		ActedAfter:     times.actedAfter,
+		Grace:          v.Cfg.Grace,
 		LeaveBy:        v.Now.Mono + v.LossDetectionLimit(),
 		Deadline:       v.Now.Mono + local.FencedLimit + v.LossDetectionLimit(),
 	}

@@ -20,7 +20,7 @@ func (c *cluster) view(n *simNode) messaging.QuorumView {
 		if member {
 			v.TotalVotes++
 		}
-		v.Nodes = append(v.Nodes, messaging.Node{ID: o.id, Name: o.name, Votes: 1, Member: member})
+		v.Nodes = append(v.Nodes, messaging.Node{ID: o.id, Name: o.name, Votes: 1, Member: member, JoinedRing: n.ringMates[o.i].joinedRing})
 	}
 	v.ExpectedVotes, v.Quorum = uint32(len(c.nodes)), uint32(len(c.nodes)/2+1)
 	if c.twoNode {
@@ -31,6 +31,27 @@ func (c *cluster) view(n *simNode) messaging.QuorumView {
 		c.editView(&v)
 	}
 	return v
+}
+
+// A ringMate is one boot of a node that shares a ring with another node.
+type ringMate struct {
+	gen        int
+	joinedRing uint64
+}
+
+// noteRingMates records which members of a node's new ring were absent from its previous ring, or have rebooted since.
+func (c *cluster) noteRingMates(n *simNode) {
+	mates := map[int]ringMate{}
+	for _, o := range c.nodes {
+		if !o.up || c.part[o.i] != c.part[n.i] {
+			continue
+		}
+		mates[o.i] = ringMate{o.gen, c.ring}
+		if was, ok := n.ringMates[o.i]; ok && was.gen == o.gen {
+			mates[o.i] = was
+		}
+	}
+	n.ringMates = mates
 }
 
 // membership delivers the quorum views and configuration changes for the current rings to all nodes.
@@ -45,6 +66,7 @@ func (c *cluster) membership() {
 		if !n.up || n.noBus {
 			continue
 		}
+		c.noteRingMates(n)
 		v := c.view(n)
 		n.deliverLater("quorum", c.jitter(3*time.Millisecond), step.Quorum{View: v})
 	}

@@ -146,6 +146,7 @@ type simNode struct {
 	core         *Core
 	member       messaging.MemberID
 	knows        []messaging.MemberID // the group members that the controller has been told of
+	ringMates    map[int]ringMate     // the members of the node's ring, by index
 	inGroup      bool
 	noBus        bool     // the node's messaging daemon is down
 	held         []func() // writes that wait for the messaging daemon

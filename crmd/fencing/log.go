@@ -225,6 +225,17 @@ func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 	return tries[0].began, true
 }
 
+// ActedAfter returns the earliest time at which the last device of a fencing operation can have switched the target off.
+// It returns the argument now if this node knows of no such device run.
+func (l *Log) ActedAfter(now time.Duration, op string) time.Duration {
+	for _, a := range slices.Backward(l.attemptsOf(op)) {
+		if a.Action != "on" {
+			return min(a.began+a.Delay, now)
+		}
+	}
+	return now
+}
+
 // SwitchedOffAt returns the latest time by which all devices of a fencing operation must have
 // switched the target off. Call it when the operation's result arrives. For a reboot with
 // separate "off" and "on" steps, that time is the start of the first "on" step. For any other

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -44,4 +45,41 @@ func TestControllerStaysStoppedOnFencedNode(t *testing.T) {
 	lab.For(t, time.Second, "the controller stays stopped", stopped) // systemd would restart the unit after 0.1 s
 	c.run(target, "systemctl", "start", "pacemaker")
 	c.awaitOnline(c.members()...)
+}
+
+// A fenced machine can be back in the ring before the fence agent answers, while a drop-in still delays its controller.
+// The node must be fenced only once, and its resources must be recovered without the controller.
+func TestNodeWithDelayedControllerIsFencedOnce(t *testing.T) {
+	tier.RequireFull(t)
+	t.Parallel()
+	c := startedCluster(t, 3)
+	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
+	c.awaitIdle()
+	c.writeUnits(active, map[string]string{
+		"pacemaker.service.d/delay.conf": "[Service]\nExecStartPre=/bin/sh -c 'until test -e /run/go; do sleep 0.2; done'\n",
+	})
+	c.run(active, "sync")
+	c.Fence().Delay(15 * time.Second)
+	active.Kill()
+	lab.Until(t, settleTimeout, "the device has acted", func() error {
+		if len(c.Fence().Records()) == 0 {
+			return errors.New("no fencing was requested")
+		}
+		return nil
+	})
+	c.must(active.Boot(t.Context()))
+	c.run(active, "systemctl", "start", "--no-block", "pacemaker")
+	c.awaitLine(active, "corosync-quorumtool -s", "Quorate: +Yes")
+	if r := c.Fence().Records(); !r[0].Confirmed.IsZero() {
+		t.Fatal("the node returned only after the device had answered")
+	}
+	other := c.awaitMove(active, settleTimeout)
+	c.run(active, "touch", "/run/go")
+	c.awaitOnline(c.members()...)
+	if r := c.Fence().Records(); len(r) != 1 {
+		t.Errorf("got fencing operations %+v, want one", r)
+	}
+	if status := c.run(other, "crm_mon", "-1"); strings.Contains(status, "Failed Fencing") {
+		t.Errorf("the status shows a failed fencing:\n%s", status)
+	}
 }

@@ -18,7 +18,7 @@ import (
 // the second case, the node's controller exits, and the CIB shows that all resources on the node have stopped. The
 // exit alone proves nothing, because the controller might already have been shutting down in maintenance mode,
 // which leaves resources running. Watchdog fencing and SBD fencing have additional rules; see [Report.ProvesIdle]
-// and [Report.CoversReturn].
+// and [Report.CoversReturn]. The first case includes a node that has already left and returned; see returned.go.
 
 // A Report is a successful fencing result together with the deadlines for confirming that
 // the target is down.
@@ -41,6 +41,10 @@ type Report struct {
 	// Ordered is the time at which the fencing was ordered. It is set only if the result names no boot and does not
 	// cover a boot that began after that time.
 	Ordered Mark
+	// ActedAfter is a time before which the device had not acted.
+	ActedAfter time.Duration
+	// Grace is how long a surviving controller may need to reappear after its node has returned to the ring.
+	Grace time.Duration
 	// LeaveBy is the deadline for the node to leave the ring. A machine that was really
 	// switched off leaves before this time. A node that leaves later has survived the fencing,
 	// and might still be running.
@@ -62,11 +66,14 @@ func (r *Record) Report() Report { return r.report }
 func (r *Record) Fence(report Report, now time.Duration) {
 	r.AwaitsUnfencing = r.AwaitsUnfencing || report.CutsOff || report.NeedsUnfencing
 	in := fenceReported
+	returnConfirms := r.returnConfirms(report)
 	switch {
 	case report.Event.Manual() && r.hasController() && r.inRing:
 		return // The node came back while the administrator's confirmation was in transit.
 	case report.Event.Manual(), !r.isPresent(), r.Is(Stopped, Fenced),
 		(report.ProvesIdle || report.CoversReturn) && !r.hasController():
+		in = fenceConfirmed
+	case returnConfirms.Set && now >= returnConfirms.At:
 		in = fenceConfirmed
 	case r.Is(Unconfirmed):
 		return // A second report does not extend the deadlines.
@@ -160,7 +167,7 @@ const (
 // has to announce, and the time at which Review must be called again. It keeps returning
 // the verdict until [Record.SetAnnounced] is called.
 func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
-	replaced := r.hasLaterController()
+	replaced, returnConfirms := r.hasLaterController(), r.returnConfirms(r.report)
 	switch {
 	case r.Is(CutOff) && replaced:
 		v = Repeat
@@ -170,6 +177,10 @@ func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
 		return r.Review(now)
 	case !r.isPresent():
 		v = LeftTooLate
+	case returnConfirms.Set && now >= returnConfirms.At:
+		r.confirmReport(fenceConfirmed, now)
+	case returnConfirms.Set:
+		next = returnConfirms
 	case replaced && r.identity.voted:
 		v = Rejoined
 	case now >= r.report.Deadline:

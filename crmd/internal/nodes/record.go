@@ -49,6 +49,7 @@ type Record struct {
 	crashes     crashHistory
 	report      Report // valid in the states Unconfirmed, CutOff and Fenced
 	late        lateReport
+	returned    Mark          // see [Record.updateReturn]
 	usedAt      time.Duration // see [Record.MayGetResources]
 	usedBoot    string        // the node's boot ID at usedAt
 	migrationAt time.Duration // see [Record.MayGetMigration]
@@ -127,6 +128,7 @@ func (r *Record) SawLeave(other *Record) bool { return r.crashes.startedAt < oth
 // Apply updates the record for an input.
 func (r *Record) Apply(in Input, now time.Duration) {
 	r.updateFacts(in, now)
+	r.updateReturn(in, now)
 	r.transition(in)
 	if in == RingEntered && r.hasController() && !r.Is(Stopping) {
 		// The node has just entered the ring, but its controller is already in the process group. There are two

@@ -51,6 +51,8 @@ type Input string
 const (
 	RingEntered Input = "entered the ring"
 	RingLeft    Input = "left the ring"
+	// RingReentered means that the node left the ring and returned between two quorum views.
+	RingReentered Input = "left the ring and returned"
 	// ControllerJoined is applied by [Record.SetController].
 	ControllerJoined Input = "controller joined the group"
 	ControllerDied   Input = "controller died"
