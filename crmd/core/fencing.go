@@ -28,7 +28,7 @@ func (c *Core) recordDeviceRun(from messaging.MemberID, sender *peer.Node, m *wi
 		v.Fences.Began(v.Now.Mono, fencing.Attempt{
 			ID: r.ID, Op: r.Op, Node: v.Peers.Get(r.To).Name, Device: r.Device, Target: r.Target, Action: r.Action,
 			Timeout: r.Timeout, Delay: r.Delay, IfAbsent: r.IfAbsent, IfUnusable: r.IfUnusable,
-			IfNoQuorum: r.IfNoQuorum, Lag: v.Now.Mono - v.Started - c.votedAfter,
+			IfNoQuorum: r.IfNoQuorum, Digest: r.Digest, Lag: v.Now.Mono - v.Started - c.votedAfter,
 			Outsider: !v.HasCurrentQuorum() || !c.node.Joined(),
 		})
 	case m.FenceRan != nil:

@@ -142,7 +142,12 @@ func (o *op) resume(tries []attempt) {
 		o.bootIDSetAt -= unknownLag
 	}
 	for _, t := range tries {
+		if l := o.levels; len(l) > 0 && l[0].currentStep() == nil && !l[0].incomplete {
+			// The former DC would have ended the operation if it had accepted this level.
+			l[0].repeat(o.req.Action)
+		}
 		o.seekStep(t.Device, t.Action)
+		o.levels[0].currentStep().digest = t.Digest
 		o.recordRun(t.Node, t.ID, t.overdue)
 		o.runCondition, o.runIfNoQuorum = conditionOf(t.IfAbsent, t.IfUnusable), t.IfNoQuorum
 		if t.answer != nil {

@@ -433,7 +433,7 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 	for _, o := range c.sortedOps() {
 		switch run := c.currentRun(o); {
 		case run.isInDoubt() && run.doubtUntil <= now:
-			c.answer(m, o, Answer{ID: o.runID, Why: lostWhy(o.node)})
+			c.answer(m, o, Answer{ID: o.runID, Why: lostWhy(o.node), isLost: true})
 		case o.runID != "" && c.answerDeadline(o.deadline) <= now:
 			c.answer(m, o, Answer{ID: o.runID, Why: "no answer from " + o.node + " in time", Cause: TimedOut})
 		}
@@ -454,7 +454,7 @@ func (c *Coordinator) Lost(now time.Duration, wall time.Time, node string, runne
 	}
 	for _, o := range c.sortedOps() {
 		if o.runID != "" && strings.EqualFold(o.node, node) && !c.currentRun(o).isInDoubt() {
-			c.answer(m, o, Answer{ID: o.runID, Why: lostWhy(o.node)})
+			c.answer(m, o, Answer{ID: o.runID, Why: lostWhy(o.node), isLost: true})
 		}
 	}
 	return out

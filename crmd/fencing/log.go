@@ -55,6 +55,7 @@ type Event struct {
 type Attempt struct {
 	ID, Op                       string // the IDs of the run and of its operation
 	Node, Device, Target, Action string
+	Digest                       string // see [Run]; empty if the order was not seen, or came from an older release
 	Timeout, Delay               time.Duration
 	IfAbsent, IfUnusable         bool // see [Run]
 	IfNoQuorum                   bool // see [Run]
@@ -73,6 +74,8 @@ type Answer struct {
 	Why    string
 	Cause  Cause  // classifies a failure
 	CutOff string // the target, if it has to be unfenced after this run
+
+	isLost bool // the node that ran the device was lost, so nothing is known about the device
 }
 
 // An attempt is an [Attempt] with its deadline and its answer.

@@ -277,7 +277,9 @@ func (o *op) recordAnswer(a Answer) {
 	st := l.currentStep()
 	switch a.Cause {
 	case "":
-		o.yieldToNextLevel()
+		if !a.isLost { // An interrupted "off" may have acted, so its level has to be completed.
+			o.yieldToNextLevel()
+		}
 	case TimedOut:
 		o.postponeLevel()
 	case NotItsTarget:
@@ -346,6 +348,27 @@ func (l *level) isLastResort() bool {
 	return l.isPostponed || slices.ContainsFunc(l.steps, func(st step) bool { return st.device.Agent == WatchdogAgent })
 }
 
+// moveLastResortsToEnd restores the order of the levels after the current one; see [level.isLastResort].
+func (o *op) moveLastResortsToEnd() {
+	rest := o.levels[1:]
+	first := slices.DeleteFunc(slices.Clone(rest), (*level).isLastResort)
+	last := slices.DeleteFunc(slices.Clone(rest), func(l *level) bool { return !l.isLastResort() })
+	o.levels = slices.Concat(o.levels[:1], first, last)
+}
+
+// beganWith reports whether the level has completed its first step, and that step switches the target off with the
+// given device and action.
+func (l *level) beganWith(device, action string) bool {
+	return l.at > 0 && !l.incomplete && action != "on" && l.steps[0].device.ID == device && l.steps[0].action == action
+}
+
+// repeat makes a level run all of its steps again. It does nothing to a level that only switches the target on.
+func (l *level) repeat(action string) {
+	if devices := l.withParameters(nil); len(devices) > 0 {
+		l.restartWith(planSteps(devices, action))
+	}
+}
+
 // skipStep abandons the current step. It is called when there are no more nodes that could try the step. If the
 // step is optional, the level continues with its next step. Otherwise the whole level fails.
 func (o *op) skipStep() {
@@ -372,8 +395,13 @@ func (o *op) seekStep(device, action string) {
 			}
 			// Keep the skipped levels for later. A DC of an older release tries the levels in a different order.
 			o.levels = slices.Concat(o.levels[i:], o.levels[:i])
+			o.moveLastResortsToEnd()
 			return
 		}
+	}
+	if len(o.levels) > 0 && o.levels[0].beganWith(device, action) {
+		o.levels[0].repeat(o.req.Action) // The former DC has started the level over.
+		return
 	}
 	// The step was not found in any level. Either the configuration has changed, or this node has missed earlier device
 	// runs. Create a level that holds only this step. Mark the level as incomplete, because the real level might

@@ -141,7 +141,7 @@ func (a attempt) isInDoubt() bool { return a.answer == nil && a.doubtUntil > 0 }
 
 // The lose method marks an attempt as failed because its node can no longer send the result.
 func (a *attempt) lose() {
-	a.answer, a.isLost = &Answer{ID: a.ID, Op: a.Op, Why: lostWhy(a.Node)}, true
+	a.answer, a.isLost = &Answer{ID: a.ID, Op: a.Op, Why: lostWhy(a.Node), isLost: true}, true
 }
 
 // The restore method sets the state of a device run from the report of the node that ran the device. The report
