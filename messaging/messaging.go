@@ -158,6 +158,9 @@ type Node struct {
 	// is not a member, or if the daemon is too old to report it. If it differs between two views, the node was absent
 	// or restarted its messaging daemon in between, even if both views list it as a member.
 	JoinedRing uint64
+	// Unused is true if the node is a member, and no controller has run on it since its machine booted. The cluster has
+	// then started nothing there. A node of an older release is never reported as unused.
+	Unused bool
 }
 
 // Status holds the information that the status tools display.

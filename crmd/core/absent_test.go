@@ -20,6 +20,7 @@ func (c *cluster) bootWithoutController(i int) {
 	c.tracef("%s boots without its controller", n.name)
 	n.up, n.crm = true, false
 	n.gen++
+	n.unusedGen = n.gen
 	for _, o := range c.nodes {
 		if o != n && o.up && o.root != nil && c.part[o.i] == c.part[i] {
 			n.root, n.table = o.root, o.table

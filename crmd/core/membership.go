@@ -236,6 +236,16 @@ func reenteredNodes(before, after messaging.QuorumView) []messaging.NodeID {
 	return ids
 }
 
+// noteUnusedNodes records on which members no controller has run since they booted. That can confirm a fencing.
+func (c *Core) noteUnusedNodes(q messaging.QuorumView) {
+	for _, n := range q.Nodes {
+		c.view.Record(c.view.Peers.Get(n.ID)).SetUnused(n.Unused)
+	}
+	if slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return n.Unused }) {
+		c.reviewReports()
+	}
+}
+
 // onQuorum handles a new quorum view.
 func (c *Core) onQuorum(q messaging.QuorumView) {
 	v := c.view
@@ -300,9 +310,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	for _, id := range reentered {
 		v.Record(v.Peers.Get(id)).Apply(nodes.RingReentered, v.Now.Mono)
 	}
-	if len(entered)+len(reentered) > 0 {
-		c.reviewReports()
-	}
+	c.noteUnusedNodes(q)
 	if c.dc != nil {
 		c.dc.SyncQuorum()
 		c.dc.SyncNodeStates()

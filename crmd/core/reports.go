@@ -31,7 +31,7 @@ func (c *Core) deviceTimesOf(op string) deviceTimes {
 	at, known := v.Fences.OrderedAt(op)
 	return deviceTimes{
 		ordered:    nodes.Mark{At: at, Set: known},
-		actedAfter: v.Fences.ActedAfter(v.Now.Mono, op),
+		actedAfter: v.Fences.ActedAfter(op),
 		answered:   v.Fences.SwitchedOffAt(v.Now.Mono, op),
 	}
 }
@@ -107,7 +107,6 @@ func (c *Core) newFencingReport(e fencing.Event, times deviceTimes) nodes.Report
 		CutsOff:        v.CutsOff(e.Device),
 		NeedsUnfencing: v.HasCutOff(e),
 		ActedAfter:     times.actedAfter,
-		Grace:          v.Cfg.Grace,
 		LeaveBy:        v.Now.Mono + v.LossDetectionLimit(),
 		Deadline:       v.Now.Mono + local.FencedLimit + v.LossDetectionLimit(),
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/step"
 )
 
 // A machine that starts its controller long after its messaging daemon can be back in the ring before the fence agent
@@ -55,10 +56,33 @@ func TestFalseSuccessIsRejectedIfTargetReturnedBeforeDeviceActed(t *testing.T) {
 	c.split(map[int]int{target.i: 1})
 	c.runFor(3 * time.Second)
 	c.heal()
+	c.wantRejection(target)
+}
+
+// An administrator who tests a device must learn that it does nothing, even if the target has nothing to lose.
+func TestFalseSuccessIsRejectedIfUnusedNodeStaysInRing(t *testing.T) {
+	c, target := formedWithPreferredPeer(t, 3)
+	c.crash(target.i)
+	c.runFor(time.Minute)
+	c.bootWithoutController(target.i)
+	c.runFor(time.Minute)
+	c.devicesLie = true
+	c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: target.name, Action: "reboot"})
 	c.waitFor("the rejection", 2*time.Minute, func() bool { return c.failedFencings(target.name) > 0 })
-	if on := c.runningOn("r0"); on != target.name {
-		c.fatalf("r0 runs on %q", on)
-	}
+}
+
+// The survivor lacks quorum when it orders the fencing, so the target's return looks like a merge with a former quorum.
+func TestUnusedTargetCountsAsFencedDespiteMissedQuorum(t *testing.T) {
+	c := newCluster(t, 7, 2, withOption(fencedConfig(), "no-quorum-policy", "ignore")).bootAndSettle()
+	target := c.nodes[1-c.dc().i]
+	c.prefer(target)
+	c.fenceAnswerDelay = 20 * time.Second
+	c.crash(target.i)
+	c.waitFor("the device", time.Minute, func() bool { return c.fenced[target.name] > 0 })
+	c.runFor(5 * time.Second)
+	c.bootWithoutController(target.i)
+	c.awaitRecovery(time.Minute)
+	c.wantFencings(target.name, 1)
 }
 
 // The ring can report a node's return a moment before the group reports its controller, which has survived.
@@ -99,4 +123,166 @@ func (c *cluster) failedFencings(target string) (count int) {
 		}
 	}
 	return count
+}
+
+// wantRejection waits until a fencing of the target has failed, and checks that r0 was not started elsewhere.
+func (c *cluster) wantRejection(target *simNode) {
+	c.t.Helper()
+	c.waitFor("the rejection", 2*time.Minute, func() bool { return c.dc() != nil && c.failedFencings(target.name) > 0 })
+	if on := c.runningOn("r0"); on != target.name {
+		c.fatalf("r0 runs on %q", on)
+	}
+}
+
+// afterFalseAction returns a cluster whose device has just run in vain against the host of r0, which has no controller.
+func afterFalseAction(t *testing.T, action string, answer time.Duration) (*cluster, *simNode) {
+	t.Helper()
+	c, target := formedWithPreferredPeer(t, 3)
+	c.setClusterOption("stonith-action", action)
+	c.devicesLie, c.fenceAnswerDelay = true, answer
+	c.killCRM(target.i, time.Hour)
+	c.waitFor("the device", time.Minute, func() bool { return c.falseSuccessAt > 0 })
+	return c, target
+}
+
+// restartRingDaemon imitates a messaging daemon that restarts within the token timeout, so that no view lacks its node.
+func (c *cluster) restartRingDaemon(n *simNode) {
+	c.tracef("the messaging daemon of %s restarts", n.name)
+	for _, o := range c.nodes {
+		if o != n {
+			delete(o.ringMates, n.i)
+		}
+	}
+	n.ringMates = nil
+	c.membership()
+}
+
+// A restart of the messaging daemon looks like a quick reboot, but the resources survive it.
+func TestDaemonRestartDoesNotConfirmFalseSuccess(t *testing.T) {
+	for _, answer := range []time.Duration{0, time.Second, 10 * time.Second} {
+		t.Run(fmt.Sprint("answer in ", answer), func(t *testing.T) {
+			c, target := afterFalseAction(t, "reboot", answer)
+			c.runFor(time.Second)
+			c.restartRingDaemon(target)
+			c.wantRejection(target)
+		})
+	}
+}
+
+// A machine that was switched off cannot stay in the ring, so its presence refutes the report.
+func TestReturnDoesNotConfirmPowerOff(t *testing.T) {
+	c, target := afterFalseAction(t, "off", 20*time.Second)
+	c.split(map[int]int{target.i: 1})
+	c.runFor(3 * time.Second)
+	c.heal()
+	c.wantRejection(target)
+}
+
+// The target never leaves the majority. Only the DC is absent.
+func TestAbsenceOfDCDoesNotConfirmFalseSuccess(t *testing.T) {
+	for _, size := range []int{2, 3} {
+		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
+			c, target := formedWithPreferredPeer(t, size)
+			c.devicesLie, c.fenceAnswerDelay = true, 10*time.Second
+			c.killCRM(target.i, time.Hour)
+			c.waitFor("the device", time.Minute, func() bool { return c.falseSuccessAt > 0 })
+			c.runFor(time.Second)
+			dc := c.dc()
+			dc.ringMates = nil // A restarted daemon reports a new JoinedRing for every member.
+			c.killMessaging(dc.i, 300*time.Millisecond)
+			c.wantRejection(target)
+		})
+	}
+}
+
+// The node is lost long before the device acts, and returns just in time to be missed by it.
+func TestLossBeforeTheOrderDoesNotConfirmFalseSuccess(t *testing.T) {
+	c, target := formedWithPreferredPeer(t, 3)
+	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
+	c.devicesLie, c.fenceAnswerDelay, c.fenceRuns = true, 10*time.Second, nil
+	c.killCRM(target.i, time.Hour)
+	c.split(map[int]int{target.i: 1})
+	c.waitFor("the agent", time.Minute, func() bool { return len(c.fenceRuns) > 0 })
+	c.runFor(50 * time.Millisecond)
+	c.heal() // The node is back before the device acts.
+	c.wantRejection(target)
+}
+
+// A controller that missed the order must confirm the result too, because it can become the DC.
+func TestNextDCKeepsConfirmationByReturn(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		t.Run(fmt.Sprint("bystander restarts: ", restarts), func(t *testing.T) {
+			c, target := formedWithPreferredPeer(t, 3)
+			c.fenceAnswerDelay, c.fenceRuns = 20*time.Second, nil
+			c.crash(target.i)
+			c.waitFor("the device", time.Minute, func() bool { return c.fenced[target.name] > 0 })
+			runner := c.nodes[c.fenceRuns[0].Run.To-1]
+			bystander := c.nodes[3-runner.i-target.i]
+			c.runFor(5 * time.Second)
+			c.bootWithoutController(target.i)
+			c.runFor(time.Second)
+			if restarts {
+				c.killCRM(bystander.i, 100*time.Millisecond)
+			}
+			c.waitFor("recovery", 2*time.Minute, c.allRunning)
+			c.runFor(2 * time.Minute)
+			fenced, failed, starts := c.fenced[target.name], c.failedFencings(target.name), c.check.starts
+			c.killCRM(c.dc().i, 100*time.Millisecond)
+			c.runFor(2 * time.Minute)
+			if c.fenced[target.name] != fenced || c.failedFencings(target.name) != failed || c.check.starts != starts {
+				c.fatalf("the change of DC raised the fencings from %d to %d, and the failed ones from %d to %d",
+					fenced, c.fenced[target.name], failed, c.failedFencings(target.name))
+			}
+		})
+	}
+}
+
+func TestClientIsToldOfRebootWithoutController(t *testing.T) {
+	for _, boot := range []time.Duration{100 * time.Millisecond, 5 * time.Second} {
+		for _, stopped := range []bool{false, true} {
+			t.Run(fmt.Sprint("boot in ", boot, ", stopped: ", stopped), func(t *testing.T) {
+				c, target := formedWithPreferredPeer(t, 3)
+				if stopped {
+					target.shutDown()
+					c.waitFor("the exit", time.Minute, target.hasLeft)
+					c.runFor(5 * time.Second)
+				}
+				c.fenceAnswerDelay = 20 * time.Second
+				dc := c.dc()
+				dc.handleEvent(step.Fence{Token: 1 << 41, Node: target.name, Action: "reboot"})
+				c.waitFor("the device", time.Minute, func() bool { return c.fenced[target.name] > 0 })
+				c.runFor(boot)
+				c.bootWithoutController(target.i)
+				c.runFor(3 * time.Minute)
+				if err, ok := dc.replies[1<<41]; !ok || err != nil {
+					t.Errorf("answered: %t, error: %v", ok, err)
+				}
+				c.wantFencings(target.name, 1)
+			})
+		}
+	}
+}
+
+// The device works. The rebooted target joins the majority while the DC is cut off, and then loses its controller.
+func TestTargetWorkedInOtherPartition(t *testing.T) {
+	for seed := range uint64(4) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			c := newCluster(t, seed, 3+2*int(seed%2), fencedConfig()).bootAndSettle()
+			dc := c.dc()
+			target := c.nodes[(dc.i+1+int(seed/2%2))%len(c.nodes)]
+			c.prefer(target)
+			c.fenceOK = func(name string) bool { return name != dc.name }
+			c.fenceAnswerDelay = 40 * time.Second
+			c.crash(target.i)
+			c.waitFor("the device", time.Minute, func() bool { return c.fenced[target.name] > 0 })
+			c.fenceAnswerDelay = 0
+			c.split(map[int]int{dc.i: 1})
+			c.runFor(3 * time.Second)
+			c.boot(target.i)
+			c.runFor(time.Duration(10+seed) * time.Second)
+			c.killCRM(target.i, time.Hour)
+			c.heal()
+			c.runFor(2 * time.Minute) // The simulation fails the test if a resource runs twice.
+		})
+	}
 }

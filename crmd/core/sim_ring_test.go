@@ -20,7 +20,10 @@ func (c *cluster) view(n *simNode) messaging.QuorumView {
 		if member {
 			v.TotalVotes++
 		}
-		v.Nodes = append(v.Nodes, messaging.Node{ID: o.id, Name: o.name, Votes: 1, Member: member, JoinedRing: n.ringMates[o.i].joinedRing})
+		v.Nodes = append(v.Nodes, messaging.Node{
+			ID: o.id, Name: o.name, Votes: 1, Member: member, JoinedRing: n.ringMates[o.i].joinedRing,
+			Unused: member && o.unusedGen == o.gen,
+		})
 	}
 	v.ExpectedVotes, v.Quorum = uint32(len(c.nodes)), uint32(len(c.nodes)/2+1)
 	if c.twoNode {

@@ -147,6 +147,7 @@ type simNode struct {
 	member       messaging.MemberID
 	knows        []messaging.MemberID // the group members that the controller has been told of
 	ringMates    map[int]ringMate     // the members of the node's ring, by index
+	unusedGen    int                  // equal to gen while no controller has run since the boot
 	inGroup      bool
 	noBus        bool     // the node's messaging daemon is down
 	held         []func() // writes that wait for the messaging daemon
@@ -288,7 +289,7 @@ func (c *cluster) boot(i int) {
 }
 
 func (n *simNode) startCRM() {
-	n.crm = true
+	n.crm, n.unusedGen = true, -1
 	n.crmGen++
 	n.timers, n.last = map[string]int{}, map[string]time.Duration{}
 	n.m, n.inGroup, n.exited = nil, false, nil

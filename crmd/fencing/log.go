@@ -229,14 +229,14 @@ func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 }
 
 // ActedAfter returns the earliest time at which the last device of a fencing operation can have switched the target off.
-// It returns the argument now if this node knows of no such device run.
-func (l *Log) ActedAfter(now time.Duration, op string) time.Duration {
+// It returns 0 if this node knows of no such device run.
+func (l *Log) ActedAfter(op string) time.Duration {
 	for _, a := range slices.Backward(l.attemptsOf(op)) {
 		if a.Action != "on" {
-			return min(a.began+a.Delay, now)
+			return a.began + a.Delay
 		}
 	}
-	return now
+	return 0
 }
 
 // SwitchedOffAt returns the latest time by which all devices of a fencing operation must have

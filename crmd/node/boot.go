@@ -5,7 +5,6 @@ package node
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -25,7 +24,7 @@ func bootID(paths daemon.Paths) string {
 		return ""
 	}
 	kernel := strings.TrimSpace(string(text))
-	file := filepath.Join(paths.RunDir(), "boot-id")
+	file := paths.BootID()
 	if id, err := os.ReadFile(file); err == nil && strings.HasPrefix(string(id), kernel) {
 		return string(id)
 	}

@@ -50,8 +50,9 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 // holdsDespiteMissedQuorum reports whether a successful fencing result is safe to accept even
 // though another partition might have had quorum after the fencing was ordered.
 //
-// The result is never safe if storage fencing is configured, because the other partition might
-// have unfenced the target. Otherwise it is safe in four cases:
+// A reboot is safe to accept if its target is back in the ring and has had no controller since it booted, because no
+// partition can have used or unfenced it. Apart from that, the result is never safe if storage fencing is configured,
+// because the other partition might have unfenced the target. Otherwise it is safe in four cases:
 //
 //   - The target was fenced by its watchdog. The wait for a watchdog restarts with each new ring, so the result is
 //     current.
@@ -63,7 +64,10 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 //     this node. That reasoning fails for watchdog fencing, which leaves an idle node running.
 func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 	devices := c.Devices("")
+	n := c.Peers.ByName(e.Target)
 	switch {
+	case n != nil && e.Action == "reboot" && !c.HasCutOff(e) && c.Record(n).ReturnedUnused(c.Fences.ActedAfter(e.ID)):
+		return true
 	case slices.ContainsFunc(devices, func(d fencing.Device) bool { return d.Unfences }):
 		return false
 	case c.IsWatchdog(e.Device), c.isHeldByPill(e), !c.Quorum.Quorate && c.Quorum.Ring.Seq >= c.Ring.Seq && !c.ignoresQuorum():

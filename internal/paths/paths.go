@@ -55,6 +55,10 @@ func (p Tree) LogDir() string { return p.Abs("/var/log/pacemaker") }
 // RunDir returns the directory that holds the daemons' sockets.
 func (p Tree) RunDir() string { return p.Abs("/run/quorate") }
 
+// BootID returns the file that identifies the node's current boot. The controller creates it before it does anything
+// else, so its absence shows that no controller has run since the machine booted.
+func (p Tree) BootID() string { return p.Abs("/run/quorate/boot-id") }
+
 // Socket returns the path of the named daemon's socket.
 func (p Tree) Socket(name string) string { return filepath.Join(p.RunDir(), name+".sock") }
 

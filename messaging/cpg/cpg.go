@@ -432,5 +432,10 @@ func (c *Core) Groups() map[string][]Member {
 	return out
 }
 
+// HasMemberOn reports whether a group has a member on the given node.
+func (c *Core) HasMemberOn(node messaging.NodeID, name string) bool {
+	return slices.ContainsFunc(c.sortedMembers(name), func(m messaging.MemberID) bool { return m.Node == node })
+}
+
 // Count returns the number of groups and members, for metrics.
 func (c *Core) Count() (groups, members int) { return len(c.groups), len(c.where) }

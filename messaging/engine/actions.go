@@ -40,6 +40,7 @@ func (e *Engine) handleTotemAction(a totem.Action) {
 		e.stats.delivered++
 		e.countGroupMessage(a.From, a.Body)
 		e.handleGroupActions(e.groups.Deliver(a.From, a.Body))
+		e.noteFirstController(a.From)
 	case *totem.ConfChange:
 		e.onConfChange(a)
 	case *totem.Notice:
@@ -115,7 +116,7 @@ func (e *Engine) onConfChange(c *totem.ConfChange) {
 	e.announceMembership(c)
 	e.ring, e.ringSet, e.protocol = c.Ring, slices.Clone(c.Members), c.Version
 	for _, id := range c.Joined {
-		e.joinedRings[id] = c.Ring.Seq
+		e.arrivals[id] = arrival{ring: c.Ring.Seq}
 	}
 	e.todo = slices.DeleteFunc(e.todo, isSyncEvent)
 	e.publishMembers(c)

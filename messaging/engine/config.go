@@ -86,6 +86,9 @@ type Config struct {
 	// hold for a true result. First, the machine has lost the addresses that the engine uses. Second, the machine now
 	// has the addresses that corosync.conf lists. The function may be nil.
 	Stranded func(context.Context) bool
+	// IsUnused reports whether it is certain that no controller has run on this machine since it booted. The engine calls
+	// it for each new ring, so it must not block. It may be nil.
+	IsUnused func() bool
 	// ReopenLogs reopens the log files. It is nil if the daemon has no log files.
 	ReopenLogs func() error
 	Log        *slog.Logger

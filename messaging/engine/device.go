@@ -202,6 +202,7 @@ func (e *Engine) releaseSync() {
 		ConfVersion: e.cfg.ConfVersion,
 		Name:        e.cfg.Name,
 		Stamp:       e.reload.core.Stamp(),
+		Unused:      e.cfg.IsUnused != nil && e.cfg.IsUnused(),
 	})
 	if err != nil {
 		e.fail(err)

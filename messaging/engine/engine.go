@@ -60,8 +60,8 @@ type Engine struct {
 	peers          map[messaging.NodeID]*peer
 	members        map[uint64]*member
 	names          map[messaging.NodeID]string // the names that nodes report for themselves
-	joinedRings    map[messaging.NodeID]uint64 // see [messaging.Node.JoinedRing]
-	nextID         uint64                      // the last client ID that was assigned
+	arrivals       map[messaging.NodeID]arrival
+	nextID         uint64 // the last client ID that was assigned
 	waiting        []submission
 	waitingByFlow  map[uint64]int // the number of messages in waiting that belong to each flow
 	joins          int            // number of group joins in Engine.waiting
@@ -138,7 +138,7 @@ func New(cfg Config) (*Engine, error) {
 		members:       map[uint64]*member{},
 		waitingByFlow: map[uint64]int{},
 		names:         map[messaging.NodeID]string{cfg.Self: cfg.Name},
-		joinedRings:   map[messaging.NodeID]uint64{},
+		arrivals:      map[messaging.NodeID]arrival{},
 		pendingOps:    map[uint64]chan error{},
 		cleared:       map[string]uint64{},
 		rejections:    syncRejections{known: map[messaging.NodeID]bool{}},

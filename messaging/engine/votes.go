@@ -29,6 +29,8 @@ type syncPayload struct {
 	Name string
 	// Stamp identifies the configuration that the node is running.
 	Stamp reload.Stamp
+	// Unused is the result of [Config.IsUnused].
+	Unused bool `codec:",omitempty"`
 }
 
 // maxName limits the length of the name that a node reports for itself.
@@ -99,6 +101,7 @@ func (e *Engine) onSynced(s *cpg.Synced) {
 		}
 		e.onSyncAccepted(id)
 		infos[id], stamps[id] = x.Info, x.Stamp
+		e.arrivals[id] = arrival{ring: e.arrivals[id].ring, isUnused: x.Unused}
 		if len(x.Name) <= maxName {
 			e.names[id] = x.Name
 		}
@@ -271,7 +274,7 @@ func (e *Engine) publishView() {
 	}
 	for i, n := range v.Nodes {
 		if n.Member {
-			v.Nodes[i].JoinedRing = e.joinedRings[n.ID]
+			v.Nodes[i].JoinedRing, v.Nodes[i].Unused = e.arrivals[n.ID].ring, e.arrivals[n.ID].isUnused
 		}
 	}
 	slices.SortFunc(v.Nodes, func(a, b messaging.Node) int { return cmp.Compare(a.ID, b.ID) })

@@ -5,6 +5,7 @@ package messagingd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -98,6 +99,10 @@ func (s *configBuilder) build() (engine.Config, error) {
 	}
 	reader := node.NewReader(s.source, c, &cfg)
 	cfg.Read, cfg.Stranded = reader.Read, reader.Stranded
+	cfg.IsUnused = func() bool {
+		_, err := os.Lstat(s.env.Paths.BootID())
+		return errors.Is(err, os.ErrNotExist)
+	}
 	cfg.ReopenLogs = s.classic.Reopen
 	return cfg, nil
 }

@@ -43,8 +43,6 @@ type Report struct {
 	Ordered Mark
 	// ActedAfter is a time before which the device had not acted.
 	ActedAfter time.Duration
-	// Grace is how long a surviving controller may need to reappear after its node has returned to the ring.
-	Grace time.Duration
 	// LeaveBy is the deadline for the node to leave the ring. A machine that was really
 	// switched off leaves before this time. A node that leaves later has survived the fencing,
 	// and might still be running.
@@ -66,14 +64,11 @@ func (r *Record) Report() Report { return r.report }
 func (r *Record) Fence(report Report, now time.Duration) {
 	r.AwaitsUnfencing = r.AwaitsUnfencing || report.CutsOff || report.NeedsUnfencing
 	in := fenceReported
-	returnConfirms := r.returnConfirms(report)
 	switch {
 	case report.Event.Manual() && r.hasController() && r.inRing:
 		return // The node came back while the administrator's confirmation was in transit.
-	case report.Event.Manual(), !r.isPresent(), r.Is(Stopped, Fenced),
+	case report.Event.Manual(), !r.isPresent(), r.Is(Stopped, Fenced), r.returnConfirms(report),
 		(report.ProvesIdle || report.CoversReturn) && !r.hasController():
-		in = fenceConfirmed
-	case returnConfirms.Set && now >= returnConfirms.At:
 		in = fenceConfirmed
 	case r.Is(Unconfirmed):
 		return // A second report does not extend the deadlines.
@@ -167,7 +162,7 @@ const (
 // has to announce, and the time at which Review must be called again. It keeps returning
 // the verdict until [Record.SetAnnounced] is called.
 func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
-	replaced, returnConfirms := r.hasLaterController(), r.returnConfirms(r.report)
+	replaced := r.hasLaterController()
 	switch {
 	case r.Is(CutOff) && replaced:
 		v = Repeat
@@ -177,10 +172,8 @@ func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
 		return r.Review(now)
 	case !r.isPresent():
 		v = LeftTooLate
-	case returnConfirms.Set && now >= returnConfirms.At:
+	case r.returnConfirms(r.report):
 		r.confirmReport(fenceConfirmed, now)
-	case returnConfirms.Set:
-		next = returnConfirms
 	case replaced && r.identity.voted:
 		v = Rejoined
 	case now >= r.report.Deadline:

@@ -50,6 +50,7 @@ type Record struct {
 	report      Report // valid in the states Unconfirmed, CutOff and Fenced
 	late        lateReport
 	returned    Mark          // see [Record.updateReturn]
+	isUnused    bool          // see [Record.SetUnused]
 	usedAt      time.Duration // see [Record.MayGetResources]
 	usedBoot    string        // the node's boot ID at usedAt
 	migrationAt time.Duration // see [Record.MayGetMigration]

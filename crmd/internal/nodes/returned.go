@@ -6,32 +6,33 @@ package nodes
 import "time"
 
 // A rebooted machine can be back in the ring before its fence agent answers. Its controller normally follows and reports
-// a new boot ID. But the controller may be delayed or disabled, and the node then cannot prove that it has rebooted.
-// Fencing it again would lead to the same state, without end.
+// a new boot ID. But the controller may be delayed or disabled. Fencing the node again would then lead to the same
+// state, without end.
 //
-// The node's absence therefore confirms a report no matter which of the two comes first. This accepts no more than a
-// quicker answer would: a report that arrives during the absence is confirmed at once, and nothing can be started on the
-// node afterward while it has no controller.
+// A report of a reboot is therefore confirmed if the node has returned to the ring since the device acted, and no
+// controller has run on the machine since it booted. The second condition makes this safe even if the report is false,
+// because the cluster has started nothing on such a machine. The first condition only exposes a device that does nothing.
 
-// updateReturn tracks when the node was last known to be out of the ring. The time is unset if the node has had a
-// controller since then, or if this controller cannot tell.
+// SetUnused records whether the ring reports that no controller has run on the node since it booted.
+func (r *Record) SetUnused(isUnused bool) { r.isUnused = isUnused }
+
+// updateReturn tracks when the node last returned to the ring. The time is unset if a controller has joined since then,
+// or may have done so unseen.
 func (r *Record) updateReturn(in Input, now time.Duration) {
 	switch in {
-	case RingEntered, RingReentered, ControllerUnreachable:
-		if !r.hasController() {
-			r.returned = MarkAt(now)
-		}
-	case ControllerJoined, GroupLost:
+	case RingEntered, RingReentered:
+		r.returned = MarkAt(now)
+	case RingLeft, ControllerJoined, GroupLost:
 		r.returned = Mark{}
 	}
 }
 
-// returnConfirms returns the time from which the node's return to the ring confirms a report, provided that no
-// controller appears until then. The result is unset if the node was not absent after the device had acted.
-func (r *Record) returnConfirms(report Report) Mark {
-	back := r.returned
-	if !back.Set || back.At <= report.ActedAfter || back.At >= report.LeaveBy || report.CutsOff || report.exited {
-		return Mark{}
-	}
-	return MarkAt(back.At + report.Grace)
+// ReturnedUnused reports whether the node has returned to the ring after the given time, and has had no controller since
+// it booted.
+func (r *Record) ReturnedUnused(after time.Duration) bool {
+	return r.isUnused && !r.hasController() && r.returned.Set && r.returned.At >= after
+}
+
+func (r *Record) returnConfirms(report Report) bool {
+	return report.Event.Action == "reboot" && !report.CutsOff && r.ReturnedUnused(report.ActedAfter)
 }

@@ -97,7 +97,7 @@ func FromView(v messaging.QuorumView) *pb.QuorumView {
 	}
 	for _, n := range v.Nodes {
 		out.Nodes = append(out.Nodes, &pb.Node{
-			Id: uint32(n.ID), Name: n.Name, Addr: n.Addr, Votes: n.Votes, Member: n.Member, JoinedRing: n.JoinedRing,
+			Id: uint32(n.ID), Name: n.Name, Addr: n.Addr, Votes: n.Votes, Member: n.Member, JoinedRing: n.JoinedRing, Unused: n.Unused,
 		})
 	}
 	return out
@@ -118,6 +118,7 @@ func ToView(v *pb.QuorumView) messaging.QuorumView {
 			Votes:      n.GetVotes(),
 			Member:     n.GetMember(),
 			JoinedRing: n.GetJoinedRing(),
+			Unused:     n.GetUnused(),
 		})
 	}
 	return out

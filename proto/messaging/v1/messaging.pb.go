@@ -1072,7 +1072,9 @@ type Node struct {
 	// Whether the node is currently in the ring.
 	Member bool `protobuf:"varint,5,opt,name=member,proto3" json:"member,omitempty"`
 	// The sequence number of the ring in which the node last joined the local node, or 0 if it is not a member.
-	JoinedRing    uint64 `protobuf:"varint,6,opt,name=joined_ring,json=joinedRing,proto3" json:"joined_ring,omitempty"`
+	JoinedRing uint64 `protobuf:"varint,6,opt,name=joined_ring,json=joinedRing,proto3" json:"joined_ring,omitempty"`
+	// Whether the node is a member on which no controller has run since its machine booted.
+	Unused        bool `protobuf:"varint,7,opt,name=unused,proto3" json:"unused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1147,6 +1149,13 @@ func (x *Node) GetJoinedRing() uint64 {
 		return x.JoinedRing
 	}
 	return 0
+}
+
+func (x *Node) GetUnused() bool {
+	if x != nil {
+		return x.Unused
+	}
+	return false
 }
 
 // StatusRequest has no options.
@@ -2707,7 +2716,7 @@ const file_messaging_v1_messaging_proto_rawDesc = "" +
 	"waitForAll\x12\x14\n" +
 	"\x05flags\x18\t \x03(\tR\x05flags\x12!\n" +
 	"\fdevice_votes\x18\n" +
-	" \x01(\rR\vdeviceVotes\"\x8d\x01\n" +
+	" \x01(\rR\vdeviceVotes\"\xa5\x01\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -2715,7 +2724,8 @@ const file_messaging_v1_messaging_proto_rawDesc = "" +
 	"\x05votes\x18\x04 \x01(\rR\x05votes\x12\x16\n" +
 	"\x06member\x18\x05 \x01(\bR\x06member\x12\x1f\n" +
 	"\vjoined_ring\x18\x06 \x01(\x04R\n" +
-	"joinedRing\"\x0f\n" +
+	"joinedRing\x12\x16\n" +
+	"\x06unused\x18\a \x01(\bR\x06unused\"\x0f\n" +
 	"\rStatusRequest\"\xa2\x02\n" +
 	"\x0eStatusResponse\x12,\n" +
 	"\x04view\x18\x01 \x01(\v2\x18.messaging.v1.QuorumViewR\x04view\x12\x12\n" +

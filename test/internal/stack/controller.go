@@ -60,6 +60,7 @@ func startController(p *process) *controller {
 		calls:    1 << 40,
 	}
 	c.writer = writer{c: c, run: p.w.newID()}
+	p.m.controllerBoot = p.m.bootID()
 	p.m.noteControllerChange()
 	p.onExit(p.m.noteControllerChange)
 	c.connect(messagingDaemon, 0, func() {

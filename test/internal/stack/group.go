@@ -96,6 +96,9 @@ func (r *ring) announce(g group, previous map[*bus]*ring, left *messaging.Member
 	members := r.membersOf(g)
 	if g == controllerGroup && len(members) > 0 {
 		members[0].bus.w.seenBoots.noteControllers(members)
+		for _, m := range members {
+			delete(r.unused, m.bus.m.id)
+		}
 	}
 	for _, to := range members {
 		change := &messaging.ConfigChange{Ring: r.id}

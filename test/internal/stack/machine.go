@@ -64,6 +64,7 @@ type machine struct {
 	lease    step.Lease // the watchdog lease, which survives a controller restart but not a reboot
 	// startStateDoneAt is the ID of the last boot in which the start state was applied.
 	startStateDoneAt string
+	controllerBoot   string      // the ID of the last boot in which a controller was started
 	watchdog         int         // how often the watchdog was fed or disarmed
 	agents           []*agentRun // the running agents, including those whose executor has died
 	services         map[string]*service

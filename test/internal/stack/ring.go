@@ -30,7 +30,8 @@ type ring struct {
 	members  []*bus
 	formedAt time.Duration
 	stalled  bool
-	since    time.Duration // when the ring stalled
+	since    time.Duration             // when the ring stalled
+	unused   map[messaging.NodeID]bool // see [messaging.Node.Unused]
 }
 
 // A pendingRing is a ring that will be installed unless the network changes first.
@@ -90,7 +91,10 @@ func (b *bus) view() messaging.QuorumView {
 		if !member && !m.configured {
 			continue
 		}
-		v.Nodes = append(v.Nodes, messaging.Node{ID: m.id, Name: m.name, Votes: 1, Member: member, JoinedRing: b.joinedRings[m.id]})
+		v.Nodes = append(v.Nodes, messaging.Node{
+			ID: m.id, Name: m.name, Votes: 1, Member: member, JoinedRing: b.joinedRings[m.id],
+			Unused: b.ring.unused[m.id],
+		})
 		v.ExpectedVotes++
 		if member {
 			v.TotalVotes++
@@ -222,8 +226,10 @@ func (n *network) install(members []*bus) {
 	n.seq += 4
 	r := &ring{id: messaging.RingID{Rep: members[0].m.id, Seq: n.seq}, members: members, formedAt: n.w.now}
 	previous := map[*bus]*ring{}
+	r.unused = map[messaging.NodeID]bool{}
 	for _, b := range members {
 		previous[b] = b.ring
+		r.unused[b.m.id] = !b.m.oldRelease && b.m.controllerBoot != b.m.bootID()
 	}
 	n.w.onRingFormed(r, previous)
 	for _, b := range members {

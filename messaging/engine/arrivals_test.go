@@ -6,10 +6,39 @@ package engine_test
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conformance"
+	"github.com/quorate/quorate/messaging/engine"
 )
+
+func TestNodeIsUnusedUntilItsControllerJoins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := conformance.NewLab(t, 2)
+		l.Tune = func(cfg *engine.Config) { cfg.IsUnused = func() bool { return cfg.Self == 2 } }
+		l.StartAll()
+		defer l.StopAll()
+		l.AwaitWhole()
+		for _, step := range []struct {
+			group string
+			want  bool
+		}{{messaging.GroupCIB, true}, {messaging.GroupController, false}} {
+			g, err := l.Nodes[2].Bus.Join(t.Context(), step.group)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := g.Leave(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			status, err := l.Nodes[1].Bus.Status(t.Context())
+			if nodes := status.View.Nodes; err != nil || nodes[0].Unused || nodes[1].Unused != step.want {
+				t.Errorf("after node 2 has joined and left the group %s: %+v, error %v", step.group, nodes, err)
+			}
+		}
+	})
+}
 
 // A node that restarts before the others miss it is a member in every quorum view. Only JoinedRing shows the restart.
 func TestJoinedRingChangesOnlyForRestartedNode(t *testing.T) {
