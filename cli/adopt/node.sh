@@ -161,8 +161,9 @@ stop-manager) systemctl stop pacemaker.service || [ $? = 5 ] ;;
 stop-ring) for unit in corosync.service quorate.target; do systemctl stop $unit || [ $? = 5 ]; done ;;
 switch) switch ;;
 start)
-	# With this file, crmd ignores PCMK_node_start_state, which would stop the running services.
-	if [ -d /run/quorate ]; then : >/run/quorate/controller-started; fi
+	# With the first file, crmd ignores PCMK_node_start_state, which would stop the running services.
+	# The second one tells messagingd that a controller has run on this machine.
+	if [ -d /run/quorate ]; then : >/run/quorate/controller-started && : >>/run/quorate/boot-id; fi
 	systemctl start corosync.service pacemaker.service
 	;;
 esac

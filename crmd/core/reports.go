@@ -64,13 +64,17 @@ func (c *Core) applyFencing(e fencing.Event, times deviceTimes) fencing.Event {
 		}
 	case e.Back || r.Outlived(e.BootID) || c.hasBootedSinceOrder(n, e, ordered):
 		if ordered.Set {
-			r.FenceLate(c.newFencingReport(e, times), ordered.At, times.answered)
+			r.FenceLate(c.newFencingReport(e), ordered.At, times.answered)
 		}
 		e.Back = !c.confirmLateFencing(n)
 	default:
-		report := c.newFencingReport(e, times)
+		report := c.newFencingReport(e)
 		report.ProvesIdle = v.IsWatchdog(e.Device) && !r.JoinedAfter(ordered.At)
 		report.CoversReturn = v.SendsPills(e.Device) && ordered.Set && r.OnlyReenteredAfter(ordered.At)
+		// A request that shares an operation has no device runs, and the operation's own result has preceded this one.
+		if e.Action == "reboot" && !e.Joined && !report.CutsOff && n.Ring && !v.MayGetMigrationAfter(n, times.actedAfter) {
+			report.ReturnCountsFrom = nodes.MarkAt(times.actedAfter)
+		}
 		if c.isDatedByOrder(n, e) {
 			report.Ordered = ordered
 		}
@@ -100,13 +104,12 @@ func (c *Core) isDatedByOrder(n *peer.Node, e fencing.Event) bool {
 
 // newFencingReport combines a successful fencing result with the deadlines by which the target
 // must be confirmed to be down.
-func (c *Core) newFencingReport(e fencing.Event, times deviceTimes) nodes.Report {
+func (c *Core) newFencingReport(e fencing.Event) nodes.Report {
 	v := c.view
 	return nodes.Report{
 		Event:          e,
 		CutsOff:        v.CutsOff(e.Device),
 		NeedsUnfencing: v.HasCutOff(e),
-		ActedAfter:     times.actedAfter,
 		LeaveBy:        v.Now.Mono + v.LossDetectionLimit(),
 		Deadline:       v.Now.Mono + local.FencedLimit + v.LossDetectionLimit(),
 	}

@@ -5,6 +5,7 @@ package core
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,7 +68,10 @@ func TestFalseSuccessIsRejectedIfUnusedNodeStaysInRing(t *testing.T) {
 	c.bootWithoutController(target.i)
 	c.runFor(time.Minute)
 	c.devicesLie = true
+	c.fenceAnswerDelay = 5 * time.Second
 	c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: target.name, Action: "reboot"})
+	c.runFor(time.Second)
+	c.dc().handleEvent(step.Fence{Token: 1 << 42, Node: target.name, Action: "reboot"}) // This request shares the operation.
 	c.waitFor("the rejection", 2*time.Minute, func() bool { return c.failedFencings(target.name) > 0 })
 }
 
@@ -283,6 +287,39 @@ func TestTargetWorkedInOtherPartition(t *testing.T) {
 			c.killCRM(target.i, time.Hour)
 			c.heal()
 			c.runFor(2 * time.Minute) // The simulation fails the test if a resource runs twice.
+		})
+	}
+}
+
+// The target of a migration reboots, and migrate_to then delivers r0 to the new boot, which has no controller.
+func TestUnusedTargetOfMigrationIsFencedAgain(t *testing.T) {
+	for failures := range 2 {
+		t.Run(fmt.Sprint("migrate_to fails: ", failures > 0), func(t *testing.T) {
+			const meta = `<meta_attributes id="r0a"><nvpair id="r0a1" name="allow-migrate" value="true"/></meta_attributes>`
+			config := strings.Replace(fencedConfig(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1)
+			c := newCluster(t, 1, 3, config).bootAndSettle()
+			source, target := c.nodes[(c.dc().i+1)%3], c.nodes[(c.dc().i+2)%3]
+			c.placeR0(source.name)
+			c.runFor(5 * time.Second)
+			c.slow["r0 migrate_to"], c.failures["r0 migrate_to "+source.name] = 10*time.Second, failures
+			c.placeR0(target.name)
+			c.awaitAgent(source, "r0", "migrate_to", time.Second)
+			clear(c.slow)
+			c.fenceAnswerDelay = 12 * time.Second
+			reboot := func(fencings int) {
+				c.waitFor("the device", 2*time.Minute, func() bool { return c.fenced[target.name] == fencings })
+				c.runFor(3 * time.Second)
+				c.bootWithoutController(target.i)
+				c.runFor(time.Second)
+			}
+			c.crash(target.i)
+			reboot(1)
+			source.lrm.end("r0")
+			target.lrm.active["r0"] = true
+			c.check.start("r0", target.name)
+			reboot(2)
+			c.awaitRecovery(time.Minute)
+			c.wantFencings(target.name, 2)
 		})
 	}
 }

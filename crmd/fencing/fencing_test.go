@@ -151,6 +151,7 @@ func (s *script) show(out Output) string {
 			r.ID, r.Op, r.Action, r.Target, r.Device.ID, r.Node, r.Timeout, r.DelayBase, r.DelayLimit)
 		s.log.Began(s.now, Attempt{
 			ID: r.ID, Op: r.Op, Node: r.Node, Device: r.Device.ID, Target: r.Target, Action: r.Action, Timeout: r.Timeout, Delay: r.DelayLimit,
+			Digest: r.Digest,
 		})
 	}
 	for _, e := range out.Events {

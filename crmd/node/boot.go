@@ -19,12 +19,16 @@ import (
 // shares its kernel with other nodes, and resetting such a node does not change the kernel's boot ID. bootID
 // therefore appends a random ID that is stored under /run. The result changes whenever /run is emptied.
 func bootID(paths daemon.Paths) string {
+	// The file has to exist even without an ID; see [daemon.Paths.BootID]. An empty file fits into a full file system.
+	file := paths.BootID()
+	if f, err := os.OpenFile(file, os.O_CREATE, 0o600); err == nil {
+		_ = f.Close()
+	}
 	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		return ""
 	}
 	kernel := strings.TrimSpace(string(text))
-	file := paths.BootID()
 	if id, err := os.ReadFile(file); err == nil && strings.HasPrefix(string(id), kernel) {
 		return string(id)
 	}

@@ -6,12 +6,14 @@ package view
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
@@ -28,6 +30,7 @@ const killGrace = 5 * time.Second
 // A migrationAgent is a migrate_to operation that may still be running.
 type migrationAgent struct {
 	source, resource, key string
+	target                string        // node name
 	isRecorded            bool          // the entry comes from a record in the CIB, not from the DC's order
 	until                 time.Duration // the time by which the source node must have killed the agent
 }
@@ -37,7 +40,9 @@ type migrationAgent struct {
 func (c *Cluster) noteMigrationAgent(a *graph.Action, key string) {
 	if !a.OfConnection() { // The source node's agent cannot establish a remote connection on the target.
 		until := c.Now.Mono + history.Millis(a.Attr("CRM_meta_start_delay")) + history.Millis(a.Attr("CRM_meta_timeout")) + killGrace
-		c.migrationAgents = append(c.migrationAgents, migrationAgent{source: a.OnNodeUUID, resource: a.Primitive.ID, key: key, until: until})
+		c.migrationAgents = append(c.migrationAgents, migrationAgent{
+			source: a.OnNodeUUID, resource: a.Primitive.ID, key: key, target: a.Attr("CRM_meta_migrate_target"), until: until,
+		})
 	}
 }
 
@@ -48,7 +53,11 @@ func (c *Cluster) forgetEndedMigrationAgents() {
 	c.migrationAgents = slices.DeleteFunc(c.migrationAgents, func(m migrationAgent) bool {
 		rsc := c.HistoryOf(m.source, m.resource)
 		record := document.ChildWith(rsc, "lrm_rsc_op", "transition-key", m.key)
-		return opStatusIs(record, outcome.Done) || c.Now.Mono >= m.until && !isUnfinished(rsc, record)
+		hasEnded := opStatusIs(record, outcome.Done) || c.Now.Mono >= m.until && !isUnfinished(rsc, record)
+		if n := c.Peers.ByName(m.target); n != nil && hasEnded {
+			c.Record(n).MigrationEndedAt = max(c.Record(n).MigrationEndedAt, min(c.Now.Mono, m.until))
+		}
+		return hasEnded
 	})
 }
 
@@ -76,7 +85,7 @@ func (c *Cluster) noteRecordedMigrations(uuid string) {
 		key := document.Get(record, "transition-key")
 		if !slices.ContainsFunc(c.migrationAgents, func(m migrationAgent) bool { return m.isRecorded && m.key == key }) {
 			c.migrationAgents = append(c.migrationAgents, migrationAgent{
-				source: uuid, resource: document.ID(rsc), key: key, isRecorded: true,
+				source: uuid, resource: document.ID(rsc), key: key, target: document.Get(record, "migrate_target"), isRecorded: true,
 				until: c.Now.Mono + history.LongestTimeout(record) + killGrace,
 			})
 		}
@@ -102,4 +111,15 @@ func (c *Cluster) RunningMigration(uuid string) (resource string, left time.Dura
 		}
 	}
 	return resource, left
+}
+
+// MayGetMigrationAfter reports whether a migrate_to may have delivered a resource to a cluster node after the given time,
+// or may still do so. That needs no controller on the node, and can outlast a reboot of the node.
+func (c *Cluster) MayGetMigrationAfter(n *peer.Node, at time.Duration) bool {
+	for state := range document.Children(document.Section(c.Root, "status"), "node_state") {
+		c.noteRecordedMigrations(document.ID(state))
+	}
+	return c.Record(n).MigrationEndedAt > at || slices.ContainsFunc(c.migrationAgents, func(m migrationAgent) bool {
+		return strings.EqualFold(m.target, n.Name) && m.until > at
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -40,7 +41,7 @@ func TestMigrationCountsAsRunningUntilResultOrTimeout(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			c := &Cluster{Root: root}
+			c := &Cluster{Root: root, Peers: peer.New()}
 			if tc.isOrdered {
 				a := &graph.Action{OnNodeUUID: "3", Primitive: &graph.Primitive{ID: "svc"}}
 				a.Attributes = []graph.Attr{{Name: "CRM_meta_timeout", Value: "60000"}}

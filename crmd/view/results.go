@@ -64,9 +64,9 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 //     this node. That reasoning fails for watchdog fencing, which leaves an idle node running.
 func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 	devices := c.Devices("")
-	n := c.Peers.ByName(e.Target)
+	n, after := c.Peers.ByName(e.Target), c.Fences.ActedAfter(e.ID)
 	switch {
-	case n != nil && e.Action == "reboot" && !c.HasCutOff(e) && c.Record(n).ReturnedUnused(c.Fences.ActedAfter(e.ID)):
+	case n != nil && e.Action == "reboot" && !c.HasCutOff(e) && c.Record(n).ReturnedUnused(after) && !c.MayGetMigrationAfter(n, after):
 		return true
 	case slices.ContainsFunc(devices, func(d fencing.Device) bool { return d.Unfences }):
 		return false

@@ -41,8 +41,9 @@ type Report struct {
 	// Ordered is the time at which the fencing was ordered. It is set only if the result names no boot and does not
 	// cover a boot that began after that time.
 	Ordered Mark
-	// ActedAfter is a time before which the device had not acted.
-	ActedAfter time.Duration
+	// ReturnCountsFrom is the earliest time at which the node's return to the ring can confirm the report; see
+	// returned.go. If it is unset, no return does.
+	ReturnCountsFrom Mark
 	// LeaveBy is the deadline for the node to leave the ring. A machine that was really
 	// switched off leaves before this time. A node that leaves later has survived the fencing,
 	// and might still be running.

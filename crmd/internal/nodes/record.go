@@ -41,6 +41,8 @@ type Record struct {
 	Unfencing string
 	// VitalOutage is set while the node's controller reports that its executor or CIB daemon is unusable.
 	VitalOutage bool
+	// MigrationEndedAt is when the last live migration to the node ended on its source, or 0 if none is known.
+	MigrationEndedAt time.Duration
 
 	state       State
 	inRing      bool

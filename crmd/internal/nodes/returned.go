@@ -12,6 +12,7 @@ import "time"
 // A report of a reboot is therefore confirmed if the node has returned to the ring since the device acted, and no
 // controller has run on the machine since it booted. The second condition makes this safe even if the report is false,
 // because the cluster has started nothing on such a machine. The first condition only exposes a device that does nothing.
+// A live migration could bring a resource to the machine, so none may have been running when the device acted.
 
 // SetUnused records whether the ring reports that no controller has run on the node since it booted.
 func (r *Record) SetUnused(isUnused bool) { r.isUnused = isUnused }
@@ -34,5 +35,5 @@ func (r *Record) ReturnedUnused(after time.Duration) bool {
 }
 
 func (r *Record) returnConfirms(report Report) bool {
-	return report.Event.Action == "reboot" && !report.CutsOff && r.ReturnedUnused(report.ActedAfter)
+	return report.ReturnCountsFrom.Set && r.ReturnedUnused(report.ReturnCountsFrom.At)
 }
