@@ -137,7 +137,7 @@ func (d *drill) wantNoFailures() {
 	var status string
 	d.until(func() error {
 		// crm_mon omits the fencing history if a starved controller answers late, so ask again.
-		status = d.run(d.running()[0], "crm_mon -1rf")
+		status = d.run(d.node3, "crm_mon -1rf") // no drill fences node3
 		if strings.Contains(status, "Failed to get fencing history") {
 			return fmt.Errorf("the status is incomplete:\n%s", status)
 		}
