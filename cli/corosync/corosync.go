@@ -17,7 +17,6 @@ import (
 
 const corosyncUsage = `usage:
         -c     : Corosync config file path.
-        -l     : Accepted for compatibility; the daemon needs no lock file.
         -f     : Start application in foreground.
         -t     : Test configuration and exit.
         -v     : Display version, git revision and some useful information about Corosync and exit.
