@@ -13,7 +13,7 @@ const (
 	arrayDisk = "/dev/disk/by-path/ip-198.51.100.13:3260-iscsi-" + arrayName + "-lun-0"
 )
 
-// attachArray gives all nodes a SCSI disk that supports persistent reservations. node3's kernel is the disk array.
+// attachArray connects all nodes to a SCSI disk that supports persistent reservations. node3 is the disk array.
 func (d *drill) attachArray() {
 	d.t.Helper()
 	d.run(d.node3, fmt.Sprintf(`targetcli <<END
