@@ -35,7 +35,7 @@ func newTakeoverRun(t *testing.T, levels ...string) *takeoverRun {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &takeoverRun{script: script{log: NewLog(), root: root, runners: []Runner{{Name: "node2"}, {Name: "node3"}}}}
+	r := &takeoverRun{log: NewLog(), root: root, runners: []Runner{{Name: "node2"}, {Name: "node3"}}}
 	r.elect("dc")
 	return r
 }
@@ -67,7 +67,7 @@ func (r *takeoverRun) answer(why string) {
 	r.note(r.c.Answered(0, wall, a, r.runners))
 }
 
-// finish gives every further run the same answer, and returns the operation's final state.
+// finish ends every further run with the same answer, and returns the operation's final state.
 func (r *takeoverRun) finish(why string) string {
 	for len(r.last.Runs) > 0 {
 		r.answer(why)
