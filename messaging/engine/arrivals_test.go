@@ -31,7 +31,7 @@ func TestNodeIsUnusedUntilItsControllerJoins(t *testing.T) {
 			if err := g.Leave(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(time.Second)
+			time.Sleep(time.Second) // This advances the fake clock, so that the token carries both messages to node 1.
 			status, err := l.Nodes[1].Bus.Status(t.Context())
 			if nodes := status.View.Nodes; err != nil || nodes[0].Unused || nodes[1].Unused != step.want {
 				t.Errorf("after node 2 has joined and left the group %s: %+v, error %v", step.group, nodes, err)
