@@ -29,7 +29,11 @@ func goChanges(ctx context.Context, releaseDir, treeDir string) ([]string, error
 	exposed := exposedTypes(released)
 	var changes []string
 	for _, path := range slices.Sorted(maps.Keys(released.packages)) {
-		for _, change := range packageChanges(released.packages[path], current.packages[path], exposed) {
+		found := packageChanges(released.packages[path], current.packages[path], exposed)
+		if forwarder := current.forwarders[path]; forwarder != nil {
+			found = append(found, notForwarded(released.packages[path], current.packages[path], forwarder)...)
+		}
+		for _, change := range found {
 			changes = append(changes, "."+strings.TrimPrefix(path, released.path)+": "+change)
 		}
 	}

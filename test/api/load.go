@@ -5,6 +5,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -21,6 +22,9 @@ import (
 type module struct {
 	path     string
 	packages map[string]*types.Package // by import path, without commands and dependencies
+	// A package that has moved is listed in packages under its former path. The package that remains at that path is
+	// listed here.
+	forwarders map[string]*types.Package
 }
 
 // A listedPackage is the part of the output of "go list" that loadModule needs.
@@ -45,31 +49,51 @@ func loadModule(ctx context.Context, dir string) (*module, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &module{path: strings.TrimSpace(string(path)), packages: map[string]*types.Package{}}
+	listed, err := decodePackages(list)
+	if err != nil {
+		return nil, err
+	}
+	formerPaths, err := findMoves(listed)
+	if err != nil {
+		return nil, err
+	}
+	m := &module{path: strings.TrimSpace(string(path)), packages: map[string]*types.Package{}, forwarders: map[string]*types.Package{}}
 	fset := token.NewFileSet()
 	checked := map[string]*types.Package{"unsafe": types.Unsafe}
-	// The go command lists each package after its dependencies.
-	for decoder := json.NewDecoder(bytes.NewReader(list)); decoder.More(); {
-		var p listedPackage
-		if err := decoder.Decode(&p); err != nil {
-			return nil, fmt.Errorf("reading the output of go list: %w", err)
-		}
-		if p.Name == "main" || p.ImportPath == "unsafe" || len(p.GoFiles) == 0 {
-			continue
-		}
-		pkg, err := typeCheck(fset, p, checked)
+	// The go command lists each package after its dependencies, so a moved package precedes its forwarder.
+	for _, p := range listed {
+		path := cmp.Or(formerPaths[p.ImportPath], p.ImportPath)
+		pkg, err := typeCheck(fset, path, p, checked)
 		if err != nil {
 			return nil, fmt.Errorf("package %s does not compile: %w", p.ImportPath, err)
 		}
 		checked[p.ImportPath] = pkg
-		if !p.DepOnly {
-			m.packages[p.ImportPath] = pkg
+		switch {
+		case m.packages[path] != nil:
+			m.forwarders[path] = pkg
+		case !p.DepOnly:
+			m.packages[path] = pkg
 		}
 	}
 	return m, nil
 }
 
-func typeCheck(fset *token.FileSet, p listedPackage, checked map[string]*types.Package) (*types.Package, error) {
+// decodePackages returns the importable packages in the output of "go list".
+func decodePackages(list []byte) ([]listedPackage, error) {
+	var listed []listedPackage
+	for decoder := json.NewDecoder(bytes.NewReader(list)); decoder.More(); {
+		var p listedPackage
+		if err := decoder.Decode(&p); err != nil {
+			return nil, fmt.Errorf("reading the output of go list: %w", err)
+		}
+		if p.Name != "main" && p.ImportPath != "unsafe" && len(p.GoFiles) > 0 {
+			listed = append(listed, p)
+		}
+	}
+	return listed, nil
+}
+
+func typeCheck(fset *token.FileSet, path string, p listedPackage, checked map[string]*types.Package) (*types.Package, error) {
 	var files []*ast.File
 	for _, name := range p.GoFiles {
 		f, err := parser.ParseFile(fset, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
@@ -79,7 +103,7 @@ func typeCheck(fset *token.FileSet, p listedPackage, checked map[string]*types.P
 		files = append(files, f)
 	}
 	config := types.Config{IgnoreFuncBodies: true, Importer: importer{renamed: p.ImportMap, checked: checked}}
-	return config.Check(p.ImportPath, fset, files, nil)
+	return config.Check(path, fset, files, nil)
 }
 
 // An importer resolves the imports of one package to packages that have been checked already.

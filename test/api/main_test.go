@@ -167,3 +167,34 @@ func TestShallowCloneIsExplained(t *testing.T) {
 	p.tree = clone
 	p.expect(exitFailed, "git fetch --unshallow")
 }
+
+func TestMovedPackageIsCheckedThroughItsForwarder(t *testing.T) {
+	const forwarder = `// Deprecated: This package has moved to [example.com/project/new/store].
+package store
+import ("example.com/project/internal/conn"; "example.com/project/new/store")
+const Limit = store.Limit
+type Store = store.Store
+func Open() { store.Open() }
+func Dial() *conn.Conn { return store.Dial() }
+`
+	for _, tt := range []struct{ name, from, to, text string }{
+		{"complete", "", "", ""},
+		{"missing function", "func Open() { store.Open() }", "", "Open: not forwarded"},
+		{"copied type", "Store = store.Store", "Store store.Store", "Store: not forwarded"},
+		{"other value", "= store.Limit", "= 2", "Limit: not forwarded"},
+		{"variable for a function", "func Open() { store.Open() }", "var Open = store.Open", "Open: not forwarded"},
+		{"changed method", "Get() string", "Get() int", "./store: Store.Get: changed"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			p := newProject(t)
+			p.git("rm", "-q", "store/store.go")
+			p.write("new/store/store.go", strings.Replace(released["store/store.go"], tt.from, tt.to, 1))
+			p.write("store/deprecated.go", strings.Replace(forwarder, tt.from, tt.to, 1))
+			if tt.text == "" {
+				p.expect(0, "")
+			} else {
+				p.expect(exitIncompatible, tt.text)
+			}
+		})
+	}
+}
