@@ -10,9 +10,9 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/paths"
 	"github.com/quorate/quorate/lrmd"

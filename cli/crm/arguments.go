@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cli/crm/synopsis"
-	"github.com/quorate/quorate/cli/crm/words"
 )
 
 // withArgumentChecks marks the given commands for argument validation. Before the shell runs a marked command, it

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorate/quorate/cli/crm/config"
-	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/grammar"
 )
 
 // standaloneAssistLevel returns the variant of the "assist" level that users enter from the top level of the

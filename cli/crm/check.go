@@ -13,12 +13,12 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/schema"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/crm/forecast"
-	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/cli/simulate"
 	"github.com/quorate/quorate/internal/lazy"
 )

@@ -16,9 +16,9 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
-	"github.com/quorate/quorate/cli/crm/words"
 	"github.com/quorate/quorate/internal/value"
 	sim "github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pengine/status"

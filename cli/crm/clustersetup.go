@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/quorate/quorate/cli/crm/recipe"
+	"github.com/quorate/quorate/admin/recipe"
 	"github.com/quorate/quorate/cli/crm/ringconf"
 	"github.com/quorate/quorate/cli/crm/setup"
 )

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/quorate/quorate/cli/crm/words"
+	"github.com/quorate/quorate/admin/words"
 )
 
 // crmshVersion is the release of crmsh whose commands the shell accepts. Programs compare the output of --version

@@ -13,11 +13,11 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/trial"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/value"
 )

@@ -12,15 +12,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/grammar"
+	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/trial"
-	"github.com/quorate/quorate/cli/crm/config"
-	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/cli/crm/prefs"
 	"github.com/quorate/quorate/cli/crm/synopsis"
-	"github.com/quorate/quorate/cli/crm/words"
 	"github.com/quorate/quorate/pengine/status"
 )
 

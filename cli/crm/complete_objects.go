@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
-	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/lrmd"
 )
 

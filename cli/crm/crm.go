@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/crm/words"
 	"github.com/quorate/quorate/cli/exit"
 )
 

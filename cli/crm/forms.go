@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/admin/recipe"
 	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/cli/crm/recipe"
 )
 
 // The forms type implements the shell's "template" level. A form is a file in the user's

@@ -16,7 +16,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/cli/crm/words"
+	"github.com/quorate/quorate/admin/words"
 )
 
 const (

@@ -20,8 +20,8 @@ import (
 
 	"github.com/peterh/liner"
 
+	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cli/cibsource"
-	"github.com/quorate/quorate/cli/crm/words"
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/agents/metadata"
-	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/lrmd"
 )
 

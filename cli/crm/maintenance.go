@@ -8,8 +8,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cli/cibsource"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/pengine/status"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/crm/forecast"
 	"github.com/quorate/quorate/internal/iso8601"
 	"github.com/quorate/quorate/pengine/status"

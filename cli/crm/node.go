@@ -14,11 +14,11 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/crm/setup"
 	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/pengine/status"

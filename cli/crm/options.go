@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cli/crm/prefs"
 )
 

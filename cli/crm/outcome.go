@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cli/crm/forecast"
 )
 

@@ -13,11 +13,11 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
-	"github.com/quorate/quorate/cli/crm/config"
-	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 )

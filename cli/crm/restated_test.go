@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/admin/grammar"
 )
 
 // This test checks that a commit does not silently drop an edit that appears to change nothing. The user sets an

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/admin/grammar"
+	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/crm/grammar"
-	"github.com/quorate/quorate/cli/crm/words"
 )
 
 // The running function returns a fixture whose configuration contains the given objects. It simulates the

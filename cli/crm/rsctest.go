@@ -17,10 +17,10 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/remote"
 	"github.com/quorate/quorate/internal/value"

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/cli/crm/config"
-	"github.com/quorate/quorate/cli/crm/grammar"
-	"github.com/quorate/quorate/cli/crm/recipe"
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/grammar"
+	"github.com/quorate/quorate/admin/recipe"
 	"github.com/quorate/quorate/internal/value"
 )
 

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/cli/crm/recipe"
+	"github.com/quorate/quorate/admin/recipe"
 	"github.com/quorate/quorate/cli/exit"
 )
 

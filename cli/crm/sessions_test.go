@@ -20,12 +20,12 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"pgregory.net/rapid"
 
+	"github.com/quorate/quorate/admin/grammar"
+	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/cli/crm/synopsis"
-	"github.com/quorate/quorate/cli/crm/words"
 	"github.com/quorate/quorate/cli/quick"
 	sim "github.com/quorate/quorate/pengine/simulate"
 )

@@ -13,12 +13,12 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/grammar"
+	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
-	"github.com/quorate/quorate/cli/crm/config"
-	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/cli/crm/prefs"
-	"github.com/quorate/quorate/cli/crm/words"
 	"github.com/quorate/quorate/cli/exit"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
 const document1 = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0"><configuration>

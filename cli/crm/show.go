@@ -16,9 +16,9 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/crm/config"
-	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
 // glob reports whether name matches a shell pattern.

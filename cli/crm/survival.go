@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/crmd/survival"
 	"github.com/quorate/quorate/messaging/conf"
 )

@@ -12,8 +12,8 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/trial"
-	"github.com/quorate/quorate/cli/crm/config"
 )
 
 // defaultTraceDir is where agents write traces unless trace_dir is set.

@@ -13,11 +13,11 @@ import (
 	"github.com/beevik/etree"
 	"github.com/rogpeppe/go-internal/diff"
 
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
-	"github.com/quorate/quorate/cli/crm/config"
-	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/cli/crm/timeline"
 )
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
@@ -20,7 +21,6 @@ import (
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/trial"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/exit"
 )
 

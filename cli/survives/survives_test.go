@@ -12,10 +12,10 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/crm"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/survives"
 	"github.com/quorate/quorate/internal/paths"
 )

@@ -13,11 +13,11 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/records"

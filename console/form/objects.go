@@ -10,13 +10,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/grammar"
+	"github.com/quorate/quorate/admin/recipe"
+	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/schema"
-	"github.com/quorate/quorate/cli/crm/config"
-	"github.com/quorate/quorate/cli/crm/grammar"
-	"github.com/quorate/quorate/cli/crm/recipe"
-	"github.com/quorate/quorate/cli/crm/words"
 	"github.com/quorate/quorate/console/view"
 )
 

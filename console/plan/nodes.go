@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/messaging"

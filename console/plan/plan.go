@@ -16,13 +16,13 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/merge"
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/schema"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/console/form"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/crmd/records"

@@ -12,11 +12,11 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/merge"
 	"github.com/quorate/quorate/cib/schema"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/console/form"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/internal/value"

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/trial"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/console/form"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/pengine/explain"

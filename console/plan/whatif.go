@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/pengine/explain"
 	"github.com/quorate/quorate/pengine/simulate"

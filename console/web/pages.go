@@ -18,9 +18,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/admin/recipe"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/acl"
-	"github.com/quorate/quorate/cli/crm/recipe"
 	"github.com/quorate/quorate/console/feed"
 	"github.com/quorate/quorate/console/form"
 	"github.com/quorate/quorate/console/peers"

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cib/options"
-	"github.com/quorate/quorate/cli/crm/config"
-	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/crmd/records"
 )

@@ -17,8 +17,11 @@ type layer struct {
 	may    []string
 }
 
+// daemonLayers lists the layers that make up the daemons.
+var daemonLayers = []string{"proto", "internal", "messaging", "agents", "cib", "lrmd", "transition", "pengine", "crmd"}
+
 // allLayers lists the layers that programs and whole-system tests may import.
-var allLayers = []string{"proto", "internal", "messaging", "agents", "cib", "lrmd", "transition", "pengine", "crmd"}
+var allLayers = append([]string{"admin"}, daemonLayers...)
 
 var layers = []layer{
 	{".", nil}, // the embedded files
@@ -32,9 +35,10 @@ var layers = []layer{
 	{"transition/graph", []string{"internal", "transition/graph"}},
 	{"transition", []string{"proto/transition", "internal", "transition"}},
 	{"pengine", []string{"proto/pengine", "internal", "transition/graph", "pengine", "cib"}},
-	{"crmd", allLayers},
+	{"crmd", daemonLayers},
+	{"admin", allLayers},
 	{"cli", append([]string{"cli"}, allLayers...)},
-	{"console", append([]string{"console", "cli/crm"}, allLayers...)},
+	{"console", append([]string{"console"}, allLayers...)},
 	{"cmd/consoled", []string{"console", "internal"}}, // importing the command-line tools would slow down consoled's startup
 	{"cmd/console-login", []string{"console/login", "internal/paths"}},
 	{"cmd", append([]string{"cli", "cmd/internal"}, allLayers...)},
@@ -113,7 +117,7 @@ var purePackages = []string{
 	"messaging/quorum", "messaging/qnet", "messaging/qnetd", "messaging/qdevice", "messaging/qdevice/disk",
 	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs",
 	"cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/merge", "cib/trial",
-	"cli/crm/config", "cli/crm/forecast", "cli/crm/grammar", "cli/crm/prefs", "cli/crm/synopsis", "cli/crm/words",
+	"admin/config", "cli/crm/forecast", "admin/grammar", "cli/crm/prefs", "cli/crm/synopsis", "admin/words",
 	"transition/graph", "transition/machine", "transition/throttle",
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls",
@@ -121,7 +125,7 @@ var purePackages = []string{
 	"crmd/internal/nodes",
 	"agents/sbd", "lrmd/queue", "lrmd/certificate",
 	"console/view", "console/form", "console/plan",
-	"cli/crm/boothconf", "cli/crm/health", "cli/crm/recipe", "cli/crm/ringconf", "cli/crm/timeline",
+	"cli/crm/boothconf", "cli/crm/health", "admin/recipe", "cli/crm/ringconf", "cli/crm/timeline",
 	"cli/adopt/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
 }
 
