@@ -7,9 +7,10 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
-	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 const (
@@ -23,22 +24,10 @@ const (
 	minSubstringLen = 8
 )
 
-// A parameter is considered secret if its name contains one of the secretWords.
-var secretWords = []string{"passw", "passphrase", "secret", "token", "community", "credential"}
-
 // Named reports whether a parameter's name suggests that its value is a secret. For example, it
 // returns true for "password". It returns false for "password_file", because that parameter holds
 // only the location of a secret.
-func Named(name string) bool {
-	name = strings.ToLower(name)
-	for _, end := range []string{"file", "path", "script", "dir"} {
-		if strings.HasSuffix(name, end) {
-			return false
-		}
-	}
-	return name == "key" || strings.HasSuffix(name, "_key") || strings.HasSuffix(name, "-key") ||
-		slices.ContainsFunc(secretWords, func(w string) bool { return strings.Contains(name, w) })
-}
+func Named(name string) bool { return sensitive.Named(name) }
 
 // A Blanker redacts secrets from text.
 type Blanker struct{ values [][]byte }

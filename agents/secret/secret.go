@@ -14,13 +14,14 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 const (
 	// defaultDir is the default directory for secrets.
 	defaultDir = "/var/lib/pacemaker/lrm/secrets"
 	// placeholder is the value that replaces a secret in the CIB.
-	placeholder = "lrm://"
+	placeholder = sensitive.Placeholder
 	// maxSecret is the maximum size of a secret in bytes.
 	maxSecret = 64 << 10
 )

@@ -11,7 +11,10 @@ import (
 
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 // An Author describes who made a change, as recorded in the document.
@@ -35,32 +38,177 @@ func AuthorOf(ch disk.Change) Author {
 	return Author{}
 }
 
-// Words describes a change in plain words, with one line for each modification.
-func Words(ch disk.Change) []string {
-	var lines []string
+// Words is like [Describe], but calls nodes by their IDs, because a change does not record their names.
+func Words(ch disk.Change) []string { return Describe(ch, nil) }
+
+// Describe describes a change in plain words, with one line for each modification. Secrets are masked, and control
+// characters are escaped. The names of nodes are looked up in the CIB now, which may be nil.
+func Describe(ch disk.Change, now *etree.Element) []string {
+	d := describer{now: now}
+	d.describe(ch)
+	if d.trialEnded {
+		switch {
+		case AuthorOf(ch).Tool == trial.Client:
+			d.say("rolled back the unconfirmed commit")
+		case len(d.lines) == 0:
+			d.say("confirmed the commit")
+		default:
+			d.say("ended the wait for confirmation")
+		}
+	}
+	return d.lines
+}
+
+// A describer collects the lines that describe one change.
+type describer struct {
+	now        *etree.Element
+	lines      []string
+	trialEnded bool // the change removed the rollback record of a confirmed commit
+}
+
+func (d *describer) say(parts ...string) {
+	d.lines = append(d.lines, quote.Line(strings.Join(parts, "")))
+}
+
+func (d *describer) describe(ch disk.Change) {
 	was := collectOldValues(ch.Back)
-	say := func(parts ...string) { lines = append(lines, quote.Line(strings.Join(parts, ""))) }
+	// A patchset moves a resource to another parent by deleting it and creating it again.
+	removed, added := createdResources(ch.Back), createdResources(ch.Forward)
 	for c := range document.Children(ch.Forward, "change") {
 		path := document.Get(c, "path")
 		steps := strings.Split(strings.TrimPrefix(path, "/"), "/")
+		last := len(steps) - 1
+		if strings.Contains(path, "[@id='"+trial.SetID+"']/") {
+			continue
+		}
 		switch document.Get(c, "operation") {
 		case "create":
 			if e := document.Child(c, ""); e != nil {
-				eachPair(e, ownerPrefix(steps),
-					func(of, name, value string) { say(of, name, "=", value, " (new)") },
-					func(e *etree.Element) { say("added ", describeElement(e)) })
+				d.describeAddition(e, d.ownerPrefix(steps), removed, added)
 			}
 		case "delete":
-			eachPair(was.removedElement(steps), ownerPrefix(steps[:len(steps)-1]),
-				func(of, name, value string) { say(of, name, " removed (was ", value, ")") },
-				func(e *etree.Element) { say("removed ", describeElement(e)) })
+			d.describeRemoval(was.removedElement(steps), d.ownerPrefix(steps[:last]), added)
 		case "move":
-			say("moved ", describeStep(steps[len(steps)-1]))
+			if !isTrialRecord(was.removedElement(steps)) {
+				d.say("moved ", d.describeStep(steps[last]))
+			}
 		case "modify":
-			lines = append(lines, describeModification(c, steps, was.attributes[path])...)
+			d.describeModification(c, steps, was.attributes[path])
 		}
 	}
-	return lines
+}
+
+// A placed value is a resource together with the description of its parent, which is "" at the top level.
+type placed struct {
+	*etree.Element
+
+	parent string
+}
+
+// createdResources returns the resources that a patchset creates, by tag and ID.
+func createdResources(diff *etree.Element) map[string]placed {
+	out := map[string]placed{}
+	for c := range document.Children(diff, "change") {
+		for e := range document.All(c, "") {
+			if document.Get(c, "operation") != "create" || !isResource(e) {
+				continue
+			}
+			parent := describeElement(e.Parent())
+			if path := document.Get(c, "path"); e.Parent() == c {
+				parent = stepName(path[strings.LastIndexByte(path, '/')+1:])
+			}
+			if parent == "resources" {
+				parent = ""
+			}
+			out[describeElement(e)] = placed{e, parent}
+		}
+	}
+	return out
+}
+
+func isResource(e *etree.Element) bool {
+	return slices.Contains([]string{"primitive", "group", "clone", "master", "bundle"}, e.Tag)
+}
+
+// isTrialRecord reports whether an element belongs to the rollback record of a confirmed commit.
+func isTrialRecord(e *etree.Element) bool {
+	id := document.ID(e)
+	return e.Tag == "cluster_property_set" && id == trial.SetID || e.Tag == "acl_role" && strings.HasPrefix(id, trial.SetID+"-seal-")
+}
+
+// isContainer reports whether an element is described by its children instead of its own name.
+func isContainer(e *etree.Element) bool {
+	return slices.Contains([]string{"acls", "alerts", "tags", "rsc_defaults", "op_defaults"}, e.Tag) ||
+		isSet(e.Tag) && document.Child(e, "nvpair") != nil
+}
+
+func (d *describer) describeAddition(e *etree.Element, owner string, removed, added map[string]placed) {
+	name := describeElement(e)
+	old, moved := removed[name]
+	switch {
+	case isTrialRecord(e):
+		if span := document.ChildWith(e, "nvpair", "name", "unconfirmed-for"); span != nil {
+			d.say("to be rolled back unless confirmed within ", document.Get(span, "value"))
+		}
+		return
+	case moved:
+		d.describeMove(old, added[name])
+		return
+	case e.Tag == "nvpair" && document.Get(e, "name") != "":
+		d.say(owner, document.Get(e, "name"), "=", shownValue(e), " (new)")
+	case !isContainer(e):
+		d.say("added ", displayName(e))
+	}
+	for child := range document.Children(e, "") {
+		if isContainer(e) || isResource(child) {
+			d.describeAddition(child, owner, removed, added)
+		}
+	}
+}
+
+func (d *describer) describeRemoval(e *etree.Element, owner string, added map[string]placed) {
+	_, moved := added[describeElement(e)]
+	switch {
+	case isTrialRecord(e):
+		d.trialEnded = true
+		return
+	case moved:
+		return
+	case e.Tag == "nvpair" && document.Get(e, "name") != "":
+		d.say(owner, document.Get(e, "name"), " removed (was ", shownValue(e), ")")
+	case !isContainer(e):
+		d.say("removed ", displayName(e))
+	}
+	for child := range document.Children(e, "") {
+		if isContainer(e) || isResource(child) {
+			d.describeRemoval(child, owner, added)
+		}
+	}
+}
+
+// describeMove describes a resource that has a new parent, and any changes to the resource itself.
+func (d *describer) describeMove(from, to placed) {
+	if to.parent == "" {
+		d.say("moved ", describeElement(to.Element), " out of ", from.parent)
+	} else {
+		d.say("moved ", describeElement(to.Element), " into ", to.parent)
+	}
+	before, after := document.Empty(""), document.Empty("")
+	document.Section(before, "resources").AddChild(document.Clone(from.Element))
+	document.Section(after, "resources").AddChild(document.Clone(to.Element))
+	d.describe(disk.Change{Forward: patch.Make(before, after), Back: patch.Make(after, before)})
+}
+
+func shownValue(nv *etree.Element) string {
+	return sensitive.Shown(document.Get(nv, "name"), document.Get(nv, "value"))
+}
+
+// displayName is like describeElement, but calls a node by its name.
+func displayName(e *etree.Element) string {
+	if name := document.Get(e, "uname"); e.Tag == "node" && name != "" {
+		return "node " + name
+	}
+	return describeElement(e)
 }
 
 // oldValues holds attributes and elements as they were before a change. It is built from the patchset that reverts
@@ -88,7 +236,7 @@ func collectOldValues(back *etree.Element) oldValues {
 // removedElement returns the element that a change removed, or a stub with its tag and ID if
 // the content is unknown.
 func (p oldValues) removedElement(steps []string) *etree.Element {
-	last := describeStep(steps[len(steps)-1])
+	last := stepName(steps[len(steps)-1])
 	if i := slices.IndexFunc(p.removed, func(e *etree.Element) bool { return describeElement(e) == last }); i >= 0 {
 		return p.removed[i]
 	}
@@ -96,59 +244,44 @@ func (p oldValues) removedElement(steps []string) *etree.Element {
 	return document.New(tag, "id", id)
 }
 
-// eachPair calls the first callback for each name-value pair in e, if e is an nvpair or an
-// attribute set. If e is any other element, eachPair passes e to the second callback.
-func eachPair(e *etree.Element, of string, pair func(of, name, value string), other func(*etree.Element)) {
-	switch {
-	case e.Tag == "nvpair" && document.Get(e, "name") != "":
-		pair(of, document.Get(e, "name"), document.Get(e, "value"))
-	case isSet(e.Tag) && document.Child(e, "nvpair") != nil:
-		for nv := range document.Children(e, "nvpair") {
-			eachPair(nv, of, pair, other)
-		}
-	default:
-		other(e)
-	}
-}
-
 func isSet(tag string) bool {
 	return strings.HasSuffix(tag, "_attributes") || tag == "cluster_property_set" || tag == "utilization"
 }
 
-// describeModification returns a description of the attributes that a change modified in an
-// element.
-func describeModification(c *etree.Element, steps []string, old *etree.Element) []string {
-	var lines []string
+// describeModification describes the attributes that a change modified in an element.
+func (d *describer) describeModification(c *etree.Element, steps []string, old *etree.Element) {
 	now := document.Child(document.Child(c, "change-result"), "")
-	of := describeStep(steps[len(steps)-1]) + " "
-	pair := now != nil && now.Tag == "nvpair"
 	for a := range document.Children(document.Child(c, "change-list"), "change-attr") {
-		key, value := document.Get(a, "name"), document.Get(a, "value")
+		of, key, value := d.describeStep(steps[len(steps)-1])+" ", document.Get(a, "name"), document.Get(a, "value")
 		if len(steps) == 1 && key != "validate-with" {
 			continue // skip the versions and the update-* attributes
 		}
-		if pair && key == "value" {
-			of, key = ownerPrefix(steps[:len(steps)-1]), document.Get(now, "name")
+		was, had := "", false
+		if old != nil {
+			was, had = document.Lookup(old, key)
+		}
+		if now != nil && now.Tag == "nvpair" && key == "value" {
+			of, key = d.ownerPrefix(steps[:len(steps)-1]), document.Get(now, "name")
+			if sensitive.Named(key) || sensitive.Named(document.Get(old, "name")) {
+				value, was = sensitive.Masked(value), sensitive.Masked(was)
+			}
 		}
 		line := of + key + "=" + value
 		if document.Get(a, "operation") == "unset" {
 			line = of + key + " removed"
 		}
-		if old != nil {
-			if was, had := document.Lookup(old, document.Get(a, "name")); had {
-				line += " (was " + was + ")"
-			}
+		if had {
+			line += " (was " + was + ")"
 		}
-		lines = append(lines, quote.Line(line))
+		d.say(line)
 	}
-	return lines
 }
 
-// ownerPrefix returns "ID: " for the object that owns the attribute set at a path, or "" for
+// ownerPrefix returns "NAME: " for the object that owns the attribute set at a path, or "" for
 // cluster-wide settings.
-func ownerPrefix(steps []string) string {
+func (d *describer) ownerPrefix(steps []string) string {
 	for _, s := range slices.Backward(steps) {
-		tag, id, ok := strings.Cut(describeStep(s), " ")
+		tag, id, ok := strings.Cut(d.describeStep(s), " ")
 		if ok && !isSet(tag) {
 			return id + ": "
 		}
@@ -156,8 +289,19 @@ func ownerPrefix(steps []string) string {
 	return ""
 }
 
-// describeStep turns a path step such as primitive[@id='web'] into "primitive web".
-func describeStep(step string) string {
+// describeStep is like stepName, but calls a node by its name if that is known.
+func (d *describer) describeStep(step string) string {
+	name := stepName(step)
+	if id, ok := strings.CutPrefix(name, "node "); ok && d.now != nil {
+		if node := document.ChildWith(document.Section(d.now, "nodes"), "node", "id", id); node != nil {
+			return displayName(node)
+		}
+	}
+	return name
+}
+
+// stepName turns a path step such as primitive[@id='web'] into "primitive web".
+func stepName(step string) string {
 	tag, rest, ok := strings.Cut(step, "[@id='")
 	if !ok {
 		return step
