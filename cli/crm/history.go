@@ -11,13 +11,19 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/cli/crm/timeline"
 	"github.com/quorate/quorate/cli/report"
 )
+
+// historyLookback is the length of the period that the history of a live cluster covers by default.
+const historyLookback = 12 * time.Hour
 
 // A historyState holds the settings and data of the shell's "history" level. The settings
 // persist until the shell exits.
@@ -80,11 +86,8 @@ func (x *historyState) level() *level {
 		{name: "info", short: "summarize the loaded history", run: x.withTimeline(historyView.info)},
 		{
 			name:  "events",
-			short: "show changes, scheduler decisions and action results from all nodes",
-			run: x.withTimeline(func(r historyView, _ context.Context, _ []string) error {
-				r.print("", r.Story())
-				return nil
-			}),
+			short: "summarize the changes, scheduler decisions and action results of all nodes",
+			run:   x.withTimeline(historyView.events),
 		},
 		{name: "resource", usage: "RESOURCE…", short: "show the events of resources", run: x.withTimeline(historyView.about)},
 		{name: "node", usage: "NODE…", short: "show the events of nodes", run: x.withTimeline(historyView.aboutNodes)},
@@ -144,12 +147,15 @@ func (x *historyState) load(ctx context.Context, sh *shell) error {
 	case missing == nil && info.IsDir():
 		dir = x.source
 	default:
-		err = unpackReport(x.source, dir)
+		err = unpackReport(ctx, x.source, dir)
 	}
 	if err != nil {
 		return err
 	}
-	t, err := timeline.Read(os.DirFS(dir))
+	t, err := timeline.Read(cancelableFS{ctx, os.DirFS(dir)})
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
 	if err != nil {
 		return fmt.Errorf("history: read %s: %w", dir, err)
 	}
@@ -165,22 +171,14 @@ func (x *historyState) load(ctx context.Context, sh *shell) error {
 
 // collect stores a report of the live cluster in dir.
 func (x *historyState) collect(ctx context.Context, sh *shell, dir string) error {
-	from := defaultLookback
-	if !x.from.IsZero() {
-		from = fmt.Sprintf("@%d", x.from.Unix())
+	from := x.from
+	if from.IsZero() {
+		from = time.Now().Add(-historyLookback)
 	}
-	_, err := sh.captureOutput(ctx, "crm_report", "--quick", "--no-search",
-		"--as-directory", "--from", from, "--nodes", strings.Join(x.nodes, " "), dir)
-	return err
-}
-
-// captureOutput runs a tool and returns its standard output.
-func (sh *shell) captureOutput(ctx context.Context, tool string, args ...string) (string, error) {
-	var out strings.Builder
-	quiet := &shell{io: ioForTool(sh.io, tool), find: sh.find}
-	quiet.io.Stdout = &out
-	err := quiet.runTool(ctx, tool, args...)
-	return out.String(), err
+	if err := report.Snapshot(ctx, sh.io, dir, from, x.nodes); err != nil {
+		return fmt.Errorf("history: %w", err)
+	}
+	return nil
 }
 
 func (x *historyState) setSource(ctx context.Context, sh *shell, args []string) error {
@@ -250,9 +248,45 @@ func (r historyView) info(context.Context, []string) error {
 	return nil
 }
 
-func (r historyView) about(_ context.Context, names []string) error {
+func (r historyView) events(ctx context.Context, _ []string) error {
+	if err := r.decideAll(ctx); err != nil {
+		return err
+	}
+	r.print("", r.Summary())
+	return nil
+}
+
+// decideAll finds the decisions of all transitions, on all processors. That takes long if the inputs have to be
+// scheduled again. The transitions keep the results, including any errors.
+func (r historyView) decideAll(ctx context.Context) error {
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for ctx.Err() == nil {
+				i := int(next.Add(1)) - 1
+				if i >= len(r.Transitions) {
+					return
+				}
+				_, _ = r.Transitions[i].Decisions()
+			}
+		})
+	}
+	workers.Wait()
+	return ctx.Err()
+}
+
+func (r historyView) about(ctx context.Context, names []string) error {
 	if len(names) == 0 {
 		return errors.New("history: expected at least one name; use 'history events' to show everything")
+	}
+	if err := r.decideAll(ctx); err != nil {
+		return err
+	}
+	for _, tr := range r.Transitions {
+		if _, err := tr.Decisions(); err != nil {
+			r.sh.warn("%v", err)
+		}
 	}
 	found := timeline.About(r.Story(), r.Members(names))
 	if len(found) == 0 {

@@ -9,11 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"testing"
 
-	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/simulate"
 	"github.com/quorate/quorate/internal/bzip2"
 )
 
@@ -57,10 +54,6 @@ func savedReport(t *testing.T) string {
 
 func TestHistoryCommandsWorkOnSavedReports(t *testing.T) {
 	sh, out, _ := newTestShell(t)
-	sh.find = func(name string) (cli.Tool, bool) {
-		tools := simulate.Tools()
-		return tools[slices.IndexFunc(tools, func(t cli.Tool) bool { return t.Name == name })], true
-	}
 	for _, c := range [][2]string{
 		{"source " + t.TempDir(), `neither logs nor scheduler inputs`},
 		{"source " + savedReport(t), `skipped: alpha/pengine/pe-input-11`},

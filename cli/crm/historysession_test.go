@@ -6,7 +6,6 @@ package crm
 import (
 	"archive/tar"
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -15,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/internal/bzip2"
 )
 
@@ -88,22 +86,18 @@ func TestHistorySessionOutlivesTheShell(t *testing.T) {
 	newShell := func() (*shell, *bytes.Buffer) {
 		sh, out, _ := newTestShell(t)
 		sh.setEnv("HOME", home)
-		sh.find = func(string) (cli.Tool, bool) { // stands in for crm_report
-			return cli.Tool{Run: func(_ context.Context, _ *cli.IO, args []string) int {
-				if err := os.CopyFS(args[len(args)-1], os.DirFS(savedReport(t))); err != nil {
-					t.Error(err)
-				}
-				return 0
-			}}, true
-		}
 		return sh, out
 	}
 	sh, out := newShell()
+	isolateNode(t, sh, t.TempDir())
+	if err := os.CopyFS(sh.io.Paths.PengineDir(), os.DirFS(filepath.Join(savedReport(t), "alpha/pengine"))); err != nil {
+		t.Fatal(err)
+	}
 	runHistorySteps(t, sh, out, []historyStep{
 		{"session update", `no current session`},
 		{"session save ../x", `not a valid name`},
 		{"session load", `expected NAME`},
-		{"limit @1800000030", `^$`},
+		{"limit @1700000000 @1800000030", `^$`},
 		{"session save outage", `^$`},
 		{"session save outage", `outage exists`},
 		{"exclude probe", `^$`},
@@ -111,7 +105,7 @@ func TestHistorySessionOutlivesTheShell(t *testing.T) {
 		{"session pack", `outage.tar.gz`},
 	})
 	sh, out = newShell()
-	sh.find = nil // the saved report must be enough
+	isolateNode(t, sh, t.TempDir()) // the saved report must be enough
 	runHistorySteps(t, sh, out, []historyStep{
 		{"session list", `^outage\n$`},
 		{"session load outage", `^$`},
@@ -121,6 +115,6 @@ func TestHistorySessionOutlivesTheShell(t *testing.T) {
 		{"session delete outage", `^$`},
 		{"session load outage", `outage does not exist`},
 		{fmt.Sprintf("source %s/.cache/crm/history-sessions/outage.tar.gz", home), `^WARNING: skipped`},
-		{"info", `Nodes: alpha beta\n`},
+		{"info", `Transitions: 1\n`},
 	})
 }

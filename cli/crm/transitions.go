@@ -4,7 +4,6 @@
 package crm
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/timeline"
+	"github.com/quorate/quorate/cli/simulate"
 )
 
 const transitionUsage = "[TRANSITION] [scores] [utilization] | {log|tags} [TRANSITION] | {save|showdot} TRANSITION FILE"
@@ -31,10 +31,10 @@ func (r historyView) inputs(context.Context, []string) error {
 }
 
 func (r historyView) transitions(ctx context.Context, _ []string) error {
+	if err := r.decideAll(ctx); err != nil {
+		return err
+	}
 	for _, tr := range r.Transitions {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
 		if lines, err := tr.Decisions(); err != nil {
 			r.sh.warn("%v", err)
 		} else if len(lines) > 0 {
@@ -46,30 +46,39 @@ func (r historyView) transitions(ctx context.Context, _ []string) error {
 
 // selectTransition returns the transition that the user named. If none is named, it returns the
 // last transition that acted on the given resources.
-func (r historyView) selectTransition(names []string, resources ...string) (*timeline.Transition, error) {
-	if len(names) == 0 {
-		return r.Latest(resources...)
+func (r historyView) selectTransition(ctx context.Context, names []string, resources ...string) (*timeline.Transition, error) {
+	if len(names) > 0 {
+		return r.Find(strings.Join(names, " "))
 	}
-	return r.Find(strings.Join(names, " "))
+	// Latest cannot be interrupted, and it skips damaged inputs silently. So find the decisions that it needs here.
+	for _, tr := range slices.Backward(r.Transitions) {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if lines, err := tr.Decisions(resources...); err != nil {
+			r.sh.warn("%v", err)
+		} else if len(lines) > 0 {
+			break
+		}
+	}
+	return r.Latest(resources...)
 }
 
 func (r historyView) transition(ctx context.Context, args []string) error {
 	if len(args) > 0 && (args[0] == "save" || args[0] == "showdot") {
-		return r.export(ctx, args)
+		return r.export(args)
 	}
-	var names, flags []string
+	var names []string
 	for _, a := range args {
 		switch a {
-		case "scores", "utilization":
-			flags = append(flags, "--show-"+a)
-		case "log", "tags", "nograph", "actions":
+		case "scores", "utilization", "log", "tags", "nograph", "actions":
 		default:
 			if strings.Trim(a, "v") != "" { // crmsh takes v, vv and so on for the verbosity of the simulation
 				names = append(names, a)
 			}
 		}
 	}
-	tr, err := r.selectTransition(names)
+	tr, err := r.selectTransition(ctx, names)
 	if err != nil {
 		return err
 	}
@@ -85,10 +94,11 @@ func (r historyView) transition(ctx context.Context, args []string) error {
 		}
 		return err
 	}
-	if err := r.printTransition(tr); err != nil || flags == nil {
+	show := simulate.ReplayOptions{Scores: slices.Contains(args, "scores"), Utilization: slices.Contains(args, "utilization")}
+	if err := r.printTransition(tr); err != nil || !show.Scores && !show.Utilization {
 		return err
 	}
-	return r.replay(ctx, tr, append(flags, "--run")...)
+	return r.replay(tr, show)
 }
 
 // printTransition shows the events that led to a transition, its decisions and its results.
@@ -101,14 +111,18 @@ func (r historyView) printTransition(tr *timeline.Transition) error {
 		decisions = []string{"no actions are needed"}
 	}
 	before, during := r.Around(tr)
-	r.sh.io.Printf("Transition %s at %s\nPreceding events:\n", tr, wallTime(tr.At))
+	origin := ""
+	if tr.Recomputed() {
+		origin = " (decisions recomputed from the saved input)"
+	}
+	r.sh.io.Printf("Transition %s at %s%s\nPreceding events:\n", tr, wallTime(tr.At), origin)
 	r.print("  ", timeline.Events(before))
 	r.sh.io.Printf("Decided:\n  %s\nThen:\n", strings.Join(decisions, "\n  "))
 	r.print("  ", timeline.Events(during))
 	return nil
 }
 
-func (r historyView) export(ctx context.Context, args []string) error {
+func (r historyView) export(args []string) error {
 	if len(args) != 3 {
 		return errors.New("history.transition: expected " + args[0] + " TRANSITION FILE")
 	}
@@ -117,7 +131,7 @@ func (r historyView) export(ctx context.Context, args []string) error {
 		return err
 	}
 	if args[0] == "showdot" {
-		return r.replay(ctx, tr, "--quiet", "--run", "--save-dotfile", args[2])
+		return r.replay(tr, simulate.ReplayOptions{DotFile: args[2]})
 	}
 	root, err := tr.Input()
 	if err != nil {
@@ -131,7 +145,7 @@ func (r historyView) why(ctx context.Context, args []string) error {
 		return errors.New("history.why: expected a resource: why RESOURCE[@NODE] [TRANSITION]")
 	}
 	id, _, _ := strings.Cut(args[0], "@")
-	tr, err := r.selectTransition(args[1:], r.Members([]string{id})...)
+	tr, err := r.selectTransition(ctx, args[1:], r.Members([]string{id})...)
 	if err != nil {
 		return err
 	}
@@ -139,30 +153,22 @@ func (r historyView) why(ctx context.Context, args []string) error {
 		return err
 	}
 	r.sh.io.Printf("\n")
-	return r.replay(ctx, tr, "--why", args[0])
+	return r.replay(tr, simulate.ReplayOptions{Why: args[0]})
 }
 
-// replay runs crm_simulate on a transition's input and prints the output.
-func (r historyView) replay(ctx context.Context, tr *timeline.Transition, flags ...string) error {
+// replay runs the scheduler on a transition's input and prints the result.
+func (r historyView) replay(tr *timeline.Transition, show simulate.ReplayOptions) error {
 	root, err := tr.Input()
 	if err != nil {
 		return err
 	}
-	text, err := r.simulated(ctx, root, flags...)
-	r.sh.io.Printf("%s", text)
-	return err
-}
-
-func (r historyView) simulated(ctx context.Context, root *etree.Element, flags ...string) (string, error) {
-	fed := &shell{io: ioForTool(r.sh.io, "crm"), find: r.sh.find}
-	fed.io.Stdin = bytes.NewReader(document.Format(root))
-	return fed.captureOutput(ctx, "crm_simulate", append([]string{"--xml-pipe"}, flags...)...)
+	return simulate.Replay(r.sh.io, root, show)
 }
 
 // cibAt returns the input of the named transition, or the current CIB if name is "live".
 func (r historyView) cibAt(ctx context.Context, name string) (*etree.Element, error) {
 	if name == "live" {
-		return cibsource.Load(ctx, ioForTool(r.sh.io, "crm"))
+		return cibsource.Load(ctx, r.sh.io)
 	}
 	tr, err := r.Find(name)
 	if err != nil {
@@ -179,7 +185,11 @@ func (r historyView) textAt(ctx context.Context, name string, wantStatus bool) (
 		return "", err
 	}
 	if wantStatus {
-		return r.simulated(ctx, root)
+		var text strings.Builder
+		captured := *r.sh.io
+		captured.Stdout = &text
+		err := simulate.Replay(&captured, root, simulate.ReplayOptions{})
+		return text.String(), err
 	}
 	conf := config.New(root, nil)
 	list := slices.Clone(conf.Objects())

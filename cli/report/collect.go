@@ -5,6 +5,7 @@ package report
 
 import (
 	"archive/tar"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/beevik/etree"
@@ -62,7 +66,7 @@ func collect(ctx context.Context, sys *cli.IO, req request, now time.Time, to io
 		c.addStatus(ctx, live)
 	}
 	c.addChanges()
-	c.addFiles(live)
+	c.addFiles(ctx, live)
 	c.addJournal(ctx)
 	return errors.Join(c.err, c.to.Close())
 }
@@ -169,15 +173,15 @@ func (c *collector) addStatus(ctx context.Context, live *etree.Element) {
 
 // addFiles adds the configuration files to the archive. It also adds the state
 // files that were written during the report's time range.
-func (c *collector) addFiles(live *etree.Element) {
+func (c *collector) addFiles(ctx context.Context, live *etree.Element) {
 	p := c.io.Paths
 	if live != nil {
 		c.addMasked("cib.xml", document.Format(live), c.now)
 	} else {
-		c.addFile("cib.xml", filepath.Join(p.CIBDir(), "cib.xml"), false)
+		c.addFile("cib.xml", filepath.Join(p.CIBDir(), "cib.xml"))
 	}
-	c.addFile("corosync.conf", p.CorosyncConf(), false)
-	c.addFile("default-quorate", p.Abs("/etc/default/quorate"), false)
+	c.addFile("corosync.conf", p.CorosyncConf())
+	c.addFile("default-quorate", p.Abs("/etc/default/quorate"))
 	for _, group := range []struct{ to, pattern string }{
 		{"cib", filepath.Join(p.CIBDir(), "cib-*.raw")},
 		{"cib", filepath.Join(p.CIBDir(), "changes-*.log")},
@@ -186,35 +190,56 @@ func (c *collector) addFiles(live *etree.Element) {
 		{"blackbox", filepath.Join(p.StateDir(), "fdata*")},
 	} {
 		found, _ := filepath.Glob(group.pattern) // fails only for a bad pattern
-		for _, f := range found {
-			c.addFile(group.to+"/"+filepath.Base(f), f, true)
+		// Masking a scheduler input means compressing it again, so read as many files at once as there are processors.
+		for batch := range slices.Chunk(found, runtime.GOMAXPROCS(0)) {
+			if c.err = cmp.Or(c.err, ctx.Err()); c.err != nil {
+				return
+			}
+			files := make([]maskedFile, len(batch))
+			var readers sync.WaitGroup
+			for i, path := range batch {
+				readers.Go(func() { files[i] = c.readMasked(group.to+"/"+filepath.Base(path), path, c.span.from) })
+			}
+			readers.Wait()
+			for _, f := range files {
+				c.addRaw(f.name, f.data, f.changed)
+			}
 		}
 	}
 }
 
-// addFile adds a file to the archive. If onlyIfRecent is true, it skips a file that was last
-// modified before the report's time range.
-func (c *collector) addFile(name, path string, onlyIfRecent bool) {
+func (c *collector) addFile(name, path string) {
+	f := c.readMasked(name, path, time.Time{})
+	c.addRaw(f.name, f.data, f.changed)
+}
+
+// A maskedFile is a file that is ready to be added to the archive.
+type maskedFile struct {
+	name    string
+	data    []byte
+	changed time.Time
+}
+
+// readMasked reads a file and masks its secrets. The result has no data if the file does not exist or was last modified
+// before since. If the file cannot be read, the result holds the reason, under a name that ends in ".missing".
+func (c *collector) readMasked(name, path string, since time.Time) maskedFile {
 	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) ||
-		err == nil && (!info.Mode().IsRegular() || onlyIfRecent && info.ModTime().Before(c.span.from)) {
-		return
+	if errors.Is(err, fs.ErrNotExist) || err == nil && (!info.Mode().IsRegular() || info.ModTime().Before(since)) {
+		return maskedFile{}
 	}
 	var data []byte
 	if err == nil {
 		data, err = readEnd(path, maxFile)
 	}
 	if err == nil && filepath.Ext(path) == ".bz2" {
-		if data, err = c.mask.maskCompressed(data); err == nil {
-			c.addRaw(name, data, info.ModTime())
-			return
-		}
+		data, err = c.mask.maskCompressed(data)
+	} else if err == nil {
+		data = c.mask.maskText(data)
 	}
 	if err != nil {
-		c.addMasked(name+".missing", []byte(err.Error()+"\n"), c.now)
-		return
+		return maskedFile{name: name + ".missing", data: c.mask.maskText([]byte(err.Error() + "\n")), changed: c.now}
 	}
-	c.addMasked(name, data, info.ModTime())
+	return maskedFile{name: name, data: data, changed: info.ModTime()}
 }
 
 // readEnd returns at most the last n bytes of a file.

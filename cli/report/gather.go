@@ -13,13 +13,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/disk"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/internal/untar"
 	"github.com/quorate/quorate/cli/remote"
 )
@@ -45,8 +45,13 @@ func readStoredCIB(dir string) *etree.Element {
 
 // localNodeName returns this node's name.
 func (c *call) localNodeName(ctx context.Context) string {
-	if out, err := runBuiltinTool(ctx, "crm_node", "-n"); err == nil {
-		return strings.TrimSpace(string(out))
+	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
+	defer cancel()
+	if controller, err := cibsource.Controller(c.io); err == nil {
+		defer func() { _ = controller.Close() }()
+		if st, err := controller.Status(ctx); err == nil {
+			return st.Node
+		}
 	}
 	name, err := os.Hostname()
 	if err != nil {
@@ -72,6 +77,9 @@ func (c *call) gather(ctx context.Context, base, self string, nodes []string) in
 		})
 	}
 	wait.Wait()
+	if ctx.Err() != nil {
+		return 0
+	}
 	got := 0
 	for i, node := range nodes {
 		if errs[i] == nil {
@@ -90,6 +98,7 @@ func (c *call) fetch(ctx context.Context, dir, node string, here bool) error {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	r, w := io.Pipe()
+	defer context.AfterFunc(ctx, func() { w.CloseWithError(ctx.Err()) })()
 	go func() {
 		if here {
 			w.CloseWithError(collect(ctx, c.io, c.request, c.now, w))

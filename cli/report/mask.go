@@ -8,6 +8,7 @@ import (
 	"compress/bzip2"
 	"fmt"
 	"io"
+	"iter"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -32,12 +33,36 @@ type mask struct {
 	values secret.Blanker
 }
 
-// These patterns match a variable and its value in a configuration file or a log, such as
-// passwd=x or "passwd": "x".
-var (
-	variable = lazy.Regexp(`([\w.-]+)["']?\s*[=:]\s*`)
-	value    = lazy.Regexp(`^(?:"[^"\n]*"|'[^'\n]*'|[^\s"',;]+)`)
-)
+// value matches the value of a variable in a configuration file or a log, such as the x in passwd=x or "passwd": "x".
+var value = lazy.Regexp(`^(?:"[^"\n]*"|'[^'\n]*'|[^\s"',;]+)`)
+
+// variables yields the name of each variable in a text, and the offset at which its value begins. A regular expression
+// would take ten times as long, and a report can hold thousands of scheduler inputs.
+func variables(text []byte) iter.Seq2[[]byte, int] {
+	const space = " \t\n\f\r"
+	return func(yield func([]byte, int) bool) {
+		for i, c := range text {
+			if c != '=' && c != ':' {
+				continue
+			}
+			end := len(bytes.TrimRight(text[:i], space))
+			if end > 0 && (text[end-1] == '"' || text[end-1] == '\'') {
+				end--
+			}
+			start := end
+			for start > 0 && isNameByte(text[start-1]) {
+				start--
+			}
+			if start < end && !yield(text[start:end], len(text)-len(bytes.TrimLeft(text[i+1:], space))) {
+				return
+			}
+		}
+	}
+}
+
+func isNameByte(c byte) bool {
+	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_' || c == '.' || c == '-'
+}
 
 // newMask collects a node's secrets from the current configuration, from older versions of the
 // configuration, and from cibsecret's files. The current configuration may be nil.
@@ -83,9 +108,8 @@ func (m *mask) maskText(text []byte) []byte {
 	text = m.values.Blank(text)
 	var out []byte
 	from := 0
-	for _, at := range variable().FindAllSubmatchIndex(text, -1) {
-		end := at[1]
-		if end < from || !m.names.Match(text[at[2]:at[3]]) {
+	for name, end := range variables(text) {
+		if end < from || !m.names.Match(name) {
 			continue
 		}
 		if v := value().FindIndex(text[end:]); v != nil {

@@ -13,6 +13,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/lazy"
+	"github.com/quorate/quorate/internal/quote"
 )
 
 // A Timeline holds the contents of a report, oldest first.
@@ -21,6 +24,8 @@ type Timeline struct {
 	Log         []Entry
 	Transitions []*Transition
 	Unreadable  []error // one error for each file that was skipped
+
+	lost []*Transition // the transitions whose inputs were skipped
 }
 
 // Read builds a timeline from an unpacked crm_report archive.
@@ -28,34 +33,63 @@ func Read(report fs.FS) (*Timeline, error) {
 	t := &Timeline{}
 	changes := map[string]bool{} // used to skip duplicates, because every node logs each change
 	err := fs.WalkDir(report, ".", func(file string, d fs.DirEntry, err error) error {
-		dir, name := path.Dir(file), path.Base(file)
-		isInput := path.Base(dir) == "pengine" && path.Ext(name) == ".bz2"
-		if err != nil || !d.Type().IsRegular() || !isInput && name != "changes.log" && !isNodeLog(report, file) {
+		switch {
+		case err != nil && file == ".":
 			return err
-		}
-		info, err := d.Info()
-		if err != nil {
-			return err
-		}
-		data, err := fs.ReadFile(report, file)
-		if err == nil && isInput {
-			dir = path.Dir(dir)
-			err = t.addInput(path.Base(dir), name, data, info.ModTime())
-		} else if err == nil {
-			t.addLog(string(data), info.ModTime(), changes)
+		case err == nil && d.Type().IsRegular():
+			err = t.addFile(report, file, changes)
 		}
 		if err != nil {
-			t.Unreadable = append(t.Unreadable, fmt.Errorf("%s: %w", file, err))
+			t.Unreadable = append(t.Unreadable, fmt.Errorf("%s: %w", strings.TrimSuffix(file, missingSuffix), err))
 		}
-		t.Nodes = append(t.Nodes, path.Base(dir))
 		return nil
 	})
 	t.Nodes = slices.Compact(t.Nodes)
-	slices.SortStableFunc(t.Log, func(a, b Entry) int { return a.At.Compare(b.At) })
+	sortByTime(t.Log)
 	relabelProbes(t.Log)
 	t.setTransitionTimes()
+	t.findActions()
 	slices.SortStableFunc(t.Transitions, func(a, b *Transition) int { return cmp.Or(a.At.Compare(b.At), a.number()-b.number()) })
 	return t, err
+}
+
+// missingSuffix ends the name of a file that holds the reason why crm_report could not collect the original file.
+const missingSuffix = ".missing"
+
+// addFile adds a file of the report to the timeline, if it is a log or a scheduler input.
+func (t *Timeline) addFile(report fs.FS, file string, changes map[string]bool) error {
+	dir := path.Dir(file)
+	name, missing := strings.CutSuffix(path.Base(file), missingSuffix)
+	isInput := path.Base(dir) == "pengine" && path.Ext(name) == ".bz2"
+	if isInput {
+		dir = path.Dir(dir)
+	} else if name != "changes.log" && !isNodeLog(report, file) {
+		return nil
+	}
+	node := path.Base(dir)
+	t.Nodes = append(t.Nodes, node)
+	info, err := fs.Stat(report, file)
+	if err != nil {
+		return err
+	}
+	data, err := fs.ReadFile(report, file)
+	switch {
+	case err != nil:
+	case missing:
+		reason, _, _ := strings.Cut(string(data), "\n")
+		err = errors.New(quote.Line(reason))
+	case isInput:
+		err = t.addInput(node, name, data, info.ModTime())
+	default:
+		t.addLog(string(data), info.ModTime(), changes)
+	}
+	if err != nil && isInput {
+		tr := &Transition{Node: node, Name: strings.TrimSuffix(name, ".bz2")}
+		tr.err = tr.damaged(err)
+		t.lost = append(t.lost, tr)
+		return fmt.Errorf("the file is damaged, so the decisions of this transition are unknown: %w", err)
+	}
+	return err
 }
 
 func (t *Timeline) addLog(text string, written time.Time, changes map[string]bool) {
@@ -89,13 +123,46 @@ func (t *Timeline) setTransitionTimes() {
 			case isPacemakerTransitionStart(e.Text):
 				// The zone of a syslog timestamp is unknown, so the times cannot be compared. The last entry with
 				// this name belongs to the file, because each input overwrites the earlier one.
-				tr.At, tr.End = e.At, time.Time{}
+				tr.At, tr.End, tr.logged = e.At, time.Time{}, true
 			case e.At.Before(tr.At) || !tr.End.IsZero():
 			case strings.HasPrefix(e.Text, "transition computed"):
-				tr.At = e.At
+				tr.At, tr.logged = e.At, true
 			case strings.HasPrefix(e.message(), "Transition "):
 				tr.End = e.At
 			}
+		}
+	}
+}
+
+// actionPattern matches a log entry about the start or the result of an action that changes a resource's state.
+var actionPattern = lazy.Regexp(
+	`Initiating .*?(\S+)_(?:start|stop|(?:pro|de)mote|migrate_\w+|reload\S*)_0\b|Result of (?:start|stop|(?:pro|de)mote|migrate|reload)\S* operation for (\S+) on `)
+
+// fencingPattern matches a log entry about a request for fencing. The group is the target.
+var fencingPattern = lazy.Regexp(`Requesting fencing \(\w+\) (?:targeting|of) node (\S+)`)
+
+// findActions notes which resources each transition acted on, if the log covers the transition from start to end.
+func (t *Timeline) findActions() {
+	for _, tr := range t.Transitions {
+		if !tr.logged || tr.End.IsZero() {
+			continue
+		}
+		actedOn, fenced, detailed := map[string]bool{}, map[string]bool{}, false
+		first, _ := slices.BinarySearchFunc(t.Log, tr.At, func(e Entry, at time.Time) int { return e.At.Compare(at) })
+		for _, e := range t.Log[first:] {
+			if e.At.After(tr.End) {
+				break
+			}
+			if m := actionPattern().FindStringSubmatch(e.Text); m != nil {
+				actedOn[baseID(m[1]+m[2])] = true
+			} else if m := fencingPattern().FindStringSubmatch(e.Text); m != nil {
+				fenced[m[1]], detailed = true, true
+			}
+			// A log that was filtered, or written with a higher threshold, says nothing about single actions.
+			detailed = detailed || strings.Contains(e.Text, "Initiating ") || strings.Contains(e.Text, "(Complete=0,")
+		}
+		if detailed {
+			tr.actedOn, tr.fenced = actedOn, fenced
 		}
 	}
 }
@@ -111,6 +178,7 @@ func (t *Timeline) Within(from, to time.Time) *Timeline {
 	outside := func(at time.Time) bool { return at.Before(from) || !to.IsZero() && at.After(to) }
 	return &Timeline{
 		Nodes:       t.Nodes,
+		lost:        t.lost,
 		Log:         slices.DeleteFunc(slices.Clone(t.Log), func(e Entry) bool { return outside(e.At) }),
 		Transitions: slices.DeleteFunc(slices.Clone(t.Transitions), func(tr *Transition) bool { return outside(tr.At) }),
 	}
@@ -123,10 +191,16 @@ func (t *Timeline) Within(from, to time.Time) *Timeline {
 func (t *Timeline) Find(name string) (*Transition, error) {
 	n, err := strconv.Atoi(name)
 	name = strings.TrimSuffix(name, ".bz2")
+	named := func(tr *Transition) bool {
+		return err == nil && n == tr.number() || name == tr.Name || name == tr.String()
+	}
 	for i, tr := range slices.Backward(t.Transitions) {
-		if err == nil && (n == tr.number() || n == i-len(t.Transitions)) || name == tr.Name || name == tr.String() {
+		if named(tr) || err == nil && n == i-len(t.Transitions) {
 			return tr, nil
 		}
+	}
+	if i := slices.IndexFunc(t.lost, named); i >= 0 {
+		return nil, t.lost[i].err
 	}
 	if name == "0" && len(t.Transitions) > 0 {
 		return t.Transitions[len(t.Transitions)-1], nil
