@@ -20,9 +20,6 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// maxTransitions limits the number of transitions in one recovery. Remote nodes and bundles need three.
-const maxTransitions = 6
-
 // A state is the state of a partition after it has finished its recovery.
 type state struct {
 	partition
@@ -110,20 +107,14 @@ func (b *baseline) runUntilStable(s *state) error {
 	if s.restarted == nil {
 		s.restarted = map[string]bool{}
 	}
-	for range maxTransitions {
-		res, err := sched.Schedule(sched.Input{CIB: s.cib, Now: b.Now, Canceled: b.Canceled})
-		if err != nil {
-			return fmt.Errorf("survival: %w", err)
-		}
+	err := simulate.Settle(sched.Input{CIB: s.cib, Now: b.Now, Canceled: b.Canceled}, func(res *sched.Result) {
 		s.cluster, s.services = res.Cluster, services(res.Cluster)
 		res.Graph.Synapses = slices.DeleteFunc(res.Graph.Synapses, func(syn *graph.Synapse) bool {
 			return slices.ContainsFunc(syn.Actions, func(a *graph.Action) bool { return !b.recordAction(s, a) })
 		})
-		version := document.Get(s.cib, "num_updates")
-		(&simulate.Run{CIB: s.cib, Graph: res.Graph, Cluster: res.Cluster, Now: b.Now}).Execute()
-		if document.Get(s.cib, "num_updates") == version {
-			break
-		}
+	})
+	if err != nil {
+		return fmt.Errorf("survival: %w", err)
 	}
 	return nil
 }

@@ -1,0 +1,137 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package preview
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/beevik/etree"
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/simulate"
+)
+
+var now = time.Unix(1_700_000_000, 0)
+
+const twoNodes = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1">
+<configuration><crm_config/><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources/><constraints/>
+</configuration><status>
+<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/>
+<node_state id="2" uname="n2" in_ccm="true" crmd="online" join="member" expected="member"/>
+</status></cib>`
+
+const web = `primitive web ocf:x:y op monitor interval=10s
+location home web 10: n1
+`
+
+func edited(t *testing.T, root *etree.Element, text string) *etree.Element {
+	t.Helper()
+	conf := config.New(document.Clone(root), nil)
+	list, err := conf.ReadText(strings.NewReader(text))
+	if err == nil {
+		err = conf.Update(list)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return conf.Root()
+}
+
+// settled returns a cluster of two nodes that has started all resources of a configuration.
+func settled(t *testing.T, text string) *etree.Element {
+	t.Helper()
+	root, err := document.Parse([]byte(twoNodes))
+	if err != nil {
+		t.Fatal(err)
+	}
+	root = edited(t, root, text)
+	if err := simulate.Settle(sched.Input{CIB: root, Now: now}, func(*sched.Result) {}); err != nil {
+		t.Fatal(err)
+	}
+	return root
+}
+
+// describe formats a preview as one line.
+func describe(p Preview) string {
+	parts := p.Summary()
+	add := func(label string, ids []string) {
+		if len(ids) > 0 {
+			parts = append(parts, label+" "+strings.Join(ids, " "))
+		}
+	}
+	add("stopping", p.Stopping)
+	add("unpromoted", p.Unpromoted)
+	add("unmanaged", p.Unmanaged)
+	add("fenced", p.Fenced)
+	if p.Disturbs {
+		parts = append(parts, "disturbs")
+	}
+	return strings.Join(strings.Fields(strings.Join(parts, "; ")), " ")
+}
+
+func TestPreviewListsTheConsequencesOfAChange(t *testing.T) {
+	const unfenced = "property stonith-enabled=false\n"
+	for name, c := range map[string]struct{ running, pending, change, want string }{
+		"nothing": {running: unfenced + web, change: "rsc_defaults priority=1"},
+		"move": {
+			running: unfenced + web, change: "location home web 10: n2",
+			want: "Move web ( n1 -> n2 ); disturbs",
+		},
+		"stop": {
+			running: unfenced + web + "location ban web -inf: n2", change: "node 1: n1 attributes standby=on",
+			want: "Stop web ( n1 ) due to node availability; stopping web; disturbs",
+		},
+		"unmanage": {running: unfenced + web, change: "property maintenance-mode=true", want: "unmanaged web"},
+		"demote": {
+			running: unfenced + "primitive db ocf:x:y\nclone dbs db meta promotable=true\nlocation lead dbs role=Promoted 10: n1",
+			change:  "location lead dbs role=Promoted -inf: n1",
+			want:    "Demote db:0 ( Promoted -> Unpromoted n1 ); unpromoted db; disturbs",
+		},
+		"pending actions are omitted": {
+			running: unfenced, pending: web, change: "primitive mail ocf:x:y",
+			want: "Start mail ( n2 )",
+		},
+		"a later transition": {
+			running: unfenced + "primitive far ocf:pacemaker:remote meta target-role=Stopped\nprimitive web ocf:x:y\nclone webs web",
+			change:  "primitive far ocf:pacemaker:remote meta target-role=Started",
+			want:    "Start far ( n1 ); Start web:2 ( far )",
+		},
+		"a node that was never seen": {
+			running: "primitive power stonith:x", change: "node 3: n3",
+			want: "Fence (reboot) n3 'node is unclean'; fenced n3; disturbs",
+		},
+		"no fencing": {change: web},
+		"watchdog fencing": {
+			running: "property have-watchdog=false", change: web + "property stonith-watchdog-timeout=10s",
+			want: "Start web ( n1 )",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			before := edited(t, settled(t, c.running), c.pending)
+			after := edited(t, before, c.change)
+			inputs := document.Digest(before) + document.Digest(after)
+			p, err := Of(before, after, now)
+			if diff := cmp.Diff(c.want, describe(p)); err != nil || diff != "" {
+				t.Errorf("%v (-want +got):\n%s", err, diff)
+			}
+			if document.Digest(before)+document.Digest(after) != inputs {
+				t.Error("the preview changed its input")
+			}
+		})
+	}
+}
+
+func TestCanceledSimulationFails(t *testing.T) {
+	s := Start(sched.Input{CIB: settled(t, web), Now: now, Canceled: func() error { return context.Canceled }})
+	if err := s.Settle(nil); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want a cancellation", err)
+	}
+}

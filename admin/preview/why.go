@@ -1,0 +1,75 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package preview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/pengine/explain"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// maxExplained limits how many resources WhyStopped explains, because each explanation
+// takes several scheduler runs.
+const maxExplained = 3
+
+// WhyStopped explains why the scheduler leaves enabled resources stopped. The argument ids lists the top-level
+// resources to consider. A resource is explained even if only some of its members will be stopped. For a group,
+// WhyStopped explains the first member that will not run.
+func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, error) {
+	if !hasStatus(root) || len(ids) == 0 {
+		return nil, nil
+	}
+	in := sched.Input{CIB: schema.Current(Committed(root, now)), Now: now}
+	r, err := sched.Schedule(in)
+	if err != nil {
+		return nil, err
+	}
+	all := outcomes(r)
+	var stuck, out []string
+	for _, top := range r.Cluster.Resources {
+		members := primitives(top)
+		i := slices.IndexFunc(members, func(p *status.Resource) bool { return !all[p.XMLID()].willRun })
+		if i >= 0 && !members[i].Disabled() && slices.Contains(ids, top.ID) {
+			stuck = append(stuck, members[i].XMLID())
+		}
+	}
+	for i, id := range stuck {
+		if i == maxExplained {
+			return append(out, "These resources are also stopped (run 'crm resource why' to see the reason): "+
+				strings.Join(stuck[i:], " ")), nil
+		}
+		answer, err := explain.Explain(in, explain.Question{Resource: id})
+		if err != nil {
+			return out, err
+		}
+		out = append(out, answer.Text()+ExitReasons(r.Cluster, id))
+	}
+	return out, nil
+}
+
+// ExitReasons formats the exit reasons that agents reported for a resource's failed operations. If the resource is
+// in a group, the failed operations of the other group members are included.
+func ExitReasons(c *status.Cluster, id string) string {
+	r := c.FindResource(id, status.MatchBasename)
+	var lines []string
+	for _, f := range c.Failed {
+		if r != nil && f.Rsc != nil && f.Rsc.Top(true) == r.Top(true) && f.Reason != "" {
+			lines = append(lines, fmt.Sprintf("  * %s: %s of %s: %q\n", f.Node.Name, f.Task, f.Rsc.ID, f.Reason))
+		}
+	}
+	if len(lines) == 0 {
+		return ""
+	}
+	slices.Sort(lines)
+	return "Exit reasons reported by the agents:\n" + strings.Join(slices.Compact(lines), "")
+}
+
