@@ -63,7 +63,7 @@ func (c *checker) checkAgents() {
 }
 
 func (r agentCheck) report(s Severity, e *etree.Element, word, format string, args ...any) {
-	r.add(Finding{Severity: s, Kind: Agent, Text: fmt.Sprintf(format, args...), Line: r.Lines[e], Word: word})
+	r.addAt(e, Finding{Severity: s, Kind: Agent, Text: fmt.Sprintf(format, args...), Word: word})
 }
 
 // reportMissingAgent reports that the resource's agent is not installed. The map caches the description of each
@@ -82,7 +82,7 @@ func (r agentCheck) reportMissingAgent(texts map[lrmd.Agent]string) {
 		severity = Warning
 	}
 	if texts[a] != "" {
-		r.report(severity, r.element, a.Type, "%s (cannot check the parameters of %s)", texts[a], r.id)
+		r.report(severity, r.element, a.Type, "%s (needed by %s)", texts[a], r.id)
 	}
 }
 

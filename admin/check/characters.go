@@ -4,6 +4,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -11,8 +12,8 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 // checkCharacters finds characters that come from web pages and word processors. They look like ASCII or like
@@ -25,7 +26,7 @@ func (c *checker) checkCharacters() {
 			case a.Key == "description", a.Key == "id" && e.Tag == "nvpair": // such an ID is derived from the name
 				continue
 			case a.Key != "value" || e.Tag == "expression":
-			case secret.Named(name) || slices.Contains(proseNames, name):
+			case sensitive.Named(name) || slices.Contains(proseNames, name):
 				continue
 			default:
 				what, suspicious = strings.TrimSuffix("value of "+name, " of "), suspiciousInValue
@@ -42,10 +43,7 @@ var proseNames = []string{"description", "comment", "note", "subject"}
 
 // owner names the configuration object that contains an element.
 func owner(e *etree.Element) string {
-	parts := []string{"nvpair", "instance_attributes", "meta_attributes", "utilization", "op", "operations", "expression", "rule"}
-	for slices.Contains(parts, e.Tag) && e.Parent() != nil {
-		e = e.Parent()
-	}
+	e = cmp.Or(enclosingObject(e), e)
 	return strings.TrimSpace(e.Tag + " " + document.ID(e))
 }
 

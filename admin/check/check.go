@@ -10,6 +10,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/admin/preview"
 	"github.com/quorate/quorate/cib/advice"
 	"github.com/quorate/quorate/cib/document"
@@ -46,9 +47,10 @@ type Finding struct {
 	Severity Severity
 	Kind     Kind
 	// Text describes the problem and names the object. It may contain control characters from the configuration.
-	Text string
-	Line int    // the line in the XML text, or 0 if unknown
-	Word string // the misspelled word, if there is one
+	Text   string
+	Object string // the ID of the resource, constraint or other top-level object, or "" if unknown
+	Line   int    // the line in the XML text, or 0 if unknown
+	Word   string // the misspelled word, if there is one
 	// Deliberate is true if the administrator may have chosen the setting on purpose.
 	Deliberate bool
 	// Fault is the validator's own description of a finding of the kind Schema or Reference.
@@ -165,7 +167,7 @@ func (c *checker) checkAll() {
 	// For an unknown schema, the only advice is how to name a known one.
 	if valid || !schema.Known(document.Get(c.CIB, "validate-with")) {
 		for _, h := range advice.Check(c.CIB, c.Lines, c.Now) {
-			c.add(Finding{Severity: Warning, Kind: Advice, Text: h.Text, Line: h.Line, Deliberate: h.Chosen})
+			c.add(Finding{Severity: Warning, Kind: Advice, Text: h.Text, Object: objectOf(h.Element), Line: h.Line, Deliberate: h.Chosen})
 		}
 	}
 	c.checkAgents()
@@ -176,12 +178,36 @@ func (c *checker) add(f Finding) {
 	c.reported[f.Text] = true
 }
 
+// addAt adds a finding about an element.
+func (c *checker) addAt(e *etree.Element, f Finding) {
+	f.Object, f.Line = objectOf(e), c.Lines[e]
+	c.add(f)
+}
+
+func objectOf(e *etree.Element) string {
+	if o := enclosingObject(e); o != nil {
+		return document.ID(o)
+	}
+	return ""
+}
+
+// enclosingObject returns the innermost resource that contains an element, or else the child of a section that
+// contains it. It returns nil for an element outside the sections.
+func enclosingObject(e *etree.Element) *etree.Element {
+	for ; e != nil && e.Parent() != nil; e = e.Parent() {
+		if above := e.Parent().Parent(); grammar.IsResource(e) || above != nil && above.Tag == "configuration" {
+			return e
+		}
+	}
+	return nil
+}
+
 // advise adds a warning about an element, unless the same text has been reported already.
 func (c *checker) advise(e *etree.Element, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if c.advised < maxOwnFindings && !c.reported[text] {
 		c.advised++
-		c.add(Finding{Severity: Warning, Kind: Advice, Text: text, Line: c.Lines[e]})
+		c.addAt(e, Finding{Severity: Warning, Kind: Advice, Text: text})
 	}
 }
 

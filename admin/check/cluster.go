@@ -112,6 +112,9 @@ func (c *checker) checkWithScheduler(root *etree.Element) []string {
 func (c *checker) checkOptions(logged []string) {
 	for _, p := range options.Problems(c.CIB, c.Now) {
 		f := Finding{Severity: Warning, Kind: Option, Text: p.Text, Word: p.Name}
+		if id, _, _ := strings.Cut(p.Place, " "); id != "rsc_defaults" && id != "op_defaults" {
+			f.Object = id
+		}
 		if o, ok := options.Lookup(options.OfCluster, p.Name); ok && p.Place == "" && !o.Valid(p.Value) {
 			f.Severity = Error
 		}

@@ -141,7 +141,7 @@ func (c *checker) checkAlerts() {
 		} else if problem := c.Machine.programProblem(program); problem != "" {
 			text := fmt.Sprintf("alert %s: %s %s on this machine, so the alert is not sent; install the program on every node",
 				document.ID(e), program, problem)
-			c.add(Finding{Severity: Warning, Kind: Program, Text: text, Line: c.Lines[e]})
+			c.addAt(e, Finding{Severity: Warning, Kind: Program, Text: text})
 		}
 	}
 }

@@ -215,7 +215,7 @@ func (c *checker) checkResourceSettings(e *etree.Element) {
 func (c *checker) reportParameterAmongMeta(id string, nv *etree.Element) {
 	text := id + ": " + document.Get(nv, "name") + " has no effect here, because it is a parameter of the agent; " +
 		"put it after the keyword params"
-	c.add(Finding{Severity: Warning, Kind: Agent, Text: text, Line: c.Lines[nv]})
+	c.addAt(nv, Finding{Severity: Warning, Kind: Agent, Text: text})
 }
 
 // checkOperationParameter checks an instance attribute of an operation. The shell stores each name that it does not
@@ -237,7 +237,7 @@ func (c *checker) checkOperationParameter(place string, nv *etree.Element, about
 	case c.checkMisplaced(place, nv):
 	case about != nil:
 		text := place + ": " + name + " is neither an attribute of operations nor a parameter of the agent; correct or remove it"
-		c.add(Finding{Severity: Warning, Kind: Agent, Text: text, Line: c.Lines[nv], Word: name})
+		c.addAt(nv, Finding{Severity: Warning, Kind: Agent, Text: text, Word: name})
 	}
 }
 
@@ -264,7 +264,7 @@ func (c *checker) checkOperationNames() {
 				c.advise(op, "%s: %q is not an operation%s", id, name, hint)
 			} else if about != nil {
 				text := id + ": the agent has no operation " + name + "; correct or remove it"
-				c.add(Finding{Severity: Warning, Kind: Agent, Text: text, Line: c.Lines[op], Word: name})
+				c.addAt(op, Finding{Severity: Warning, Kind: Agent, Text: text, Word: name})
 			}
 		}
 	}

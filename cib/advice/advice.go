@@ -25,6 +25,8 @@ type Hint struct {
 	// Chosen is true if the administrator may have chosen the setting on purpose. Tools need not repeat
 	// such a hint after every change.
 	Chosen bool
+	// Element is the element that the hint concerns.
+	Element *etree.Element
 }
 
 // String formats the hint as one line.
@@ -49,6 +51,7 @@ func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
 	c.findNodes()
 	c.checkRules()
 	c.checkLocations()
+	c.checkNodeNamesInRules()
 	c.checkAsymmetricCluster()
 	c.checkColocations()
 	c.checkOrders()
@@ -90,7 +93,7 @@ type checker struct {
 func (c *checker) addHint(e *etree.Element, format string, args ...any) {
 	if len(c.hints) < maxHints {
 		name := strings.TrimSpace(e.Tag + " " + document.ID(e))
-		c.hints = append(c.hints, Hint{Line: c.lines[e], Text: name + ": " + fmt.Sprintf(format, args...)})
+		c.hints = append(c.hints, Hint{Line: c.lines[e], Text: name + ": " + fmt.Sprintf(format, args...), Element: e})
 	}
 }
 

@@ -19,9 +19,9 @@ const infinity = value.Infinity
 
 // nodeSet is the set of known node names. Names are compared in lowercase.
 type nodeSet struct {
-	names      []string // in their original spelling
-	known      map[string]bool
-	incomplete bool // there may be nodes that the configuration does not list
+	names   []string // in their original spelling
+	known   map[string]bool
+	bundles []string // each replica of a bundle may be a node, with the name BUNDLE-NUMBER
 }
 
 func (c *checker) findNodes() {
@@ -34,23 +34,30 @@ func (c *checker) findNodes() {
 	for e := range document.Children(document.Section(c.root, "nodes"), "node") {
 		add(document.Get(e, "uname"))
 	}
-	n.incomplete = len(n.names) == 0
+	if len(n.names) == 0 {
+		return // the nodes are not known yet
+	}
 	for e := range document.All(document.Section(c.root, "resources"), "") {
 		switch {
-		case e.Tag == "primitive" && document.Get(e, "class") == "ocf" && document.Get(e, "type") == "remote":
+		case e.Tag == "primitive" && (isRemoteAgent(e) || isRemoteAgent(c.byID[document.Get(e, "template")])):
 			add(document.ID(e))
 		case e.Tag == "nvpair" && document.Get(e, "name") == "remote-node":
 			add(document.Get(e, "value"))
 		case e.Tag == "bundle":
-			n.incomplete = true
+			n.bundles = append(n.bundles, document.ID(e))
 		}
 	}
 	c.nodes = n
 }
 
+func isRemoteAgent(e *etree.Element) bool {
+	return e != nil && document.Get(e, "class") == "ocf" && document.Get(e, "type") == "remote"
+}
+
 // hintIfUnknown returns a hint if a name is not the name of a known node, and "" otherwise.
 func (n *nodeSet) hintIfUnknown(name string) string {
-	if name == "" || n.incomplete || n.known[strings.ToLower(name)] {
+	isReplica := func(bundle string) bool { return strings.HasPrefix(name, bundle+"-") }
+	if name == "" || len(n.names) == 0 || n.known[strings.ToLower(name)] || slices.ContainsFunc(n.bundles, isReplica) {
 		return ""
 	}
 	for _, known := range n.names {
@@ -67,6 +74,24 @@ func (n *nodeSet) hintIfUnknown(name string) string {
 	return fmt.Sprintf("there is no node named %s: the nodes are %s; use one of these, or remove the reference", name, list)
 }
 
+// checkNodeNamesInRules finds rules that compare #uname with a name that no node has. With the operation "ne", such a
+// rule applies to every node.
+func (c *checker) checkNodeNamesInRules() {
+	for x := range document.All(document.Child(c.root, "configuration"), "expression") {
+		op, source := strings.ToLower(document.Get(x, "operation")), document.Get(x, "value-source")
+		if document.Get(x, "attribute") != "#uname" || op != "eq" && op != "ne" || source != "" && source != "literal" {
+			continue
+		}
+		owner := x.Parent()
+		for owner.Tag == "rule" {
+			owner = owner.Parent()
+		}
+		if text := c.nodes.hintIfUnknown(document.Get(x, "value")); text != "" && !ignoresNodes(owner) {
+			c.addHint(x, "%s", text)
+		}
+	}
+}
+
 // checkLocations checks the location constraints.
 func (c *checker) checkLocations() {
 	type place struct{ rsc, node string }
@@ -76,14 +101,6 @@ func (c *checker) checkLocations() {
 		node := document.Get(e, "node")
 		if text := c.nodes.hintIfUnknown(node); text != "" {
 			c.addHint(e, "%s", text)
-		}
-		for x := range document.All(e, "expression") {
-			if document.Get(x, "attribute") == "#uname" && strings.EqualFold(document.Get(x, "operation"), "eq") &&
-				document.Get(x, "value-source") == "" {
-				if text := c.nodes.hintIfUnknown(document.Get(x, "value")); text != "" {
-					c.addHint(x, "%s", text)
-				}
-			}
 		}
 		c.checkScoreRange(e)
 		rsc, n := document.Get(e, "rsc"), score(e)
@@ -105,7 +122,7 @@ func (c *checker) checkLocations() {
 			banned[rsc] = map[string]bool{}
 		}
 		banned[rsc][at.node] = true
-		if len(banned[rsc]) == len(c.nodes.names) && !c.nodes.incomplete {
+		if len(banned[rsc]) == len(c.nodes.names) && len(c.nodes.bundles) == 0 {
 			c.addHint(e, "%s is now banned from every node, so it never runs: remove one of its location constraints", rsc)
 		}
 	}

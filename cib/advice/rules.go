@@ -15,7 +15,7 @@ import (
 // node, so their rules cannot test node attributes.
 func (c *checker) checkRules() {
 	for set := range document.All(document.Child(c.root, "configuration"), "") {
-		if set.Tag != "cluster_property_set" && set.Tag != "meta_attributes" {
+		if !ignoresNodes(set) {
 			continue
 		}
 		for r := range document.Children(set, "rule") {
@@ -51,4 +51,9 @@ func (c *checker) checkNodeExpression(e *etree.Element) {
 			"meta-attributes are not evaluated per node): use a location constraint or the node's own attributes instead",
 			name)
 	}
+}
+
+// ignoresNodes reports whether the rules of an element are evaluated without a node.
+func ignoresNodes(e *etree.Element) bool {
+	return e.Tag == "cluster_property_set" || e.Tag == "meta_attributes"
 }
