@@ -6,21 +6,17 @@ package crm
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/check"
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/paths"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/classes"
 )
-
-// metadataTimeout is how long an agent may take to print its metadata.
-const metadataTimeout = 20 * time.Second
 
 // An agentCache holds the metadata of the agents on this machine. Each agent is queried at most
 // once, when its metadata is first needed.
@@ -63,19 +59,10 @@ func (b *agentCache) metadataOf(ctx context.Context, a lrmd.Agent) *metadata.Age
 	if m, ok := b.known[a]; ok {
 		return m
 	}
-	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
-	defer cancel()
 	if b.known == nil {
 		b.known = map[lrmd.Agent]*metadata.Agent{}
 	}
-	b.known[a] = nil
-	text, err := b.classes().Metadata(ctx, a)
-	if err != nil {
-		return nil
-	}
-	if m, err := metadata.Parse([]byte(text)); err == nil {
-		b.known[a] = &m
-	}
+	b.known[a] = check.NewMachine(ctx, b.classes(), nil).Describe(a)
 	return b.known[a]
 }
 
@@ -97,18 +84,4 @@ func agentName(a lrmd.Agent) string {
 		return a.Class + ":" + a.Type
 	}
 	return a.Class + ":" + a.Provider + ":" + a.Type
-}
-
-// suggestAgent returns a "Did you mean" hint for a misspelled agent, or "" if no agent is similar.
-func (sh *shell) suggestAgent(ctx context.Context, a lrmd.Agent) string {
-	known, err := sh.cachedAgents().classes().Agents(ctx, a.Class, a.Provider)
-	if err != nil {
-		return ""
-	}
-	w := nearest.Word(a.Type, known)
-	if w == "" {
-		return ""
-	}
-	a.Type = w
-	return " Did you mean " + agentName(a) + "?"
 }

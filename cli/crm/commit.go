@@ -13,6 +13,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/check"
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
@@ -22,7 +23,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-const commitUsage = "[force|--force|replace|--replace|--dry-run|--confirm TIME]…"
+const commitUsage = "[force|--force|replace|--replace|--dry-run|--json|--confirm TIME]…"
 
 // commitTries limits how often a commit is retried because of concurrent changes.
 const commitTries = 20
@@ -39,6 +40,7 @@ type commitMode struct {
 	dry     bool          // show the changes without sending them
 	confirm time.Duration // the cluster rolls back the commit unless it is confirmed within this time
 	undoes  bool          // this commit reverts another one and is not added to the undo stack
+	review  *review       // if not nil, receives what the commit has found and done
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
@@ -61,6 +63,8 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 			mode.replace = true
 		case "dry-run":
 			mode.dry = true
+		case "json":
+			mode.review = &review{}
 		case "confirm":
 			i++
 			mode.confirm, _ = value.Duration(args[i])
@@ -73,6 +77,14 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 			}
 		}
 	}
+	if mode.review != nil {
+		return sh.reportAsJSON(mode.review, func() error { return sh.commitPending(ctx, mode) })
+	}
+	return sh.commitPending(ctx, mode)
+}
+
+// commitPending commits the session's changes, if there are any.
+func (sh *shell) commitPending(ctx context.Context, mode commitMode) error {
 	if mode.dry && !sh.session.conf.Changed() {
 		sh.session.edited = false // after a dry run, do not send an empty write when the session ends
 	}
@@ -163,6 +175,9 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 		if err != nil {
 			return nil, err
 		}
+		if mode.review != nil {
+			mode.review.committed = true
+		}
 		if !mode.undoes {
 			sh.pushUndo(merged)
 		}
@@ -222,32 +237,36 @@ func sameConfiguration(a, b *etree.Element) bool {
 // reviewChanges checks the changes and shows their effect on the cluster. In an interactive session, it asks for
 // confirmation if the changes affect a running resource.
 func (sh *shell) reviewChanges(ctx context.Context, conf *config.Config, mode commitMode) error {
-	if sh.interactive || mode.dry || mode.undoes {
-		for _, line := range conf.Diff(sh.isHidden) {
-			sh.info("%s", line)
-		}
+	r := cmp.Or(mode.review, &review{})
+	*r = review{changed: conf.Changed()}
+	if sh.interactive || mode.dry || mode.undoes || mode.review != nil {
+		r.difference = conf.Diff(sh.isHidden)
 	}
-	f := sh.check(ctx, conf)
-	for _, w := range f.warnings {
-		sh.warn("%s", w)
+	for _, line := range r.difference {
+		sh.info("%s", line)
 	}
-	for _, e := range f.errors {
+	r.findings = sh.check(ctx, conf, check.Introduced)
+	for _, text := range findingTexts(r.findings, check.Warning) {
+		sh.warn("%s", text)
+	}
+	wrong := findingTexts(r.findings, check.Error)
+	for _, text := range wrong {
 		if mode.force {
-			sh.warn("ignoring this error because the commit is forced: %s", e)
+			sh.warn("ignoring this error because the commit is forced: %s", text)
 		} else {
-			sh.io.Errorf("ERROR: %s\n", e)
+			sh.io.Errorf("ERROR: %s\n", text)
 		}
 	}
-	if len(f.errors) > 0 && !mode.force && (mode.dry || !sh.confirm("Do you still want to commit")) {
+	if len(wrong) > 0 && !mode.force && (mode.dry || !sh.confirm("Do you still want to commit")) {
 		return errNotCommitted
 	}
-	disturbs := sh.printForecast(conf)
-	sh.warnOfRegressions(ctx, conf)
+	r.preview = sh.predict(conf)
+	r.regressions = sh.warnOfRegressions(ctx, conf)
 	if mode.dry {
 		sh.whyStopped(conf, conf.ChangedIDs())
 		return nil
 	}
-	if disturbs && sh.interactive && sh.io.Env("CIB_shadow") == "" && !sh.confirm("Commit") {
+	if r.preview.Disturbs && sh.interactive && sh.io.Env("CIB_shadow") == "" && !sh.confirm("Commit") {
 		return errNotCommitted
 	}
 	return nil
@@ -304,7 +323,7 @@ func (sh *shell) updateConfiguration(ctx context.Context, change func(*config.Co
 		}
 		err = sh.sendChanges(ctx, now, conf.Root())
 		if err == nil && sh.interactive {
-			sh.printForecast(conf)
+			sh.previewChanges(conf)
 		}
 		if !errors.Is(err, errConcurrentChange) {
 			return err

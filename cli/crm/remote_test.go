@@ -42,7 +42,7 @@ func TestAgentInBundleNeedNotBeInstalledLocally(t *testing.T) {
 	for _, line := range []string{"configure", "primitive p ocf:shop:server", "bundle b podman image=i network control-port=3122 primitive p", "commit"} {
 		sh.runLine(t.Context(), line)
 	}
-	if sh.failed || !strings.Contains(out.String(), "cannot check the parameters") {
+	if sh.failed || !strings.Contains(out.String(), "got no meta-data") {
 		t.Error(out)
 	}
 }

@@ -20,6 +20,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"pgregory.net/rapid"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cib/document"
@@ -208,7 +210,7 @@ func TestRollbackRecordIsHiddenAndSurvivesLaterCommits(t *testing.T) {
 	d.runSecondShell("undo", "configure")
 	now, err := d.sh.loadCIB(t.Context())
 	d.must(err)
-	if ids := resourceIDs(now); !slices.Equal(ids, []string{"later"}) || trial.Without(now) != now || strings.Contains(d.out.String(), trial.SetID) {
+	if ids := primitiveIDs(now); !slices.Equal(ids, []string{"later"}) || trial.Without(now) != now || strings.Contains(d.out.String(), trial.SetID) {
 		t.Errorf("%v\n%s", ids, &d.out)
 	}
 }
@@ -265,4 +267,12 @@ func TestCommandsDoNotPanicOnAnyArguments(t *testing.T) {
 			d.sh.complete(t.Context(), words.Join(list))
 		}
 	})
+}
+
+func primitiveIDs(root *etree.Element) []string {
+	var ids []string
+	for e := range document.All(root, "primitive") {
+		ids = append(ids, document.ID(e))
+	}
+	return ids
 }

@@ -19,7 +19,7 @@ const survivalTimeout = time.Second
 
 // warnOfRegressions warns if the uncommitted changes reduce fault tolerance. For example, it warns if a resource
 // would survive the loss of a node with the current configuration, but not with the changed configuration.
-func (sh *shell) warnOfRegressions(ctx context.Context, changed *config.Config) {
+func (sh *shell) warnOfRegressions(ctx context.Context, changed *config.Config) []survival.Regression {
 	ctx, cancel := context.WithTimeout(ctx, survivalTimeout)
 	defer cancel()
 	in := survival.Input{CIB: changed.Base(), Now: time.Now(), Canceled: ctx.Err}
@@ -35,4 +35,5 @@ func (sh *shell) warnOfRegressions(ctx context.Context, changed *config.Config) 
 	if errors.Is(err, context.DeadlineExceeded) && sh.interactive {
 		sh.info("There was not enough time to simulate all failures; run 'quorate survives' for a full check.")
 	}
+	return list
 }

@@ -8,61 +8,19 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/check"
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/grammar"
-	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/internal/value"
 )
 
 // defaultTimeout is the operation timeout to use if the agent does not advise one.
 const defaultTimeout = 20 * time.Second
-
-// advisedTimeout returns the timeout that an agent advises for an operation.
-func advisedTimeout(m *metadata.Agent, op *etree.Element) (time.Duration, bool) {
-	if m == nil {
-		return 0, false
-	}
-	for _, a := range m.Actions {
-		if a.Name == document.Get(op, "name") && sameRole(a.Role, document.Get(op, "role")) && a.Timeout > 0 {
-			return a.Timeout, true
-		}
-	}
-	return 0, false
-}
-
-// sameRole reports whether two roles are equal, treating Master and Slave as Promoted and
-// Unpromoted.
-func sameRole(a, b string) bool {
-	newer := map[string]string{"master": "promoted", "slave": "unpromoted"}
-	for _, r := range []*string{&a, &b} {
-		*r = strings.ToLower(*r)
-		if n := newer[*r]; n != "" {
-			*r = n
-		}
-	}
-	return a == b
-}
-
-// checkTimeouts returns a warning for each timeout that is shorter than the value recommended in the agent's metadata.
-func checkTimeouts(o grammar.Object, m *metadata.Agent) []string {
-	var out []string
-	for op := range document.All(o.Element, "op") {
-		want, ok := advisedTimeout(m, op)
-		have, valid := value.Duration(document.Get(op, "timeout"))
-		if ok && valid && have > 0 && have < want {
-			out = append(out, fmt.Sprintf("%s: timeout %s for %s is smaller than the advised %s",
-				o.ID, document.Get(op, "timeout"), document.Get(op, "name"), agents.Readable(want)))
-		}
-	}
-	return out
-}
 
 func defaultTimeouts(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
@@ -94,7 +52,7 @@ func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 	var have []string
 	for op := range document.All(o.Element, "op") {
 		have = append(have, document.Get(op, "name"))
-		if t, ok := advisedTimeout(m, op); ok {
+		if t, ok := check.AdvisedTimeout(m, op); ok {
 			document.Set(op, "timeout", formatDuration(t))
 		}
 	}
@@ -103,7 +61,7 @@ func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 			continue
 		}
 		op := document.New("op", "name", name)
-		t, ok := advisedTimeout(m, op)
+		t, ok := check.AdvisedTimeout(m, op)
 		if !ok {
 			if slices.ContainsFunc(conf.Operations(o.Element), func(e *etree.Element) bool { return document.Get(e, "name") == name }) {
 				// The agent advises no timeout. Keep the operation's existing or inherited timeout instead of guessing
