@@ -16,17 +16,19 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/check"
 	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/preview"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/merge"
-	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/console/form"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/explain"
 	"github.com/quorate/quorate/pengine/sched"
 )
@@ -42,6 +44,8 @@ type Plan struct {
 	Diff, Commands       []string
 	XML                  string
 	After                *view.Scene
+	Preview              preview.Preview // the source of Rows
+	Findings             []check.Finding // the problems that the plan introduces; Warnings includes their texts
 
 	Off     string        // if not empty, why the plan cannot be applied
 	Final   bool          // the action cannot be undone
@@ -85,6 +89,8 @@ type Input struct {
 	Scene    *view.Scene
 	Now      time.Time
 	Describe func(agent string) (metadata.Agent, error)
+	// Machine lets the checker suggest similar agents and look for alert programs. Its field Describe is ignored.
+	Machine check.Machine
 	// The Undo callback handles a request with do=undo. It looks up the change that the user wants to undo, and returns
 	// two things: the title of that change, and an edit that reverses the change.
 	Undo func(url.Values) (string, merge.Change, error)
@@ -121,7 +127,7 @@ type builder struct {
 	q                url.Values
 	first, conf      *etree.Element // the configuration before the first step and after the latest step
 	start, simulated *etree.Element // the scheduler's input before the first step and after the latest step
-	baseline         *sched.Result
+	simulation       *preview.Simulation
 	votes            uint32
 }
 
@@ -139,10 +145,9 @@ func begin(in Input, q url.Values) (*builder, error) {
 		start: s.Decidable(),
 		votes: s.Ring.View.TotalVotes,
 	}
-	b.conf, b.simulated = b.first, document.Clone(b.start)
-	var err error
-	b.baseline, err = b.runScheduler(b.start)
-	return b, err
+	b.simulation = preview.Start(sched.Input{CIB: b.start, Now: b.Now, Canceled: b.Canceled})
+	b.conf, b.simulated = b.first, b.simulation.CIB
+	return b, nil
 }
 
 func (b *builder) requireWritable(section string) { b.Off = cmp.Or(b.Off, b.Scene.Refusal(section)) }
@@ -172,9 +177,8 @@ func (b *builder) addWriteStep(kind Kind, next *etree.Element) error {
 	// Report schema errors only if the user's copy of the CIB was valid before the change. The
 	// copy can already be invalid because ACLs hide required elements from the user. For such
 	// a copy, leave the validation to the CIB daemon.
-	if faults := schema.Validate(next, nil); len(faults) > 0 && len(schema.Validate(b.first, nil)) == 0 {
-		return fmt.Errorf("the configuration would not be valid: %s: %s",
-			strings.TrimPrefix(faults[0].Path, "/cib/configuration/"), faults[0].Msg)
+	if faults := check.Structure(next); len(faults) > 0 && len(check.Structure(b.first)) == 0 {
+		return fmt.Errorf("the configuration would not be valid: %s", faults[0].Text)
 	}
 	b.conf = next
 	copyConfiguration(b.simulated, next)
@@ -192,7 +196,7 @@ func copyConfiguration(root, from *etree.Element) {
 // the step itself, such as a configuration change, to the simulated CIB.
 func (b *builder) addStep(s Step) error {
 	b.Steps = append(b.Steps, s)
-	return b.simulateUntilStable()
+	return b.settle(s.Kind != Write && s.Kind != Borrow && s.Kind != TakeBack)
 }
 
 func (b *builder) conclude() error {
@@ -202,7 +206,9 @@ func (b *builder) conclude() error {
 	}
 	b.After = &view.Scene{Picture: after, Paper: true}
 	b.Reverse = merge.Diff(b.conf, b.first)
+	b.Preview = b.simulation.Preview()
 	b.describeDiff()
+	b.checkConfiguration()
 	b.sortRows()
 	b.describeOutcome()
 	b.timer()
@@ -253,12 +259,6 @@ func (b *builder) describeDiff() {
 		patch.WithoutVersions(diff)
 		b.XML = string(document.Format(diff))
 	}
-	old := options.Problems(before, b.Now)
-	for _, p := range options.Problems(after, b.Now) {
-		if !slices.Contains(old, p) {
-			b.warn(p.Text)
-		}
-	}
 	if len(b.Commands) > 0 {
 		return
 	}
@@ -268,6 +268,30 @@ func (b *builder) describeDiff() {
 		} else {
 			b.Commands = append(b.Commands, "echo "+quote.Shell(line)+" | crm configure load update -")
 		}
+	}
+}
+
+// checkConfiguration warns of the problems that the plan adds to the configuration.
+func (b *builder) checkConfiguration() {
+	if b.Reverse.Empty() {
+		return
+	}
+	next := document.Clone(b.start)
+	copyConfiguration(next, b.conf)
+	in := check.Input{CIB: next, Before: b.start, Now: b.Now, Machine: b.Machine}
+	in.Machine.Describe = nil
+	if b.Describe != nil {
+		in.Machine.Describe = func(a lrmd.Agent) *metadata.Agent {
+			about, err := b.Describe(strings.Replace(a.Class+":"+a.Provider+":"+a.Type, "::", ":", 1))
+			if err != nil {
+				return nil
+			}
+			return &about
+		}
+	}
+	b.Findings = check.Introduced(in)
+	for _, f := range b.Findings {
+		b.warn(quote.Line(f.Text))
 	}
 }
 

@@ -92,7 +92,7 @@ func (b *builder) simulateEvents() error {
 	if err != nil || len(accidents) == 0 {
 		return err
 	}
-	return b.simulateUntilStable()
+	return b.settle(true)
 }
 
 func (b *builder) injectEvent(event string) error {
@@ -113,7 +113,11 @@ func (b *builder) injectEvent(event string) error {
 		return err
 	}
 	s := p.Service(name)
-	if r := b.baseline.Cluster.FindResource(name, status.MatchBasename); r != nil {
+	c, err := status.Unpack(b.simulated, status.Settings{Now: b.Now})
+	if err != nil {
+		return err
+	}
+	if r := c.FindResource(name, status.MatchBasename); r != nil {
 		for _, op := range r.Operations() {
 			promoted := status.ParseRole(document.Get(op, "role")) == status.RolePromoted
 			if ms := status.IntervalMS(op); ms > 0 && status.Enabled(op) && promoted == (len(s.Promoted) > 0) {

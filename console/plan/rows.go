@@ -10,21 +10,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/beevik/etree"
-
+	"github.com/quorate/quorate/admin/preview"
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/crmd/survival"
 	"github.com/quorate/quorate/pengine/sched"
-	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pengine/status"
 )
 
-const (
-	maxRounds      = 4 // the maximum number of simulated transitions for one step
-	maxRegressions = 4
-)
+const maxRegressions = 4
 
 // A Row lists everything that happens to one service or node.
 type Row struct {
@@ -52,36 +47,20 @@ func (r Row) Lines() []string {
 	return lines
 }
 
-func (b *builder) runScheduler(root *etree.Element) (*sched.Result, error) {
-	return sched.Schedule(sched.Input{CIB: root, Now: b.Now, Canceled: b.Canceled})
-}
-
-// simulateUntilStable runs the scheduler on the simulated cluster until it is stable, and records the actions.
-func (b *builder) simulateUntilStable() error {
-	var seen []sched.Change
-	for range maxRounds {
-		r, err := b.runScheduler(b.simulated)
-		if err != nil {
-			return err
-		}
-		for _, e := range r.Errors {
-			if !slices.Contains(b.baseline.Errors, e) {
-				b.warn(e)
+// settle simulates the cluster's reaction to the latest step, and adds its actions to the rows.
+//
+// The actions that are pending anyway are not consequences of a configuration change. They are listed for the other
+// steps, because a step such as confirming that a node is off has the purpose of letting them proceed.
+func (b *builder) settle(listPending bool) error {
+	return b.simulation.Settle(func(c *status.Cluster, actions []preview.Action) {
+		var changes []sched.Change
+		for _, a := range actions {
+			if (listPending || !a.Pending) && view.Decision(c, a.Change) != "" {
+				changes = append(changes, a.Change)
 			}
 		}
-		fresh := slices.DeleteFunc(r.Changes, func(c sched.Change) bool {
-			known := func(o sched.Change) bool { return o.Resource == c.Resource && (c.Blocked || o == c) }
-			return view.Decision(r.Cluster, c) == "" || slices.ContainsFunc(seen, known) ||
-				c.Blocked && slices.ContainsFunc(b.baseline.Changes, known)
-		})
-		b.recordChanges(r.Cluster, fresh)
-		seen = append(seen, fresh...)
-		(&simulate.Run{CIB: b.simulated, Graph: r.Graph, Cluster: r.Cluster, Now: b.Now}).Execute()
-		if len(fresh) == 0 {
-			break
-		}
-	}
-	return nil
+		b.recordChanges(c, changes)
+	})
 }
 
 func (b *builder) recordChanges(c *status.Cluster, changes []sched.Change) {
