@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -28,7 +29,7 @@ func (x *search) explainBlocked(t *sched.ResourceTrace, depth int) {
 				Kind: KindReason,
 				Node: a.Node,
 				With: x.otherResourceID(t.Resource),
-				Text: t.Resource.ID + ": the " + a.Task + " cannot run: " + a.Reason,
+				Text: label(t.Resource) + ": the " + a.Task + " cannot run: " + a.Reason,
 			})
 		}
 	}
@@ -40,13 +41,13 @@ func (x *search) addQuorumCause(r *status.Resource) {
 		return
 	}
 	x.add(finding{
-		Cause{
+		Cause: Cause{
 			Kind: KindQuorum,
 			ID:   "no-quorum-policy",
 			With: x.otherResourceID(r),
 			Text: "the cluster has no quorum and no-quorum-policy is " + c.Options.Text("no-quorum-policy"),
 		},
-		[]Edit{{Kind: RegainQuorum}, {Kind: SetOption, Name: "no-quorum-policy", Value: "ignore"}},
+		edits: []Edit{{Kind: RegainQuorum}, {Kind: SetOption, Name: "no-quorum-policy", Value: "ignore"}},
 	})
 }
 
@@ -123,11 +124,11 @@ func (x *search) lossText(t *sched.ResourceTrace, a *sched.ActionTrace, l sched.
 	if task == "" {
 		task = "start"
 	}
-	what := "the " + a.Task + " of " + t.Resource.ID
+	what := "the " + a.Task + " of " + label(t.Resource)
 	if flag == "runnable" {
-		return what + " is blocked because it depends on the " + task + " of " + l.Resource + ", which cannot run"
+		return what + " is blocked because it depends on the " + task + " of " + x.v.labelOf(l.Resource) + ", which cannot run"
 	}
-	return what + " is required because of the " + task + " of " + l.Resource
+	return what + " is required because of the " + task + " of " + x.v.labelOf(l.Resource)
 }
 
 // explainDependencyActions finds out why a dependency has scheduled actions. A dependency is a resource that the
@@ -150,13 +151,13 @@ func (x *search) explainDependencyActions(t *sched.ResourceTrace, depth int) {
 	switch {
 	case f.Now == "" && f.Next != "":
 		x.add(finding{
-			Cause{
+			Cause: Cause{
 				Kind: KindAction,
 				With: t.Resource.ID,
 				Node: f.Next,
-				Text: t.Resource.ID + " will be started on " + f.Next,
+				Text: label(t.Resource) + " will be started on " + f.Next,
 			},
-			[]Edit{{Kind: SetMeta, Resource: configID(t.Resource), Name: "target-role", Value: "Stopped"}},
+			edits: []Edit{{Kind: SetMeta, Resource: configID(t.Resource), Name: "target-role", Value: "Stopped"}},
 		})
 		return
 	case f.Now != "" && f.Next != f.Now:
@@ -187,7 +188,7 @@ func (x *search) explainRestart(t *sched.ResourceTrace, f Fate, depth int) {
 	x.addFailures(r, f.Now)
 	if len(r.ActiveOn) > 1 {
 		fd := finding{
-			Kind: KindMultiple, With: x.otherResourceID(r), Text: r.ID + " is active on more than one node",
+			Kind: KindMultiple, With: x.otherResourceID(r), Text: label(r) + " is active on more than one node",
 		}
 		for _, n := range r.ActiveOn {
 			fd.edits = append(fd.edits, Edit{Kind: Forget, Resource: status.StripInstance(r.ID), Node: n.Name})
@@ -231,14 +232,14 @@ func (x *search) explainRestart(t *sched.ResourceTrace, f Fate, depth int) {
 // resource started.
 func (x *search) addDefinitionChange(r *status.Resource, node string) {
 	x.add(finding{
-		Cause{
+		Cause: Cause{
 			Kind: KindChanged,
 			Node: node,
 			ID:   r.ID,
 			With: x.otherResourceID(r),
-			Text: "the definition of " + r.ID + " has changed since it was started",
+			Text: "the definition of " + label(r) + " has changed since it was started",
 		},
-		[]Edit{{Kind: SetMeta, Resource: configID(r), Name: "is-managed", Value: "false"}},
+		edits: []Edit{{Kind: SetMeta, Resource: configID(r), Name: "is-managed", Value: "false"}},
 	})
 }
 
@@ -286,16 +287,56 @@ func (x *search) promotionEdits(r *status.Resource, node, value string) []Edit {
 	if n == nil {
 		return nil
 	}
-	name := status.StripInstance(r.ID)
-	if r.Is(status.Unique) {
-		name = r.ID
+	return []Edit{x.setAttr(node, promotionAttr(r, n), value)}
+}
+
+// promotionAttr returns the name of the node attribute that holds a resource's promotion score.
+func promotionAttr(r *status.Resource, n *status.Node) string {
+	if _, has := n.Attrs["master-"+r.HistoryID]; has && r.HistoryID != "" {
+		return "master-" + r.HistoryID
 	}
-	if h := r.HistoryID; h != "" {
-		if _, has := n.Attrs["master-"+h]; has {
-			name = h
+	return "master-" + label(r)
+}
+
+// describePromotionScore says what the promotion score of an instance means for its promotion on a node.
+func (x *search) describePromotionScore(t *sched.ResourceTrace, node string) string {
+	r, n := t.Resource, x.v.node(node)
+	if t.Promotion >= 0 || n == nil {
+		return "the promotion score of " + label(r) + " is " + t.Promotion.String()
+	}
+	instance := r
+	if r.Parent != nil && r.Parent.Variant == status.Group {
+		instance = r.Parent // the scores of the members add up
+	}
+	var total status.Score
+	set := false
+	for _, m := range x.v.primitives(instance) {
+		text, _ := n.Attr(promotionAttr(m.Resource, n), r.Meta["container-attribute-target"], status.CurrentHost)
+		score, _ := status.ParseScore(text, 0)
+		total, set = total.Add(score), set || text != ""
+	}
+	switch {
+	case !set:
+		return "the agent of " + label(r) + " has not offered this copy for promotion (it has set no promotion score)"
+	case total < 0:
+		return "the agent of " + label(r) + " has ruled out promoting this copy (promotion score " + total.String() + ")"
+	}
+	return "the configuration keeps " + label(r) + " from being promoted"
+}
+
+// explainNothingPromoted finds out, for each node, why the instance on that node is not promoted.
+func (x *search) explainNothingPromoted(s *subject) {
+	for _, t := range s.prims {
+		if f := x.v.outcome(t.Resource, t.Assigned); f.Next != "" {
+			x.explainNotPromoted(t, f.Next)
 		}
 	}
-	return []Edit{x.setAttr(node, "master-"+name, value)}
+	for _, n := range x.v.c.Nodes { // a node without an instance may have the current data
+		if !n.IsGuest() && !outcomeOnNode(x.v.outcomes(s), n.Name).active {
+			x.explainIfUnavailable(n, 0)
+			x.addFailures(s.prims[0].Resource, n.Name)
+		}
+	}
 }
 
 // explainNotPromoted finds out why an instance is demoted or is not promoted.
@@ -310,12 +351,12 @@ func (x *search) explainNotPromoted(t *sched.ResourceTrace, node string) {
 	if role, ok := r.TargetRole(); ok {
 		h := findMetaOwner(r, "target-role")
 		x.add(finding{
-			Cause{
+			Cause: Cause{
 				Kind: string(sched.CauseTargetRole),
 				ID:   configID(h),
 				Text: "target-role of " + configID(h) + " is " + role.String(),
 			},
-			[]Edit{{Kind: SetMeta, Resource: configID(h), Name: "target-role", Value: "Promoted"}},
+			edits: []Edit{{Kind: SetMeta, Resource: configID(h), Name: "target-role", Value: "Promoted"}},
 		})
 	}
 	if t.Assigned != node {
@@ -323,14 +364,14 @@ func (x *search) explainNotPromoted(t *sched.ResourceTrace, node string) {
 	}
 	if x.v.outcome(r, t.Assigned).Next != "" {
 		x.add(finding{
-			Cause{
+			Cause: Cause{
 				Kind:  KindRole,
 				Node:  node,
 				ID:    r.ID,
 				Score: t.Promotion.String(),
-				Text:  node + ": the promotion score of " + r.ID + " is " + t.Promotion.String(),
+				Text:  node + ": " + x.describePromotionScore(t, node),
 			},
-			x.promotionEdits(r, node, "INFINITY"),
+			edits: x.promotionEdits(r, node, "INFINITY"),
 		})
 	}
 	promoted := 0
@@ -341,13 +382,13 @@ func (x *search) explainNotPromoted(t *sched.ResourceTrace, node string) {
 	}
 	if promoted >= top.PromotedMax {
 		x.add(finding{
-			Cause{
+			Cause: Cause{
 				Kind: string(sched.CauseInstances),
 				ID:   "promoted-max",
 				With: top.ID,
 				Text: top.ID + " has reached promoted-max (promoted instances: " + strconv.Itoa(promoted) + ")",
 			},
-			[]Edit{{Kind: SetMeta, Resource: configID(top), Name: "promoted-max", Value: strconv.Itoa(promoted + 1)}},
+			edits: []Edit{{Kind: SetMeta, Resource: configID(top), Name: "promoted-max", Value: strconv.Itoa(promoted + 1)}},
 		})
 	}
 	x.addRoleConstraints(r)
@@ -363,13 +404,17 @@ func (x *search) addRoleConstraints(r *status.Resource) {
 		if !k.mentions(r) || k.tag == "rsc_order" || k.tag == "rsc_ticket" || !namesRole(k) {
 			continue
 		}
+		if dependent := x.v.resource(document.Get(k.e, "rsc")); k.tag == "rsc_colocation" && dependent != nil &&
+			dependent.Top(true) != r.Top(true) && x.verdict.root != nil {
+			continue // a resource that follows the promoted instance cannot prevent the promotion
+		}
 		x.add(finding{
-			Cause{
+			Cause: Cause{
 				Kind: string(sched.CauseLocation),
 				ID:   k.id,
 				Text: "constraint " + k.id + " applies to the promoted role",
 			},
-			[]Edit{{Kind: RemoveConstraint, ID: k.id}},
+			edits: []Edit{{Kind: RemoveConstraint, ID: k.id}},
 		})
 	}
 }
@@ -392,14 +437,14 @@ func (x *search) explainPromoted(t *sched.ResourceTrace, node string) {
 		return
 	}
 	x.add(finding{
-		Cause{
+		Cause: Cause{
 			Kind:  KindRole,
 			Node:  node,
 			ID:    r.ID,
 			Score: t.Promotion.String(),
-			Text:  node + ": the promotion score of " + r.ID + " is " + t.Promotion.String(),
+			Text:  node + ": the promotion score of " + label(r) + " is " + t.Promotion.String(),
 		},
-		append(x.promotionEdits(r, node, "-INFINITY"), x.promotionEdits(r, node, "")...),
+		edits: append(x.promotionEdits(r, node, "-INFINITY"), x.promotionEdits(r, node, "")...),
 	})
 	x.addRoleConstraints(r)
 	for _, k := range x.v.primitives(r.Top(false)) {
@@ -407,15 +452,15 @@ func (x *search) explainPromoted(t *sched.ResourceTrace, node string) {
 			continue
 		}
 		x.add(finding{
-			Cause{
+			Cause: Cause{
 				Kind:  KindRole,
 				Node:  k.Assigned,
 				ID:    k.Resource.ID,
 				With:  k.Resource.ID,
 				Score: k.Promotion.String(),
-				Text:  k.Assigned + ": the promotion score of " + k.Resource.ID + " is " + k.Promotion.String(),
+				Text:  k.Assigned + ": the promotion score of " + label(k.Resource) + " is " + k.Promotion.String(),
 			},
-			x.promotionEdits(k.Resource, k.Assigned, "INFINITY"),
+			edits: x.promotionEdits(k.Resource, k.Assigned, "INFINITY"),
 		})
 	}
 }

@@ -37,11 +37,16 @@ const (
 	KindMultiple  = "multiple"    // the resource is active on more than one node
 	KindRole      = "role"        // the promotion score of a clone instance is the cause
 	KindReason    = "reason"      // the reason that the scheduler gave for an action
+	KindSchedule  = "schedule"    // a date rule keeps the resource stopped
+	KindWaiting   = "waiting"     // the resource waits for the dependency named by With
 )
 
 // findCauses finds the reasons for the scheduler's decision about one resource instance.
 func (x *search) findCauses(f Fate, node string) {
 	t := x.instance(f)
+	for _, c := range x.pendingFencingCauses(t) {
+		x.add(c)
+	}
 	switch x.goal.aim {
 	case aimRun:
 		x.explainNotOnNode(t, node, 0)
@@ -62,21 +67,20 @@ func (x *search) findCauses(f Fate, node string) {
 	if len(x.found) == 0 && f.Reason != "" {
 		x.add(finding{Kind: KindReason, Text: x.subject.name + ": " + f.Reason})
 	}
-	x.found = append(x.pendingFencingCauses(t), x.found...)
 }
 
 // pendingFencingCauses returns one cause for each node that must be fenced before the
 // resource can start. Users need to know about these nodes: if fencing fails, the resource
 // stays stopped even though healthy nodes are available.
-func (x *search) pendingFencingCauses(t *sched.ResourceTrace) []finding {
+func (e *Explainer) pendingFencingCauses(t *sched.ResourceTrace) []finding {
 	starts := slices.ContainsFunc(t.Actions, func(a sched.ActionTrace) bool { return a.Task == "start" && a.Required })
 	needs := t.Resource.ActionRequires("start")
 	if !starts || needs == status.RequiresNothing {
 		return nil
 	}
 	var list []finding
-	for _, n := range x.v.result.Fence {
-		if needs == status.RequiresQuorum && t.Resource.Probed.Has(x.v.node(n)) {
+	for _, n := range e.v.result.Fence {
+		if needs == status.RequiresQuorum && t.Resource.Probed.Has(e.v.node(n)) {
 			continue // a probe has shown that the resource is not running on that node
 		}
 		list = append(list, finding{
@@ -121,11 +125,11 @@ func (x *search) explainStopped(t *sched.ResourceTrace, f Fate, node string) {
 func (x *search) findGlobalCauses(t *sched.ResourceTrace) bool {
 	r, c := t.Resource, x.v.c
 	say := func(kind, id, text string, edits ...Edit) {
-		x.add(finding{Cause{Kind: kind, ID: id, With: x.otherResourceID(r), Text: text}, edits})
+		x.add(finding{Cause: Cause{Kind: kind, ID: id, With: x.otherResourceID(r), Text: text}, edits: edits})
 	}
 	switch {
 	case r.Is(status.Removed):
-		say(KindRemoved, r.ID, r.ID+" is no longer in the configuration",
+		say(KindRemoved, r.ID, label(r)+" is no longer in the configuration",
 			Edit{Kind: SetOption, Name: "stop-removed-resources", Value: "false"})
 		return true
 	case c.Options.FencingEnabled && !c.HaveFencing:
@@ -167,13 +171,13 @@ func (x *search) addTargetRoleCause(r *status.Resource) {
 	}
 	h := findMetaOwner(r, "target-role")
 	x.add(finding{
-		Cause{
+		Cause: Cause{
 			Kind: string(sched.CauseTargetRole),
 			ID:   configID(h),
 			With: x.otherResourceID(r),
 			Text: "target-role of " + configID(h) + " is " + role.String(),
 		},
-		[]Edit{
+		edits: []Edit{
 			{Kind: SetMeta, Resource: configID(h), Name: "target-role", Value: "Started"},
 			{Kind: SetMeta, Resource: configID(r), Name: "target-role", Value: "Started"},
 		},
@@ -187,22 +191,22 @@ func (x *search) explainIfUnmanaged(t *sched.ResourceTrace) bool {
 		return false
 	}
 	edits := []Edit{}
-	id, text := r.ID, r.ID+" is unmanaged"
+	id, text := r.ID, label(r)+" is unmanaged"
 	switch {
 	case r.Is(status.Removed) && !c.Options.StopRemovedResources:
 		x.add(finding{
-			Cause{
+			Cause: Cause{
 				Kind: KindRemoved,
 				ID:   r.ID,
-				Text: r.ID + " is no longer in the configuration, and stop-removed-resources is false",
+				Text: label(r) + " is no longer in the configuration, and stop-removed-resources is false",
 			},
-			[]Edit{{Kind: SetOption, Name: "stop-removed-resources", Value: "true"}},
+			edits: []Edit{{Kind: SetOption, Name: "stop-removed-resources", Value: "true"}},
 		})
 		return true
 	case r.Is(status.Blocked):
 		x.add(finding{
-			Cause{Kind: KindBlocked, ID: r.ID, Text: r.ID + " is blocked until its failure is cleaned up"},
-			x.cleanupEdits(r, ""),
+			Cause: Cause{Kind: KindBlocked, ID: r.ID, Text: label(r) + " is blocked until its failure is cleaned up"},
+			edits: x.cleanupEdits(r, ""),
 		})
 		x.addFailures(r, "")
 		x.checkTickets(r)
@@ -224,7 +228,7 @@ func (x *search) explainIfUnmanaged(t *sched.ResourceTrace) bool {
 		}
 		edits = append(edits, Edit{Kind: SetMeta, Resource: configID(h), Name: name, Value: value})
 	}
-	x.add(finding{Cause{Kind: KindUnmanaged, ID: id, Text: text}, edits})
+	x.add(finding{Cause: Cause{Kind: KindUnmanaged, ID: id, Text: text}, edits: edits})
 	x.checkTickets(r)
 	return true
 }
@@ -245,25 +249,6 @@ func (x *search) cleanupEdits(r *status.Resource, node string) []Edit {
 	return []Edit{{Kind: CleanUp, Resource: id}}
 }
 
-// addFailures records a cause for each failed operation of a resource on a node, and reports
-// whether there was any. An empty node name means all nodes.
-func (x *search) addFailures(r *status.Resource, node string) bool {
-	any := false
-	for _, f := range x.v.c.Failed {
-		if f.Rsc != r && !x.v.areEquivalent(f.Rsc, r) || node != "" && f.Node.Name != node {
-			continue
-		}
-		any = true
-		x.add(finding{
-			Cause{
-				Kind: KindFailure, Node: f.Node.Name, ID: f.Key, With: x.otherResourceID(r),
-				Text: f.Node.Name + ": " + f.Task + " of " + f.Rsc.ID + " failed (" + f.Exit.String() + ")",
-			}, x.cleanupEdits(f.Rsc, f.Node.Name),
-		})
-	}
-	return any
-}
-
 // checkTickets checks the tickets that the resource depends on. It records a cause
 // for each ticket that is not granted or is in standby.
 func (x *search) checkTickets(r *status.Resource) {
@@ -282,14 +267,14 @@ func (x *search) checkTickets(r *status.Resource) {
 
 func (x *search) addTicketCause(r *status.Resource, id, node string) {
 	f := finding{
-		Cause{
+		Cause: Cause{
 			Kind:  string(sched.CauseTicket),
 			ID:    id,
 			With:  x.otherResourceID(r),
 			Score: "-INFINITY",
-			Text:  r.ID + " needs ticket " + id + ", which is not granted or is in standby",
+			Text:  label(r) + " needs ticket " + id + ", which is not granted or is in standby",
 		},
-		[]Edit{{Kind: GrantTicket, ID: id}},
+		edits: []Edit{{Kind: GrantTicket, ID: id}},
 	}
 	for i := range x.constraints {
 		if k := &x.constraints[i]; k.tag == "rsc_ticket" && k.mentions(r) && k.e.SelectAttrValue("ticket", "") == id {
@@ -307,7 +292,7 @@ func (x *search) explainIfUnavailable(n *status.Node, depth int) bool {
 	}
 	up := []Edit{{Kind: BringUp, Node: n.Name}}
 	say := func(kind, text string, edits ...Edit) {
-		x.add(finding{Cause{Kind: kind, Node: n.Name, Text: n.Name + ": " + text}, edits})
+		x.add(finding{Cause: Cause{Kind: kind, Node: n.Name, Text: n.Name + ": " + text}, edits: edits})
 	}
 	if n.Remote && n.Connection != nil && !n.Online {
 		say(KindOffline, "the node's connection resource "+n.Connection.ID+" is not running",

@@ -268,7 +268,7 @@ func actionCases(web string) map[string]causeCase {
 				running:   "web@node2",
 			},
 			expectation{
-				"web@node1", "fail-count", "fail count 2 of web reached migration-threshold 2",
+				"web@node1", "fail-count", "failure limit (migration-threshold=2)",
 				explain.Edit{Kind: explain.CleanUp, Resource: "web", Node: "node1"},
 				explain.EffectRuns,
 			},
@@ -288,7 +288,7 @@ func actionCases(web string) map[string]causeCase {
 				ops:       map[string]string{"web@node2": historyEntryXML("web", "start", "0", "node2", 4, 1, 0)},
 				transient: map[string]string{"node2": "fail-count-web#start_0=INFINITY"},
 			},
-			expectation{"web@node2", "fail-count", "INFINITY", explain.Edit{Kind: explain.CleanUp, Resource: "web", Node: "node2"}, explain.EffectRuns},
+			expectation{"web@node2", "fail-count", "web failed to start", explain.Edit{Kind: explain.CleanUp, Resource: "web", Node: "node2"}, explain.EffectRuns},
 		},
 		"failed stop": {
 			scenario{
@@ -382,7 +382,7 @@ func cloneCases() map[string]causeCase {
 				cons: `<rsc_order id="d-c" first="d" then="c"/>`,
 			},
 			expectation{
-				"web@node1", "order", "web:0 has to start after d",
+				"web@node1", "order", "web has to start after d",
 				explain.Edit{Kind: explain.SetMeta, Resource: "d", Name: "target-role", Value: "Started"},
 				explain.EffectRuns,
 			},

@@ -35,7 +35,7 @@ func (e Edit) String() string {
 		if where == "" {
 			where = " on all nodes"
 		}
-		return "after cleaning up the failures of " + e.Resource + where + " (assuming it is healthy)"
+		return "after you fix the cause and clean up " + e.Resource + where
 	case Forget:
 		return "if a new probe found " + e.Resource + " stopped" + where
 	case BringUp:

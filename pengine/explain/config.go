@@ -78,9 +78,9 @@ func (x *search) constraintsBetween(tag string, a, b *status.Resource) []string 
 
 // findConstraint returns the constraint with the given ID. If the ID belongs to a rule or a resource set,
 // findConstraint returns the enclosing constraint.
-func (x *search) findConstraint(id string) *constraint {
-	for i := range x.constraints {
-		if k := &x.constraints[i]; k.id == id || document.ByID(k.e, "", id) != nil {
+func (e *Explainer) findConstraint(id string) *constraint {
+	for i := range e.constraints {
+		if k := &e.constraints[i]; k.id == id || document.ByID(k.e, "", id) != nil {
 			return k
 		}
 	}

@@ -9,5 +9,8 @@
 // clearing a fail count or taking a node out of standby. Before Explain suggests a change, it verifies the change
 // by applying it to a copy of the CIB and running the scheduler on that copy.
 //
+// [Explainer.Diagnose] tells a resource that is down from one that is stopped on purpose, and follows its dependencies
+// to the root cause. An answer of Explain begins with the same root cause.
+//
 // The package is pure: it runs no commands, reads no clock and does not modify its input.
 package explain

@@ -22,7 +22,7 @@ const (
 	maxTrials        = 40 // scheduler runs to verify changes
 	maxChanges       = 3  // changes that are suggested
 	maxCombinedEdits = 4  // edits in one change
-	maxCauses        = 12 // causes that are reported
+	maxCauses        = 12 // merged causes that are reported
 	maxFound         = 60 // causes that are examined
 	maxDepth         = 4  // length of a chain of causes
 )
@@ -62,9 +62,13 @@ type Answer struct {
 	Node     string // the node that the answer describes, if any
 	Fates    []Fate // the outcomes of the subject's relevant instances
 	Outcome  string // human-readable description of the outcome
-	Causes   []Cause
-	Changes  []Change
-	Trials   int // number of scheduler runs used to verify changes
+	// Diagnosis says whether the subject is running, is stopped on purpose or is down.
+	Diagnosis Diagnosis
+	// Causes begins with the root cause, and has a separate entry for each node. See also [Answer.MergedCauses].
+	Causes []Cause
+	// Changes lists repairs before changes to the configuration.
+	Changes []Change
+	Trials  int // number of scheduler runs used to verify changes
 }
 
 // An Explainer answers questions about one state of the cluster. It is not safe for concurrent use.
@@ -72,6 +76,7 @@ type Explainer struct {
 	in          sched.Input
 	v           *view
 	constraints []constraint
+	verdicts    map[*sched.ResourceTrace]verdict // by the first instance of each primitive
 }
 
 // A search holds the state that is needed to answer one question.
@@ -81,6 +86,7 @@ type search struct {
 	subject  *subject
 	outcomes []Fate
 	goal     goal
+	verdict  verdict // set only if the subject will not provide its service
 	found    []finding
 	seen     map[string]bool // keys of the search steps that have already been taken
 	trials   int
@@ -89,7 +95,8 @@ type search struct {
 // A finding is a cause together with the edits that might remove it.
 type finding struct {
 	Cause
-	edits []Edit
+	edits  []Edit
+	failed string // the resource whose failure the cause describes, if any
 }
 
 // New creates an Explainer by running the scheduler on the input, with tracing enabled. It does not modify the input,
@@ -100,7 +107,12 @@ func New(in sched.Input) (*Explainer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("explain: schedule: %w", err)
 	}
-	return &Explainer{in: in, v: newView(base), constraints: constraints(base.Cluster)}, nil
+	return &Explainer{
+		in:          in,
+		v:           newView(base),
+		constraints: constraints(base.Cluster),
+		verdicts:    map[*sched.ResourceTrace]verdict{},
+	}, nil
 }
 
 // Explain runs the scheduler on the input and answers one question about the result.
@@ -131,24 +143,55 @@ func (e *Explainer) Ask(q Question) (*Answer, error) {
 		}
 	}
 	outcome := x.selectInstance(subjects, q.Resource, node)
+	if r := x.v.resource(q.Resource); r != nil && node == "" && outcome.Verb == "" {
+		// If only a part of a group or bundle is running, the question is about the part that is not.
+		if v := x.judgeAll(x.v.parts(r)); v.condition != Running && r.Variant != status.Primitive {
+			outcome = x.selectInstance(x.v.findSubjects(v.part.name), q.Resource, node)
+		}
+	}
 	if node == "" {
 		node = defaultNode(outcome)
 	}
 	x.goal = goalOf(outcome, node, x.outcomes)
-	if q.Promoted && x.goal.aim == aimLeave && outcome.NextRole == status.RoleUnpromoted {
+	a := &Answer{Question: q, Subject: x.subject.name, Node: node, Fates: x.outcomesAt(outcome, node)}
+	a.Outcome = x.describe(outcome, node)
+	x.diagnose(a)
+	if (q.Promoted || q.Node == "" && a.Diagnosis.Condition == Down) && x.goal.aim == aimLeave &&
+		outcome.NextRole == status.RoleUnpromoted {
 		x.goal.aim = aimPromote
 	}
 	x.findCauses(outcome, node)
-	a := &Answer{Question: q, Subject: x.subject.name, Node: node, Fates: x.outcomesAt(outcome, node)}
-	a.Outcome = x.describe(outcome, node)
 	for _, f := range x.found {
-		if len(a.Causes) < maxCauses {
-			a.Causes = append(a.Causes, f.Cause)
-		}
+		a.Causes = append(a.Causes, f.Cause)
 	}
 	a.Changes = x.suggestChanges()
 	a.Trials = x.trials
 	return a, nil
+}
+
+// diagnose adds the diagnosis of the subject to an answer. If the subject will not provide its service, diagnose also
+// records the root cause.
+func (x *search) diagnose(a *Answer) {
+	r := x.subject.prims[0].Resource
+	v := x.judge(x.v.parts(r)[0])
+	switch v.condition {
+	case Running:
+		a.Diagnosis.Condition = Running
+		return
+	case Starting: // the question is about the transition, and earlier failures need not be its cause
+		if v.root == v.part {
+			a.Diagnosis = (&search{Explainer: x.Explainer, subject: x.subject, seen: map[string]bool{}}).explainRoot(v, r)
+			return
+		}
+	}
+	a.Diagnosis = x.explainRoot(v, r)
+	switch {
+	case a.Question.Node != "" || a.Fates[0].Now != "" && a.Fates[0].Verb != "":
+	case x.v.lacksOnlyPromotion(v.part):
+		a.Outcome = a.Subject + " is running, but no instance is promoted"
+	case !v.starts.IsZero():
+		a.Outcome = a.Subject + " is stopped by schedule until " + formatTime(v.starts)
+	}
 }
 
 // defaultNode picks a node for a question that does not name one. It returns the instance's current
@@ -222,10 +265,11 @@ func (x *search) outcomesAt(f Fate, node string) []Fate {
 // add records a cause unless it has already been recorded.
 func (x *search) add(f finding) {
 	for i := range x.found {
-		o := &x.found[i]
-		if o.Kind == f.Kind &&
-			(o.Text == f.Text ||
-				o.Kind == string(sched.CauseLocation) && o.Node == f.Node && o.ID == f.ID && o.Score == f.Score) {
+		switch o := &x.found[i]; {
+		case f.repeats(o):
+			return
+		case o.repeats(&f):
+			*o = f
 			return
 		}
 	}

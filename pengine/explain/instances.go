@@ -15,7 +15,7 @@ import (
 func (x *search) checkCloneMax(t *sched.ResourceTrace, depth int) {
 	r := t.Resource
 	top := r.Top(false)
-	if top.Variant != status.Clone ||
+	if top.Variant != status.Clone || depth > 0 && x.verdict.root != nil || // the root cause is already known
 		t.Assigned != "" && !r.Is(status.Unique) && depth == 0 && len(x.subject.prims) == 1 {
 		return
 	}
@@ -29,12 +29,12 @@ func (x *search) checkCloneMax(t *sched.ResourceTrace, depth int) {
 		return
 	}
 	x.add(finding{
-		Cause{
+		Cause: Cause{
 			Kind: string(sched.CauseInstances), ID: "clone-max", With: top.ID,
 			Text: "clone-max limits " + top.ID + " to " + strconv.Itoa(placed) + " instance(s), " +
 				"which are already assigned to nodes",
 		},
-		x.limitEdits(top),
+		edits: x.limitEdits(top),
 	})
 }
 

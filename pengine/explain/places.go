@@ -68,9 +68,9 @@ func (x *search) explainUnassigned(t *sched.ResourceTrace, depth int) {
 	if other == nil {
 		return
 	}
-	tag, text := "rsc_colocation", t.Resource.ID+" has to run with "+u.With+", which has no instance on a suitable node"
+	tag, text := "rsc_colocation", label(t.Resource)+" has to run with "+x.v.labelOf(u.With)+", which has no instance on a suitable node"
 	if u.Kind == sched.CauseOrder {
-		tag, text = "rsc_order", t.Resource.ID+" has to start after "+u.With+", which has no instance on a suitable node"
+		tag, text = "rsc_order", label(t.Resource)+" has to start after "+x.v.labelOf(u.With)+", which has no instance on a suitable node"
 	}
 	f := finding{Kind: string(u.Kind), With: u.With, Text: text}
 	for _, id := range x.constraintsBetween(tag, t.Resource, other.Resource) {
@@ -114,7 +114,7 @@ func (x *search) explainViaContainer(t *sched.ResourceTrace, n *status.Node, dep
 				Kind: string(sched.CauseContainer),
 				Node: n.Name,
 				With: k.ID,
-				Text: n.Name + ": " + r.ID + " can run only on nodes that host a container of " + b.ID,
+				Text: n.Name + ": " + label(r) + " can run only on nodes that host a container of " + b.ID,
 			})
 			x.explainNotOnNode(kt, n.Name, depth+1)
 			return true
@@ -145,15 +145,15 @@ func (x *search) addOptInCause(r *status.Resource, node string) {
 		return
 	}
 	x.add(finding{
-		Cause{
+		Cause: Cause{
 			Kind: KindOptIn,
 			Node: node,
 			ID:   "symmetric-cluster",
 			With: x.otherResourceID(r),
-			Text: node + ": no location constraint allows " + r.ID + " on this node " +
+			Text: node + ": no location constraint allows " + label(r) + " on this node " +
 				"(one is required if symmetric-cluster=false or resource-discovery=exclusive)",
 		},
-		[]Edit{
+		edits: []Edit{
 			{Kind: Allow, Resource: topID(r), Node: node},
 			{Kind: SetOption, Name: "symmetric-cluster", Value: "true"},
 		},
@@ -188,7 +188,7 @@ func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, 
 	if best == nil || best == p || x.shouldSkip("worse "+t.Resource.ID+" "+p.Node, depth) {
 		return
 	}
-	id := t.Resource.ID
+	id := label(t.Resource)
 	if p.Score == best.Score {
 		x.add(finding{
 			Kind: KindTie, Node: p.Node, With: x.otherResourceID(t.Resource), Score: p.Score.String(),
@@ -230,7 +230,7 @@ func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.Place
 		tag := document.ByID(k.e, "", s.ID).Tag
 		e := Edit{Kind: SetScore, ID: s.ID, Name: tag, Value: (s.Score + need).String()}
 		x.add(finding{
-			Cause{
+			Cause: Cause{
 				Kind:  string(s.Kind),
 				Node:  p.Node,
 				ID:    s.ID,
@@ -238,7 +238,7 @@ func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.Place
 				Score: s.Score.String(),
 				Text:  p.Node + ": constraint " + k.id + " gives this node a score of only " + s.Score.String(),
 			},
-			[]Edit{e, {Kind: SetScore, ID: s.ID, Name: tag, Value: "INFINITY"}},
+			edits: []Edit{e, {Kind: SetScore, ID: s.ID, Name: tag, Value: "INFINITY"}},
 		})
 	}
 }
@@ -249,8 +249,8 @@ func (x *search) addScoreCause(t *sched.ResourceTrace, p *sched.PlaceTrace, s *s
 	r := t.Resource
 	f := finding{Kind: string(s.Kind), Node: p.Node, ID: s.ID, With: s.With, Score: s.Score.String()}
 	verb, who := scoreVerb(s.Score), ""
-	if o := x.otherResourceID(r); o != "" {
-		who = o + " is "
+	if x.otherResourceID(r) != "" {
+		who = label(r) + " is "
 	}
 	score := " (score " + s.Score.String() + ")"
 	partner := x.v.byID[s.With]
@@ -290,7 +290,7 @@ func (x *search) addScoreCause(t *sched.ResourceTrace, p *sched.PlaceTrace, s *s
 		if s.ID == "" || s.ID == "target-role" {
 			return
 		}
-		f.Text = r.ID + " must be stopped: " + s.ID
+		f.Text = label(r) + " must be stopped: " + s.ID
 		x.addFailures(r, "")
 	case sched.CauseCapacity:
 		f.Text = "not enough free capacity for " + x.nameOf(r)
@@ -314,7 +314,7 @@ func (x *search) addScoreCause(t *sched.ResourceTrace, p *sched.PlaceTrace, s *s
 	case sched.CauseNode:
 		return
 	case sched.CausePromotion:
-		f.Text = "the promotion score of " + r.ID + " is " + s.Score.String()
+		f.Text = "the promotion score of " + label(r) + " is " + s.Score.String()
 		f.edits = x.promotionEdits(r, p.Node, "0")
 	default:
 		x.addColocationCause(f, t, p, s, partner, depth)
@@ -351,7 +351,7 @@ func (x *search) nameOf(r *status.Resource) string {
 	if x.otherResourceID(r) == "" {
 		return "the resource"
 	}
-	return r.ID
+	return label(r)
 }
 
 // addColocationCause records a colocation as the cause of a change to a node score.
@@ -364,16 +364,16 @@ func (x *search) addColocationCause(
 	depth int,
 ) {
 	r := t.Resource
-	name := r.ID
+	name, with := label(r), x.v.labelOf(s.With)
 	unpromoted := x.unpromotedPartner(s, partner, p.Node)
 	if unpromoted != nil {
-		f.Text = p.Node + ": " + name + " has to run with the promoted instance of " + s.With + ", which is not promoted on this node"
+		f.Text = p.Node + ": " + name + " has to run with the promoted instance of " + with + ", which is not promoted on this node"
 	} else if s.Kind == sched.CauseDependent {
-		f.Text = p.Node + ": " + s.With + " is colocated with " + name + " and adds " + s.Score.String() + " to the score"
+		f.Text = p.Node + ": " + with + " " + x.colocationVerb(s.ID) + " " + name + " and adds " + s.Score.String() + " to the node's score"
 	} else if s.Kind == sched.CauseElsewhere {
-		f.Text = p.Node + ": " + name + " has to run with " + s.With + ", which is not assigned to this node"
+		f.Text = p.Node + ": " + name + " has to run with " + with + ", which is not assigned to this node"
 	} else {
-		f.Text = p.Node + ": the colocation of " + name + " with " + s.With + " adds " + s.Score.String() + " to the score"
+		f.Text = p.Node + ": the colocation of " + name + " with " + with + " adds " + s.Score.String() + " to the score"
 	}
 	if k := x.findConstraint(s.ID); k != nil {
 		f.ID = k.id
@@ -394,7 +394,7 @@ func (x *search) addColocationCause(
 		known := len(x.found)
 		x.explainNotPromoted(unpromoted, p.Node)
 		for i := range x.found[known:] {
-			x.found[known+i].edits = nil // Do not suggest a forced promotion, because the instance may have outdated data.
+			x.found[known+i].keepOnlyRepairs()
 		}
 	}
 	if partner == nil {
@@ -427,6 +427,21 @@ func (x *search) addColocationCause(
 	}
 }
 
+// colocationVerb describes how a colocation binds its dependent to its primary. An unknown ID belongs to a group.
+func (x *search) colocationVerb(id string) string {
+	k := x.findConstraint(id)
+	if k == nil {
+		return "must run with"
+	}
+	switch score, _ := status.ParseScore(document.Get(k.e, "score"), 0); {
+	case score >= status.Infinity:
+		return "must run with"
+	case score < 0:
+		return "should not run with"
+	}
+	return "prefers to run with"
+}
+
 // unpromotedPartner returns the instance of a clone that will run unpromoted on a node, if a colocation with the
 // clone's promoted role keeps a resource off that node. Otherwise it returns nil.
 func (x *search) unpromotedPartner(s *sched.Contribution, clone *sched.ResourceTrace, node string) *sched.ResourceTrace {
@@ -439,23 +454,6 @@ func (x *search) unpromotedPartner(s *sched.Contribution, clone *sched.ResourceT
 		}
 	}
 	return nil
-}
-
-func (x *search) failCount(f finding, r *status.Resource, node string) finding {
-	who := r
-	if t := x.v.byID[f.With]; t != nil {
-		who = t.Resource
-	}
-	n := x.v.node(node)
-	count, _ := x.v.c.FailCount(n, who, status.FailEffective|status.FailLaunched, nil)
-	f.Text = "fail count " + count.String() + " of " + who.ID + " reached migration-threshold " + who.MigrationThreshold.String()
-	f.edits = x.cleanupEdits(who, node)[:1]
-	f.edits = append(f.edits,
-		Edit{Kind: SetMeta, Resource: configID(who), Name: "migration-threshold", Value: "INFINITY"})
-	for _, l := range who.Launched {
-		f.edits = append(f.edits, x.cleanupEdits(l, node)[0])
-	}
-	return f
 }
 
 // explainHistoryScore explains a node score that results from the resource's operation history, for example from a
@@ -510,14 +508,14 @@ func (x *search) addUtilizationCause(r *status.Resource, node string) {
 		return
 	}
 	x.add(finding{
-		Cause{
+		Cause: Cause{
 			Kind: string(sched.CauseCapacity),
 			Node: node,
 			ID:   "placement-strategy",
 			With: x.otherResourceID(r),
 			Text: node + ": placement-strategy is " + x.v.c.Options.Placement + ", which considers each node's free capacity",
 		},
-		x.capacityEdits(r, node),
+		edits: x.capacityEdits(r, node),
 	})
 }
 

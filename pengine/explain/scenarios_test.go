@@ -218,7 +218,7 @@ func TestExplanationNamesMissingPromotionOfPrimary(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := a.Text()
-	if !strings.Contains(text, "which is not promoted on this node") || !strings.Contains(text, "node1: the promotion score of db") ||
+	if !strings.Contains(text, "which is not promoted on this node") || !strings.Contains(text, "it has set no promotion score") ||
 		strings.Contains(text, "master-db") {
 		t.Errorf("want the promotion score as a cause, but not as a suggested change:\n%s", text)
 	}

@@ -5,6 +5,7 @@ package explain
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -27,12 +28,15 @@ func (c *Change) Single() bool { return len(c.Edits) == 1 }
 
 // suggestChanges returns the changes that would alter the scheduler's decision. It tries four kinds
 // of change in this order, and stops at the first kind that works:
-//   - single edits that remove a cause
+//   - single edits that remove a cause, beginning with repairs
 //   - single edits that override all causes
 //   - combinations of edits
 //   - edits that merely lift a ban, or merely return the resource to managed mode
 func (x *search) suggestChanges() []Change {
-	edits := x.candidateEdits()
+	if x.verdict.condition == Down && (x.verdict.root != x.verdict.part || x.v.lacksOnlyPromotion(x.verdict.root)) {
+		return x.suggestRepairs()
+	}
+	edits := x.candidateEdits(x.found)
 	out := x.trySingleEdits(edits, false)
 	if len(out) == 0 {
 		out = x.trySingleEdits(x.overrideEdits(), true)
@@ -49,24 +53,77 @@ func (x *search) suggestChanges() []Change {
 	return out
 }
 
+// suggestRepairs returns the changes for a resource that waits for a broken dependency or has no promoted instance.
+// Detaching the resource from its dependency, or forcing a promotion, could make it work on missing or outdated data.
+// The changes therefore only repair the root cause, or let the dependency run on a node from which it is banned.
+func (x *search) suggestRepairs() []Change {
+	root := x.verdict.root
+	unpromoted := x.v.lacksOnlyPromotion(root)
+	edits := slices.DeleteFunc(x.candidateEdits(x.found), func(e Edit) bool {
+		k := x.findConstraint(e.ID)
+		return !e.Repairs() && !e.clearsBan() && (unpromoted || k == nil || k.tag != "rsc_location")
+	})
+	out := x.trySingleEdits(edits, false)
+	if len(out) > 0 && out[0].Edits[0].Repairs() || unpromoted {
+		return out
+	}
+	// The resource may need more than one transition, for example because the dependency must start before it can be
+	// promoted. A repair is worth suggesting if it starts the dependency.
+	y := &search{Explainer: x.Explainer, subject: root, goal: goal{aim: aimRunAny}, trials: x.trials}
+	for _, c := range y.trySingleEdits(edits, false) {
+		if !slices.ContainsFunc(out, func(o Change) bool { return o.Edits[0] == c.Edits[0] }) {
+			out = append(out, c)
+		}
+	}
+	x.trials = y.trials
+	slices.SortStableFunc(out, func(a, b Change) int { return a.Edits[0].invasiveness() - b.Edits[0].invasiveness() })
+	return out[:min(len(out), maxChanges)]
+}
+
+// keepOnlyRepairs drops the edits of a finding that could force the promotion of an instance with outdated data.
+func (f *finding) keepOnlyRepairs() {
+	f.edits = slices.DeleteFunc(f.edits, func(e Edit) bool { return !e.Repairs() })
+}
+
+// Repairs reports whether the edit restores normal operation: it clears failures, brings back a node, quorum or a
+// ticket, or ends a deliberate stop, standby or maintenance. The other edits change what the cluster is meant to do.
+func (e Edit) Repairs() bool {
+	return e.invasiveness() == 0 && (e.Kind != SetNodeAttr || e.Name == "standby" || e.Name == "maintenance")
+}
+
+// clearsBan reports whether the edit removes a constraint that a move or ban command has left behind.
+func (e Edit) clearsBan() bool { return e.Kind == RemoveConstraint && strings.HasPrefix(e.ID, "cli-") }
+
 // candidateEdits collects the edits that might remove the causes found so far, and returns them without
 // duplicates. The least invasive edits come first (see [Edit.invasiveness]). Equally invasive edits are in
 // round-robin order: the first edit of each cause, then the second edit of each cause, and so on.
-func (x *search) candidateEdits() []Edit {
+//
+// If a resource runs nowhere and has failed on several nodes, one cleanup on all nodes replaces those on single nodes.
+func (x *search) candidateEdits(found []finding) []Edit {
 	var out []Edit
 	for rank, more := 0, true; more; rank++ {
 		more = false
-		for _, f := range x.found {
+		for _, f := range found {
 			if rank < len(f.edits) {
 				more = true
-				if !slices.Contains(out, f.edits[rank]) {
-					out = append(out, f.edits[rank])
+				if e := x.widenCleanup(f.edits[rank], found); !slices.Contains(out, e) {
+					out = append(out, e)
 				}
 			}
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Edit) int { return a.invasiveness() - b.invasiveness() })
 	return out
+}
+
+// widenCleanup turns a cleanup on one node into a cleanup on all nodes, if the subject runs nowhere and the findings
+// have failures of the same resource on another node. It returns any other edit unchanged.
+func (x *search) widenCleanup(e Edit, found []finding) Edit {
+	if e.Kind == CleanUp && x.verdict.root != nil &&
+		slices.ContainsFunc(found, func(f finding) bool { return f.failed == e.Resource && f.Node != e.Node }) {
+		e.Node = ""
+	}
+	return e
 }
 
 // invasiveness returns a number from 0 to 3 that says how invasive an edit is. The number is 0 for repairing the

@@ -85,7 +85,7 @@ func (a *Answer) Text() string {
 	if len(a.Causes) > 0 {
 		b.WriteString("Why:\n")
 	}
-	for _, c := range a.Causes {
+	for _, c := range a.MergedCauses() {
 		b.WriteString("  * " + quote.Line(c.Text) + "\n")
 	}
 	if len(a.Changes) == 0 {
@@ -109,7 +109,21 @@ func (a *Answer) Text() string {
 			if cmd := e.Command(); cmd != "" {
 				b.WriteString("      " + cmd + "\n")
 			}
+			if risk := e.risk(); risk != "" {
+				b.WriteString("      Caution: " + risk + ".\n")
+			}
 		}
 	}
 	return b.String()
+}
+
+// risk says how an edit could damage data. It returns "" for most edits.
+func (e Edit) risk() string {
+	switch {
+	case e.Kind == SetOption && (e.Name == "fencing-enabled" || e.Name == "no-quorum-policy"):
+		return "this can let two nodes run the same resource and damage its data"
+	case e.Kind == SetNodeAttr && strings.HasPrefix(e.Name, "master-"), e.Kind == SetMeta && e.Name == "promoted-max":
+		return "this can promote a copy whose data is outdated"
+	}
+	return ""
 }
