@@ -52,7 +52,8 @@ type Config struct {
 	// saved.
 	RunDir string
 	// Inputs is the directory of the saved scheduler inputs. If the disk has no space for
-	// the CIB, the oldest inputs are removed. If Inputs is "", nothing is removed.
+	// the CIB, the oldest inputs are removed. While ACLs are enabled, the engine restricts
+	// Inputs and Dir to their owner. If Inputs is "", the engine does neither.
 	Inputs string
 	// NodeName is this node's name. If it is "", the name is taken from the messaging layer.
 	NodeName string
@@ -117,6 +118,8 @@ type Engine struct {
 	done     sync.WaitGroup
 	closed   sync.Once
 
+	aclEnabled chan struct{} // signals that a change has enabled ACLs
+
 	// Owned by the run goroutine.
 	core    *replica.Core
 	calls   map[uint64]*call
@@ -163,7 +166,7 @@ func Open(cfg Config) (*Engine, error) {
 	}
 	e := &Engine{
 		cfg: cfg, clk: cfg.Clock, events: make(chan any, maxEvents), slots: make(chan struct{}, maxInFlight),
-		calls: map[uint64]*call{}, timers: map[string]dampeningTimer{},
+		calls: map[uint64]*call{}, timers: map[string]dampeningTimer{}, aclEnabled: make(chan struct{}, 1),
 	}
 	e.named = make(chan struct{})
 	e.setName(cfg.NodeName)
@@ -182,7 +185,7 @@ func Open(cfg Config) (*Engine, error) {
 		return nil, err
 	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
-	for _, f := range []func(){e.run, e.readGroup, e.saveAll, e.reportStorage, e.saveSnapshotsPeriodically} {
+	for _, f := range []func(){e.run, e.readGroup, e.saveAll, e.reportStorage, e.saveSnapshotsPeriodically, e.guardDirectories} {
 		e.done.Go(f)
 	}
 	return e, nil
@@ -434,7 +437,9 @@ func (e *Engine) logNotice(n *replica.Notice) {
 }
 
 func (e *Engine) publish(p *replica.Publish) {
-	seq := e.current.Load().seq + 1
-	e.current.Store(newPublishedDoc(p.New, seq))
-	e.watch.publish(p, seq, e.cfg.WatchQueue)
+	before := e.current.Load()
+	after := newPublishedDoc(p.New, before.seq+1)
+	e.current.Store(after)
+	e.noteACLs(before, after)
+	e.watch.publish(p, after.seq, e.cfg.WatchQueue)
 }

@@ -111,8 +111,8 @@ func makeDirs(p paths.Tree) error {
 		{p.RunDir(), 0o750},
 		{p.Abs("/run/resource-agents"), 0o755 | os.ModeSticky},
 		{p.StateDir(), 0o700},
-		{p.CIBDir(), 0o750},
-		{p.PengineDir(), 0o750},
+		{p.CIBDir(), 0o700}, // cibd opens this directory and the next to the group if ACLs are disabled
+		{p.PengineDir(), 0o700},
 		{filepath.Join(p.PacemakerDir(), "cores"), 0o750},
 		{p.LogDir(), 0o750},
 	} {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
@@ -134,11 +135,20 @@ func writeCIB(path string, root *etree.Element) error {
 	}
 	switch info, err := os.Stat(path); {
 	case err != nil:
-		return atomicfile.WriteFile(path, text, 0o644)
+		return atomicfile.WriteFile(path, text, fileMode(root))
 	case !info.Mode().IsRegular():
 		return os.WriteFile(path, text, 0o600)
 	}
 	return cibsource.Overwrite(path, text)
+}
+
+// fileMode returns the mode of a new file that holds the parameters of a CIB's resources. It is the same as in
+// Pacemaker's crm_simulate, unless the CIB has ACLs that are meant to hide those parameters from other users.
+func fileMode(root *etree.Element) fs.FileMode {
+	if acl.Enabled(root) {
+		return 0o600
+	}
+	return 0o644
 }
 
 // withOriginalSchema returns the CIB to save after a simulation. The simulation upgrades the configuration to the
@@ -186,7 +196,7 @@ func (f *flags) saveResult(res *sched.Result) error {
 		if path == "" {
 			return nil
 		}
-		if err := os.WriteFile(path, data(), 0o644); err != nil { //nolint:gosec // the same mode as in Pacemaker's crm_simulate
+		if err := os.WriteFile(path, data(), fileMode(res.Cluster.Root)); err != nil {
 			return exit.Errorf(exit.IOErr, "crm_simulate: Could not create '%s': %s", path, errorText(err))
 		}
 		return nil

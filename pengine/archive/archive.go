@@ -259,8 +259,15 @@ func (a *Archive) writeOne(j job) error {
 		return err
 	}
 	document.Set(root, "execution-date", strconv.FormatInt(j.At.Unix(), 10))
-	if err := atomicfile.WriteFile(j.path, bzip2.Compress(document.Format(root)), a.mode()); err != nil {
+	data, mode := bzip2.Compress(document.Format(root)), a.mode()
+	if err := atomicfile.WriteFile(j.path, data, mode); err != nil {
 		return err
+	}
+	// If ACLs were enabled during the write, restrictAccess has not seen the new file.
+	if now := a.mode(); now < mode {
+		if err := os.Chmod(j.path, now); err != nil {
+			return err
+		}
 	}
 	return atomicfile.WriteFile(a.lastFile(j.Series), []byte(strconv.Itoa(j.next)+"\n"), 0o640)
 }

@@ -104,3 +104,43 @@ func parseDeniedCommands(page string) [][3]string {
 	}
 	return rows
 }
+
+func TestNoFileRevealsPasswordWhileACLsAreEnabled(t *testing.T) {
+	t.Parallel()
+	c := startedCluster(t, 3)
+	one, three := c.Node(1), c.Node(3)
+	c.configure(one, options{"stonith-enabled": "false"}, `<primitive id="db" class="ocf" provider="heartbeat" type="Dummy">
+<instance_attributes id="db-ia"><nvpair id="db-pw" name="password" value="CANARY"/></instance_attributes></primitive>`)
+	c.awaitIdle()
+	c.onAll("useradd --groups haclient carol")
+	// Give every node the files of a former DC, and a copy that an administrator has left.
+	c.onAll(`cd /var/lib/pacemaker && crm_simulate -QL -I pengine/pe-input-99.bz2 && cibadmin -Q >cib/copy.xml &&
+chgrp haclient pengine/pe-input-99.bz2 cib/copy.xml && chmod 640 pengine/pe-input-99.bz2 cib/copy.xml`)
+	c.run(one, "crm_shadow", "--batch", "--create", "mine")
+	const search = `find /var/lib/pacemaker /var/lib/corosync /var/log /run/quorate /run/crm /etc/corosync /tmp -type f -readable 2>/dev/null |
+while read -r f; do if bzip2 -cdf "$f" 2>/dev/null | grep -q CANARY; then echo "$f"; fi; done`
+	leaks := func(n *lab.Node) string { return c.runAs(n, "carol", search).Stdout }
+	wantClosed := func(when string, nodes ...*lab.Node) {
+		t.Helper()
+		for _, n := range nodes {
+			if files := leaks(n); files != "" {
+				t.Errorf("%s, carol can read the password on %s in:\n%s", when, n.Name, files)
+			}
+		}
+	}
+	if files := leaks(three); !strings.Contains(files, "pe-input-99.bz2") {
+		t.Fatalf("without ACLs, carol cannot read the scheduler inputs; she finds only %q", files)
+	}
+	c.stop(three)
+	c.run(one, "crm_attribute", "--name", "enable-acl", "--update", "true")
+	c.awaitIdle()
+	c.run(one, "crm_simulate", "-QLS", "-O", "/tmp/after.xml", "-G", "/tmp/graph.xml")
+	wantClosed("after ACLs were enabled", one, c.Node(2))
+	c.start(three)
+	c.awaitOnline(c.members()...)
+	wantClosed("after a late start", three)
+	c.stop(three)
+	c.run(three, "systemd-tmpfiles", "--create", "quorate.conf")
+	c.run(three, "systemctl", "start", "quorate-pengined.service")
+	wantClosed("without cibd", three)
+}
