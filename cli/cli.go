@@ -142,8 +142,9 @@ func prepare(io *IO, cmd *cobra.Command) {
 	if fs.Lookup("version") == nil {
 		fs.BoolP("version", unusedShorthand(fs, "$"), false, "Display software version and exit")
 	}
+	report := cmd.FlagErrorFunc() // returns the error unchanged, unless the tool has its own way to report it
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		return exit.Errorf(argv.UsageCode(cmd), "%s: %s%s", cmd.Name(), flagErrorText(err), suggestFlag(fs, err))
+		return report(cmd, exit.Errorf(argv.UsageCode(cmd), "%s: %s%s", cmd.Name(), flagErrorText(err), suggestFlag(fs, err)))
 	})
 	cmd.SetHelpFunc(func(*cobra.Command, []string) { printHelp(io, cmd) })
 	if run := cmd.RunE; run != nil {

@@ -73,10 +73,14 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 			if o.file != "" {
 				sys, o.once = withCIBFile(io, o.file), true
 			}
-			if err := o.complete(cmd.Flags()); err != nil {
-				return err
+			err := o.complete(cmd.Flags())
+			if err == nil {
+				err = o.run(cmd.Context(), sys)
 			}
-			return o.run(cmd.Context(), sys)
+			if err != nil && err.Error() != "" && o.as == "json" {
+				return formats.Status.Fail(io.Stdout, o.request, err)
+			}
+			return err
 		},
 	}
 	o.defineFlags(cmd.Flags())
@@ -199,6 +203,11 @@ func (o *options) complete(fs *pflag.FlagSet) error {
 	case "xml":
 		o.legacyXML = o.legacyXML || o.style.Legacy
 		o.once = o.once || o.to == "" || o.to == "-"
+	case "json":
+		o.once = o.once || o.to == "" || o.to == "-"
+		if o.simple {
+			return exit.Errorf(exit.Usage, "%s: --simple-status has no JSON output; use quorate check instead", o.tool)
+		}
 	case "", "console", "text", "html", "none":
 	default:
 		return exit.Errorf(exit.Usage, "%s: Invalid output format: %s", o.tool, o.as)
@@ -222,7 +231,7 @@ func (o *options) complete(fs *pflag.FlagSet) error {
 // selectSections determines which sections are shown.
 func (o *options) selectSections(bans bool) error {
 	def := statusview.SecDefault
-	if o.as == "xml" {
+	if o.isStructured() {
 		def = statusview.SecAll
 	}
 	s := def
@@ -239,7 +248,7 @@ func (o *options) selectSections(bans bool) error {
 		}
 		o.show.BanPrefix = prefix
 	}
-	if o.as != "xml" && !o.isIncluded("options") && !o.isIncluded("summary") {
+	if !o.isStructured() && !o.isIncluded("options") && !o.isIncluded("summary") {
 		s &^= statusview.SecOptions // as in Pacemaker, --include=all does not add the cluster options to text output
 	}
 	s |= o.enabledByFlags
@@ -255,7 +264,7 @@ func (o *options) selectSections(bans bool) error {
 	if o.hideHeaders {
 		s &^= statusview.SecSummary
 	}
-	if o.as != "xml" {
+	if !o.isStructured() {
 		switch o.fencing {
 		case "0":
 			s &^= statusview.SecFencing
@@ -269,9 +278,20 @@ func (o *options) selectSections(bans bool) error {
 			return exit.Errorf(exit.Usage, "%s: Fence history must be 0-3", o.tool)
 		}
 	}
-	o.show.FullFencing = o.show.FullFencing || o.as == "xml"
+	o.show.FullFencing = o.show.FullFencing || o.isStructured()
 	o.show.Sections = s
 	return nil
+}
+
+// isStructured reports whether the output is meant for programs.
+func (o *options) isStructured() bool { return o.as == "xml" || o.as == "json" }
+
+// writeResult writes a result as XML or as JSON.
+func (o *options) writeResult(w io.Writer, res output.Result) error {
+	if o.as == "json" {
+		return formats.Status.Write(w, res)
+	}
+	return res.Write(w)
 }
 
 // isIncluded reports whether --include named a section explicitly.
@@ -323,7 +343,7 @@ func (o *options) oneShot(ctx context.Context, io *cli.IO) error {
 	}
 	defer src.close()
 	v, err := src.view(ctx, o.show)
-	if humanReadable := !o.simple && !o.legacyXML && o.as != "xml" && o.as != "html"; humanReadable {
+	if humanReadable := !o.simple && !o.isStructured() && o.as != "html"; humanReadable {
 		if text := src.whyNotInCluster(ctx, io, v, err); text != "" {
 			defer io.Errorf("hint: %s\n", text)
 		}
@@ -345,8 +365,8 @@ func (o *options) emit(io *cli.IO, v *statusview.View, err error) error {
 		err = writeSimpleStatus(w, v)
 	case o.legacyXML:
 		err = writeLegacyXML(w, v.XML())
-	case o.as == "xml":
-		err = output.Result{Request: o.request, Body: v.XML()}.Write(w)
+	case o.isStructured():
+		err = o.writeResult(w, output.Result{Request: o.request, Body: v.XML()})
 	case o.as == "none":
 	case o.as == "html":
 		if o.cgi {
@@ -368,8 +388,8 @@ func (o *options) fail(stdio *cli.IO, err error) error {
 			return werr
 		}
 		stdio.Errorf("%s\n", code)
-	case o.as == "xml":
-		if werr := (output.Result{Request: o.request, Code: code, Errors: lines}).Write(stdio.Stdout); werr != nil {
+	case o.isStructured():
+		if werr := o.writeResult(stdio.Stdout, output.Result{Request: o.request, Code: code, Errors: lines}); werr != nil {
 			return werr
 		}
 		return exit.Silent(code)

@@ -94,8 +94,13 @@ func quoteCommandLine(args []string) string {
 	return strings.Join(out, " ")
 }
 
-// Write writes the envelope.
+// Write writes the envelope. If w has a method TakeResult(Result), Write passes the result to that method instead, so
+// that w can render it in another format.
 func (r Result) Write(w io.Writer) error {
+	if taker, ok := w.(interface{ TakeResult(Result) }); ok {
+		taker.TakeResult(r)
+		return nil
+	}
 	root := r.Element()
 	Fit(root)
 	if _, err := w.Write(document.Format(root)); err != nil {

@@ -150,9 +150,16 @@ func (v *View) ResourceText(r *status.Resource) string {
 	return b.String()
 }
 
-// ResourceXML returns the XML element for a resource and its children.
+// ResourceXML returns the XML element for a resource and its children, whether or not they are active. It never
+// returns nil. The element of a resource that has no children to show has only the ID.
 func (v *View) ResourceXML(r *status.Resource) *etree.Element {
-	return show.ResourceXML(r, v.showOptions())
+	o := v.showOptions()
+	o.Inactive = true
+	if e := show.ResourceXML(r, o); e != nil {
+		return e
+	}
+	tags := map[status.Variant]string{status.Group: "group", status.Clone: "clone", status.BundleVariant: "bundle"}
+	return document.New(cmp.Or(tags[r.Variant], "resource"), "id", r.ID)
 }
 
 // writeSummary writes the "Cluster Summary" section.

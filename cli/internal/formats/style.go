@@ -31,6 +31,8 @@ type Style struct {
 
 	simpleLists, fancy bool
 	page               *page // nil unless the tool supports HTML
+	kind               Kind
+	hasJSON            bool
 }
 
 // A page holds the options for HTML output.
@@ -40,15 +42,20 @@ type page struct {
 	cgi         bool
 }
 
-// Add is like [Declare], but also applies the styles to the command's output. It adds the format "none" too.
+// Add is like [Declare], but also applies the styles to the command's output. It adds the format "none" too, and
+// the format "json" if the tool has a [Kind].
 func Add(cmd *cobra.Command, io *cli.IO, args []string) *Style {
 	s := Declare(cmd, io, args)
 	selectVersion := cmd.PreRun
 	// PreRun replaces RunE, so the conversion encloses every other wrapper of RunE, regardless of the order of the calls.
 	cmd.PreRun = func(cmd *cobra.Command, operands []string) {
 		selectVersion(cmd, operands)
-		if convert := s.converter(selected(cmd)); convert != nil {
-			run := cmd.RunE
+		run := cmd.RunE
+		if showsVersion, _ := cmd.Flags().GetBool("version"); selected(cmd) == JSON && s.hasJSON && !showsVersion {
+			cmd.RunE = func(cmd *cobra.Command, operands []string) error {
+				return s.kind.run(cmd, io, io.CommandLine(cmd.Name(), args), func() error { return run(cmd, operands) })
+			}
+		} else if convert := s.converter(selected(cmd)); convert != nil {
 			cmd.RunE = func(cmd *cobra.Command, operands []string) error {
 				return runAndConvert(cmd, io, func() error { return run(cmd, operands) }, convert)
 			}

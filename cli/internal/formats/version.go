@@ -18,8 +18,8 @@ const (
 	Features = "cibsecrets corosync-ge-2 lha monotonic remote systemd"
 )
 
-// Declare adds the style options to a command that has --output-as, and makes --version honor the XML format. The
-// caller must apply the styles itself. Most tools call [Add] instead.
+// Declare adds the style options to a command that has --output-as, and makes --version honor the XML and JSON formats.
+// The caller must apply the styles itself. Most tools call [Add] instead.
 func Declare(cmd *cobra.Command, io *cli.IO, args []string) *Style {
 	s := &Style{}
 	fs := cmd.Flags()
@@ -30,9 +30,19 @@ func Declare(cmd *cobra.Command, io *cli.IO, args []string) *Style {
 	for _, name := range []string{"xml-legacy", "xml-simple-list", "xml-substitute", "text-fancy"} {
 		_ = fs.MarkHidden(name) // fails only for an unknown flag
 	}
+	if s.kind, s.hasJSON = kinds[cmd.Name()]; s.hasJSON {
+		s.kind.declare(cmd, io, args)
+	}
 	cmd.PreRun = func(cmd *cobra.Command, _ []string) {
-		if on, _ := fs.GetBool("version"); on && selected(cmd) == output.XML {
-			cmd.RunE = func(*cobra.Command, []string) error { return writeVersion(io, io.CommandLine(cmd.Name(), args)) }
+		if on, _ := fs.GetBool("version"); !on {
+			return
+		}
+		res := version(io.CommandLine(cmd.Name(), args))
+		switch {
+		case selected(cmd) == output.XML:
+			cmd.RunE = func(*cobra.Command, []string) error { return res.Write(io.Stdout) }
+		case selected(cmd) == JSON && s.hasJSON:
+			cmd.RunE = func(*cobra.Command, []string) error { return versionKind.Write(io.Stdout, res) }
 		}
 	}
 	return s
@@ -43,9 +53,9 @@ func selected(cmd *cobra.Command) output.Format {
 	return output.Format(cmd.Flags().Lookup("output-as").Value.String())
 }
 
-func writeVersion(io *cli.IO, request []string) error {
+func version(request []string) output.Result {
 	res := output.Result{Request: request}
 	res.Body = append(res.Body, document.New("version", "program", "Pacemaker", "version", cli.PacemakerVersion,
 		"author", "the Quorate authors", "build", Build, "features", Features))
-	return res.Write(io.Stdout)
+	return res
 }
