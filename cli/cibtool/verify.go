@@ -8,14 +8,15 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/admin/check"
 	"github.com/quorate/quorate/cib/advice"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
@@ -23,6 +24,7 @@ import (
 	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/lrmd/classes"
 )
 
 // verifyFlags are the options of crm_verify.
@@ -130,31 +132,22 @@ func (f *verifyFlags) check(ctx context.Context, io *cli.IO) ([]string, error) {
 			return nil, exit.Errorf(exit.CantCreat, "crm_verify: Could not write %s: %w", f.save, err)
 		}
 	}
-	var messages []string
-	faults := schema.Validate(root, lines)
-	for _, ft := range faults {
-		messages = append(messages,
-			fmt.Sprintf("Entity: line %d: element %s: Relax-NG validity error : %s", max(1, ft.Line), ft.Element, ft.Msg))
-	}
-	if len(faults) > 0 {
+	found := check.All(f.checkerInput(ctx, io, root, lines))
+	if faults := formatFindings(found, check.Schema); len(faults) > 0 {
 		if !schema.Known(document.Get(root, "validate-with")) {
-			messages = append(messages, f.likelyMistakes(ctx, io, root, lines)...)
+			faults = append(faults, f.likelyMistakes(found)...)
 		}
 		if f.verbose == 0 {
-			return append(messages, "-V may provide more details"), invalid
+			return append(faults, "-V may provide more details"), invalid
 		}
-		return append(messages, "(main) \terror: CIB did not pass schema validation"), invalid
+		return append(faults, "(main) \terror: CIB did not pass schema validation"), invalid
 	}
-	problems, hints := f.semanticProblems(root, lines)
-	notes := append(ineffectiveSettings(root, problems), f.likelyMistakes(ctx, io, root, lines)...)
-	for _, e := range problems {
-		messages = append(messages, "(verify) \terror: "+e)
-	}
-	messages = append(messages, notes...)
+	// Pacemaker's crm_verify accepts the settings that the notes are about, so the notes do not affect the exit code.
+	problems, hints := formatFindings(found, check.SchedulerError, check.Reference), formatFindings(found, check.SchedulerWarning)
+	notes := append(formatFindings(found, check.Option), f.likelyMistakes(found)...)
+	messages := slices.Concat(problems, notes)
 	if f.verbose > 0 {
-		for _, h := range hints {
-			messages = append(messages, "(verify) \twarning: "+h)
-		}
+		messages = append(messages, hints...)
 	}
 	switch {
 	case len(problems) > 0:
@@ -167,47 +160,69 @@ func (f *verifyFlags) check(ctx context.Context, io *cli.IO) ([]string, error) {
 	return messages, nil
 }
 
-// semanticProblems returns the problems that schema validation does not detect. They
-// come from [schema.Advise] and the scheduler.
-func (f *verifyFlags) semanticProblems(root *etree.Element, lines document.Lines) (problems, hints []string) {
-	if f.schedule != nil {
-		problems, hints = f.schedule(root)
-	}
-	for _, a := range schema.Advise(root, lines) {
-		problems = append(problems, a.String())
-	}
-	return problems, hints
+// forProgram reports whether crm_verify runs with -p, -VVV or XML output. Cluster shells such as crmsh use these
+// options, and treat every line of output as a problem. They check the agents themselves.
+func (f *verifyFlags) forProgram() bool {
+	return f.pipe || f.verbose > 2 || f.as == string(output.XML)
 }
 
-// likelyMistakes lists settings that are valid but probably unintended. Pacemaker's crm_verify accepts
-// such settings, so they do not affect the exit code.
-//
-// If crm_verify runs with -p, -VVV or XML output, likelyMistakes omits the settings that could be deliberate. The
-// reason is that cluster shells such as crmsh use these options, and treat every line of output as a problem.
-func (f *verifyFlags) likelyMistakes(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []string {
-	hints := advice.Check(root, lines, time.Now())
-	if f.pipe || f.verbose > 2 || f.as == string(output.XML) {
-		hints = slices.DeleteFunc(hints, func(h advice.Hint) bool { return h.Chosen })
-	} else {
-		hints = append(hints, unknownAgents(ctx, io, root, lines)...)
+func (f *verifyFlags) checkerInput(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) check.Input {
+	in := check.Input{CIB: root, Lines: lines, Now: time.Now(), Schedule: f.schedule}
+	if f.schedule == nil {
+		in.Schedule = func(*etree.Element) (errors, warnings []string) { return nil, nil }
 	}
-	slices.SortStableFunc(hints, func(a, b advice.Hint) int { return a.Line - b.Line })
-	var notes []string
-	for _, h := range hints {
-		notes = append(notes, "(advice) \twarning: "+h.String())
+	if !f.forProgram() && !f.quiet {
+		in.Machine = check.NewMachine(ctx, classes.Local(io.Paths), os.Stat)
+		in.Machine.Outside = !f.live && !isNode(root)
 	}
-	return notes
+	return in
 }
 
-// ineffectiveSettings returns a notice for each setting that will not have the expected effect. It
-// skips settings that have already been reported as problems. The notices do not affect the exit code,
-// because Pacemaker's crm_verify accepts such settings.
-func ineffectiveSettings(root *etree.Element, problems []string) []string {
-	var notes []string
-	for _, p := range options.Problems(root, time.Now()) {
-		if !slices.Contains(problems, p.Text) {
-			notes = append(notes, "(options) \tnotice: "+p.Text)
+// isNode reports whether this machine is a node in the configuration.
+func isNode(root *etree.Element) bool {
+	host, err := os.Hostname()
+	if err != nil {
+		return false
+	}
+	for n := range document.Children(document.Section(root, "nodes"), "node") {
+		if strings.EqualFold(document.Get(n, "uname"), host) {
+			return true
 		}
 	}
-	return notes
+	return false
+}
+
+// likelyMistakes formats the findings about settings that are valid but probably unintended, sorted by line.
+func (f *verifyFlags) likelyMistakes(found []check.Finding) []string {
+	found = slices.DeleteFunc(slices.Clone(found), func(x check.Finding) bool { return x.Deliberate && f.forProgram() })
+	slices.SortStableFunc(found, func(a, b check.Finding) int { return a.Line - b.Line })
+	return formatFindings(found, check.Advice, check.Agent, check.Program)
+}
+
+// formatFindings returns a line of output for each finding of the given kinds.
+func formatFindings(found []check.Finding, kinds ...check.Kind) []string {
+	var lines []string
+	for _, x := range found {
+		if slices.Contains(kinds, x.Kind) {
+			lines = append(lines, formatFinding(x))
+		}
+	}
+	return lines
+}
+
+func formatFinding(x check.Finding) string {
+	switch x.Kind {
+	case check.Schema:
+		return fmt.Sprintf("Entity: line %d: element %s: Relax-NG validity error : %s", max(1, x.Line), x.Fault.Element, x.Fault.Msg)
+	case check.Reference:
+		return "(verify) \terror: " + x.Fault.String()
+	case check.SchedulerError:
+		return "(verify) \terror: " + x.Text
+	case check.SchedulerWarning:
+		return "(verify) \twarning: " + x.Text
+	case check.Option:
+		return "(options) \tnotice: " + x.Text
+	case check.Advice, check.Agent, check.Program:
+	}
+	return "(advice) \twarning: " + advice.Hint{Line: x.Line, Text: x.Text}.String()
 }
