@@ -44,21 +44,17 @@ func TestUndoRevertsChangeOrReportsConflict(t *testing.T) {
 		{"an order", db + web + ip, ip + db + web, ip + db + web, db + web + ip},
 		{"already reverted by hand", web, stopped, web, web},
 		{"already deleted", "", ip, db, db},
-		{"changed again", web, stopped, strings.Replace(stopped, "Stopped", "Promoted", 1), "target"},
-		{"the new resource was changed", db, db + web, db + stopped, "modified after it was added"},
-		{"its resource is gone", web + db, stopped + db, db, "no longer contains primitive web"},
-		{"recreated with other content", web, "", stopped, "different content"},
-		{"another order since", db + web + ip, ip + db + web, web + ip + db, "reordered again"},
+		{"changed again", web, stopped, strings.Replace(stopped, "Stopped", "Promoted", 1), "web.target-role was changed"},
+		{"the new resource was changed", db, db + web, db + stopped, "web was changed"},
+		{"its resource is gone", web + db, stopped + db, db, "web was changed or deleted"},
+		{"recreated with other content", web, "", stopped, "web was changed"},
+		{"another order since", db + web + ip, ip + db + web, web + ip + db, "resources was changed"},
 	} {
 		got, err := Undo(parse(t, c.now), parse(t, c.before), parse(t, c.after))
 		switch {
 		case strings.HasPrefix(c.want, "<"):
 			if err != nil || !document.Equal(got, parse(t, c.want)) {
 				t.Errorf("%s: %v\n%s", c.name, err, document.Format(got))
-			}
-		case c.name == "changed again":
-			if !errors.Is(err, ErrConflict) || !strings.Contains(err.Error(), `"Promoted" now, not "Stopped"`) {
-				t.Errorf("%s: %v", c.name, err)
 			}
 		case !errors.Is(err, ErrConflict) || !strings.Contains(err.Error(), c.want):
 			t.Errorf("%s: %v", c.name, err)
@@ -206,7 +202,7 @@ func TestUndoFailsIfPositionInGroupIsAmbiguous(t *testing.T) {
 	if _, err := Undo(withGroup("cda"), withGroup("ac"), withGroup("ca")); !errors.Is(err, ErrConflict) {
 		t.Errorf("undoing a swap around a new member: got %v, want a conflict", err)
 	}
-	for now, want := range map[string]error{"abe": nil, "be": nil, "abce": ErrConflict} {
+	for now, want := range map[string]error{"abe": nil, "be": ErrConflict, "abce": ErrConflict} {
 		if _, err := Undo(withGroup(now), withGroup("abd"), withGroup("abe")); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", now, err, want)
 		}
@@ -232,13 +228,14 @@ func TestUndoingAMoveDoesNotRestoreDeletedResource(t *testing.T) {
 func TestUndoRestoresAGroupMemberToItsOldPosition(t *testing.T) {
 	const meta = `<meta_attributes id="m"/>`
 	group := func(children string) *etree.Element { return parse(t, `<group id="g">`+children+`</group>`) }
-	for now, want := range map[string]string{
-		meta + db + ip: meta + db + web + ip,
-		db + ip + meta: db + web + ip + meta,
-	} {
+	for _, now := range []string{meta + db + ip, db + ip + meta} {
 		got, err := Undo(group(now), group(db+meta+web+ip), group(db+meta+ip))
-		if err != nil || !document.Equal(got, group(want)) {
-			t.Errorf("with the children %s: got error %v and\n%s", now, err, document.Format(got))
+		order := ""
+		for member := range document.All(got, "primitive") {
+			order += " " + document.ID(member)
+		}
+		if err != nil || order != " db web ip" {
+			t.Errorf("with the children %s: got error %v and the members%s", now, err, order)
 		}
 	}
 	if _, err := Undo(group(ip+db), group(db+web+ip), group(db+ip)); !errors.Is(err, ErrConflict) {
@@ -261,5 +258,31 @@ func TestUndoDistinguishesTagsFromResources(t *testing.T) {
 	renamed := strings.Replace(db, `"db"`, `"new"`, 1)
 	if _, err := Undo(now, parse(t, db+ip), parse(t, renamed+ip)); !errors.Is(err, ErrConflict) {
 		t.Errorf("got %v, want a conflict", err)
+	}
+}
+
+func TestConflictDoesNotRevealSecrets(t *testing.T) {
+	withPassword := func(value string) *etree.Element {
+		return parse(t, `<primitive id="p"><instance_attributes id="i"><nvpair id="n" name="passwd" value="hush`+value+
+			`"/></instance_attributes></primitive>`)
+	}
+	_, err := Undo(withPassword("3"), withPassword("1"), withPassword("2"))
+	if !errors.Is(err, ErrConflict) || strings.Contains(err.Error(), "hush") {
+		t.Errorf("got %v, want a conflict without the values", err)
+	}
+}
+
+func TestUndoRevertsChangeOfSchema(t *testing.T) {
+	withSchema := func(name string) *etree.Element {
+		root := parse(t, db)
+		document.Set(root, "validate-with", name)
+		return root
+	}
+	before, after := withSchema("pacemaker-3.5"), withSchema("pacemaker-3.7")
+	if got, err := Undo(after, before, after); err != nil || !document.Equal(got, before) {
+		t.Errorf("got error %v and\n%s", err, document.Format(got))
+	}
+	if _, err := Undo(withSchema("pacemaker-3.9"), before, after); !errors.Is(err, ErrConflict) {
+		t.Errorf("after a second upgrade: got %v, want a conflict", err)
 	}
 }

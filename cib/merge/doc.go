@@ -10,4 +10,7 @@
 // while the other changes its parameters. Name-value pairs are matched by name, and fencing levels by target
 // and index. The result is not validated: a constraint from one side may refer to a resource that the other
 // side deleted.
+//
+// Every way to take back a change uses [Change.Undo]: quorate cib undo, the shell, the console, and the rollback of
+// an unconfirmed commit.
 package merge

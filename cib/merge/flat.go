@@ -13,12 +13,13 @@ import (
 )
 
 // Configurations are merged in a flat form, in which all resources are siblings below one "pool" element. A "member"
-// element marks the original location of each resource, and comments are turned into elements. In this form, a single
+// element marks the original location of each resource, and comments and text are turned into elements. In this form, a single
 // algorithm can merge content, group membership and order.
 const (
 	tagPool    = "merge-pool"
 	tagMember  = "merge-member"
 	tagComment = "merge-comment"
+	tagText    = "merge-text"
 )
 
 func isResource(e *etree.Element) bool {
@@ -35,6 +36,10 @@ func flatten(root *etree.Element) *etree.Element {
 			switch c := token.(type) {
 			case *etree.Comment:
 				document.Add(out, tagComment, "id", c.Data)
+			case *etree.CharData:
+				if !c.IsWhitespace() {
+					document.Add(out, tagText, "text", c.Data)
+				}
 			case *etree.Element:
 				if inner := flat(c); isResource(c) {
 					document.Add(out, tagMember, "id", document.ID(c))
@@ -81,6 +86,8 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 			case tagPool:
 			case tagComment:
 				out.AddChild(etree.NewComment(id))
+			case tagText:
+				out.AddChild(etree.NewText(document.Get(c, "text")))
 			case tagMember:
 				if r := unplaced[id]; r != nil && placements[id] == c {
 					delete(unplaced, id)

@@ -61,8 +61,10 @@ func (c Change) Empty() bool { return document.Equal(c.before, c.after) }
 
 // Apply applies the change to a copy of the document, and returns the copy and any conflicts. Conflicts are
 // resolved in favor of the change, except that a deleted object stays deleted.
-func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
-	m := merger{added: map[*etree.Element]bool{}}
+func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) { return c.apply(root, false) }
+
+func (c Change) apply(root *etree.Element, undoes bool) (*etree.Element, []Conflict) {
+	m := merger{added: map[*etree.Element]bool{}, undoes: undoes}
 	flat := flatten(root)
 	lost, renamedTwice := c.lostRenames(flat)
 	for _, id := range lost {
@@ -98,6 +100,7 @@ func prune(before, after *etree.Element) {
 	for k, a := range childrenOf(before).at {
 		switch b := is.at[k]; {
 		case b == nil:
+		case k.tag == "rule" && isAttributeSet(before): // [Change.Undo] needs the whole rule
 		case !document.Equal(a, b):
 			prune(a, b)
 		default:
@@ -123,6 +126,7 @@ func reduceToStub(e *etree.Element, name string) {
 type merger struct {
 	conflicts []Conflict
 	added     map[*etree.Element]bool // elements that the change added
+	undoes    bool                    // see [Change.Undo]
 }
 
 // recordConflict records a conflict at an element of a flat configuration.
@@ -147,6 +151,9 @@ func (m *merger) mergeElement(now, before, after *etree.Element) {
 	was, is, here := childrenOf(before), childrenOf(after), childrenOf(now)
 	if now.Tag == "fencing-topology" {
 		keyLevelsByName(&was, &is, &here)
+	}
+	if m.undoes {
+		m.checkUndo(now, was, is, here)
 	}
 	m.mergeOrder(now, was, is, here)
 	theirs := m.mergeReplacements(now, was, is, here)
@@ -196,11 +203,14 @@ func (m *merger) mergeAttributes(now, before, after *etree.Element) {
 	}
 }
 
+func isAttributeSet(e *etree.Element) bool {
+	return slices.Contains([]string{"instance_attributes", "meta_attributes", "utilization", "cluster_property_set"}, e.Tag)
+}
+
 // isContainer reports whether an element serves only to hold its children. If both sides of a merge have created
 // the same container, the merge combines the children of the two elements.
 func isContainer(e *etree.Element) bool {
-	switch e.Tag {
-	case "instance_attributes", "meta_attributes", "utilization", "cluster_property_set":
+	if isAttributeSet(e) {
 		return document.Child(e, "rule") == nil
 	}
 	return len(e.Attr) == 0 && e.Tag != "fencing-topology"

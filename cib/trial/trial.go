@@ -177,7 +177,7 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	if ids := undo.UnintendedClones(root); len(ids) > 0 {
 		return nil, nil, fmt.Errorf("%w, because the group of %s was changed or cloned later", ErrWouldClone, ids[0])
 	}
-	next, conflicts := undo.Apply(Without(root))
+	next, conflicts := undo.Undo(Without(root))
 	for _, c := range conflicts {
 		lost = append(lost, c.String())
 	}

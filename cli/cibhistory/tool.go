@@ -7,8 +7,8 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"time"
 
-	"github.com/beevik/etree"
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
@@ -31,9 +31,19 @@ func Tools() []cli.Tool {
 // maxTries limits how often an undo is retried because of concurrent writes.
 const maxTries = 20
 
+// namesTimeout limits how long the log command waits for the CIB, which supplies the names of nodes.
+const namesTimeout = 2 * time.Second
+
+// These are the output formats.
+const (
+	asText = "text"
+	asJSON = "json"
+)
+
 type invocation struct {
 	io     *cli.IO
 	number int
+	as     string
 	patch  bool
 	dry    bool
 }
@@ -50,11 +60,18 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	fs := cmd.Flags()
 	fs.IntVarP(&c.number, "number", "n", 20, "Maximum number of changes that the log command shows; 0 shows all")
 	fs.BoolVarP(&c.patch, "patch", "p", false, "Make the log command show the changes as patchsets for cibadmin --patch")
+	fs.StringVar(&c.as, "output-as", asText, "Output format of the log command: text, json")
 	fs.BoolVar(&c.dry, "dry-run", false, "Show what the undo or restore command would do, without changing anything")
 	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (c *invocation) run(ctx context.Context, args []string) error {
+	switch {
+	case c.as != asText && c.as != asJSON:
+		return exit.Errorf(exit.Usage, "quorate cib: unknown output format %q: use text or json", c.as)
+	case c.as == asJSON && (args[0] != "log" || c.patch):
+		return exit.Errorf(exit.Usage, "quorate cib: --output-as=json works only with the log command, and without --patch")
+	}
 	if args[0] == "discarded" || args[0] == "restore" || args[0] == "dismiss" {
 		return c.runDiscardedCommand(ctx, args[0], args[1:])
 	}
@@ -67,7 +84,7 @@ func (c *invocation) run(ctx context.Context, args []string) error {
 	}
 	switch {
 	case args[0] == "log":
-		return c.printLog(version)
+		return c.printLog(ctx, version)
 	case args[0] != "show" && args[0] != "undo":
 		return exit.Errorf(exit.Usage,
 			"quorate cib: unknown command %q: use log, show, undo, discarded, restore or dismiss", args[0])
@@ -88,50 +105,6 @@ func (c *invocation) run(ctx context.Context, args []string) error {
 
 func (c *invocation) changes() history.Changes {
 	return history.Edits(disk.Changes(c.io.Paths.CIBDir()))
-}
-
-// printLog lists the configuration changes, newest first. If a nonzero CIB version
-// is given, it lists only the change that produced that version.
-func (c *invocation) printLog(only cib.Version) error {
-	n := 0
-	for ch, err := range c.changes() {
-		if err != nil {
-			return withExitCode(err)
-		}
-		_, to := history.Versions(ch)
-		if only != (cib.Version{}) && to != only {
-			continue
-		}
-		c.print(to, ch)
-		n++
-		if n == c.number || only == to {
-			break
-		}
-	}
-	if n == 0 {
-		return exit.Errorf(exit.NoSuch,
-			"quorate cib: found no matching change in %s on this node; note that only root and hacluster can read the change log",
-			c.io.Paths.CIBDir())
-	}
-	return nil
-}
-
-func (c *invocation) print(to cib.Version, ch disk.Change) {
-	by := history.AuthorOf(ch)
-	c.io.Printf("%d.%d  %s", to.AdminEpoch, to.Epoch, by.When)
-	for _, part := range [][2]string{{"on", by.Node}, {"by", by.User}, {"with", by.Tool}} {
-		if part[1] != "" {
-			c.io.Printf(" %s %s", part[0], part[1])
-		}
-	}
-	c.io.Printf("\n")
-	if c.patch {
-		c.io.Printf("%s", document.Format(ch.Forward))
-		return
-	}
-	for _, line := range history.Words(ch) {
-		c.io.Printf("    %s\n", line)
-	}
 }
 
 func (c *invocation) show(ctx context.Context, store cib.Store, version cib.Version) error {
@@ -158,7 +131,7 @@ func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Vers
 		if err != nil {
 			return cibsource.Failed("quorate cib", err)
 		}
-		diff, err := c.undoPatchset(now, version)
+		diff, err := history.UndoPatchset(now, c.changes(), version)
 		if err != nil {
 			return withExitCode(err)
 		}
@@ -187,25 +160,6 @@ func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Vers
 			version.AdminEpoch, version.Epoch, res.Version.AdminEpoch, res.Version.Epoch)
 		return nil
 	}
-}
-
-// undoPatchset returns the patchset that undoes a change, or nil if there is nothing to undo. The
-// patchset is valid only for the current version of the CIB. It does not specify the resulting
-// version, which the cluster assigns.
-func (c *invocation) undoPatchset(now *etree.Element, version cib.Version) (*etree.Element, error) {
-	before, after, err := history.Around(now, c.changes(), version)
-	if err != nil {
-		return nil, err
-	}
-	next, err := history.Undo(now, before, after)
-	if err != nil {
-		return nil, err
-	}
-	diff := patch.Make(now, next)
-	if v := document.Child(diff, "version"); v != nil {
-		v.RemoveChild(document.Child(v, "target"))
-	}
-	return diff, nil
 }
 
 func withExitCode(err error) error {

@@ -42,7 +42,8 @@ func newNodeWithHistory(t *testing.T) func(args ...string) (out string, code int
 	versions = append(versions,
 		write(cib.OpCreate, `<primitive id="web" class="lsb" type="web"/>`),
 		write(cib.OpModify, `<primitive id="web" class="lsb" type="web2"/>`),
-		write(cib.OpCreate, `<primitive id="db" class="lsb" type="db"/>`))
+		write(cib.OpCreate, `<primitive id="db" class="lsb" type="db"><instance_attributes id="i">`+
+			`<nvpair id="p" name="passwd" value="hush"/></instance_attributes></primitive>`))
 	for _, v := range versions {
 		if err := store.Add(v); err != nil {
 			t.Fatal(err)
@@ -72,8 +73,15 @@ func TestChangeCanBeListedShownAndUndone(t *testing.T) {
 			"0.4  Thu Dec 24 10:00:00 2026 on node1 by root with cibadmin\n    added primitive db\n0.3  ",
 			"    primitive web type=web2 (was web)\n", "added primitive web",
 		}, ""},
+		{"log --output-as=json", 0, []string{"added primitive db"}, "hush"},
 		{"log -n 1", 0, []string{"added primitive db"}, "web"},
 		{"log 0.3 --patch", 0, []string{`<change operation="modify"`}, "db"},
+		{"log 3 --output-as=json", 0, []string{
+			`"kind": "cib-log"`, `"version": "0.3"`, `"epoch": 3`, `"user": "root"`, `"primitive web type=web2 (was web)"`,
+		}, "0.3  "},
+		{"log --output-as=json --patch", 64, []string{"without --patch"}, "<change"},
+		{"undo 3 --output-as=json", 64, []string{"only with the log command"}, "Undid"},
+		{"log --output-as=yaml", 64, []string{"use text or json"}, "added"},
 		{"show 2", 0, []string{`type="web"/>`}, "db"},
 		{"undo --dry-run 3", 0, []string{`@type=web`}, "undone"},
 		{"undo 3", 0, []string{"Undid the change that produced version 0.3; the configuration is now version 0.5\n"}, ""},

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/merge"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli/exit"
@@ -199,6 +201,10 @@ func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode comm
 		conf = config.Between(now, conf.Root())
 	}
 	merged, conflicts := conf.Rebase(now)
+	if mode.undoes {
+		_, stricter := merge.Diff(conf.Base(), conf.Root()).Undo(now)
+		conflicts = append(conflicts, slices.DeleteFunc(stricter, func(c merge.Conflict) bool { return slices.Contains(conflicts, c) })...)
+	}
 	if len(conflicts) > 0 {
 		if ids := conf.RenamedTwice(now); len(ids) > 0 {
 			return nil, fmt.Errorf("%s was renamed or replaced in the meantime, "+

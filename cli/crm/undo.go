@@ -32,6 +32,8 @@ const (
 	maxSkipped = 100
 )
 
+const nothingToUndo = "There is nothing to undo, because the change has already been reverted or overwritten"
+
 // pushUndo pushes the inverse of a commit onto the undo stack.
 func (sh *shell) pushUndo(done *config.Config) {
 	sh.undos = append(sh.undos[max(0, len(sh.undos)-maxUndos+1):], config.Between(done.Root(), done.Base()))
@@ -192,7 +194,7 @@ func undo(ctx context.Context, sh *shell, args []string) error {
 func (sh *shell) revert(ctx context.Context, back *config.Config) error {
 	changed, err := sh.submit(ctx, back, commitMode{undoes: true})
 	if err == nil && len(changed) == 0 {
-		sh.info("There is nothing to undo, because the change has already been reverted or overwritten")
+		sh.info("%s", nothingToUndo)
 	}
 	return err
 }
@@ -235,11 +237,24 @@ func (sh *shell) undoFromHistory(ctx context.Context, now *etree.Element, args [
 	}
 	sh.info("Undoing the change that led to version %d.%d", version.AdminEpoch, version.Epoch)
 	if document.Get(before, "validate-with") != document.Get(after, "validate-with") {
-		// The user wants to undo a change of the CIB's schema. A commit cannot change the schema, so run "quorate cib
-		// undo" instead.
-		return sh.runTool(ctx, "cib", "undo", version.String())
+		return sh.undoSchemaChange(ctx, changes, version)
 	}
 	return sh.revert(ctx, config.Between(trial.Without(after), trial.Without(before)))
+}
+
+// undoSchemaChange reverts a change of the CIB's schema, which an ordinary commit cannot do.
+func (sh *shell) undoSchemaChange(ctx context.Context, changes history.Changes, version cib.Version) error {
+	return sh.withLatestCIB(ctx, func(now *etree.Element) error {
+		diff, err := history.UndoPatchset(now, changes, version)
+		switch {
+		case err != nil:
+			return fmt.Errorf("configure.undo: %w", err)
+		case diff == nil:
+			sh.info("%s", nothingToUndo)
+			return sh.confirmUnchanged(ctx, now)
+		}
+		return sh.sendPatch(ctx, diff)
+	})
 }
 
 // lastUserChange finds the newest change that a user made, and returns its CIB version. It skips the controller's
