@@ -51,7 +51,7 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 		if err != nil {
 			return out, err
 		}
-		out = append(out, answer.Text()+ExitReasons(r.Cluster, id))
+		out = append(out, answer.Text())
 	}
 	return out, nil
 }
