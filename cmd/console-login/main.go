@@ -37,7 +37,7 @@ func run() error {
 	}
 	h := login.Helper{
 		Paths: paths.Tree{Root: os.Getenv(paths.RootVariable)}, Libexec: filepath.Dir(self),
-		Log: os.Stderr, Verify: login.Shadow, Become: login.Become,
+		Log: os.Stderr, Verify: login.Shadow, Become: login.Become, Inspect: login.Inspect,
 	}
 	if mux := os.Getenv("CONSOLE_SASLAUTHD"); mux != "" {
 		h.Verify = login.Saslauthd(mux)

@@ -43,6 +43,8 @@ type Cluster struct {
 	Calls       atomic.Int32 // counts the controller calls that would change the cluster
 	Open        atomic.Int32 // the number of open backends
 
+	Accounts sync.Map // maps a user name to the error that a check of the account returns
+
 	mu       sync.Mutex
 	versions []*etree.Element // versions and changed are guarded by mu
 	changed  chan struct{}
@@ -89,6 +91,11 @@ func (c *Cluster) Login(name, password string) (feed.Backend, error) {
 	return feed.Backend{
 		Identity: name, Store: store{u: u}, Controller: controller{u: u}, Records: u, Bus: bus{u: u}, Agents: executor{},
 		Alive: func() bool { return true }, Close: func() { c.Open.Add(-1) },
+		Check: func() error {
+			v, _ := c.Accounts.Load(name)
+			err, _ := v.(error)
+			return err
+		},
 		Collect: func(time.Time) (io.ReadCloser, error) {
 			var b bytes.Buffer
 			t := tar.NewWriter(&b)

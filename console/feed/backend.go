@@ -40,7 +40,9 @@ type Backend struct {
 	// Collect runs crm_report on this node and returns the resulting tar archive.
 	Collect func(from time.Time) (io.ReadCloser, error)
 	Alive   func() bool // reports whether the backend can still connect to the daemons
-	Close   func()
+	// Check reports whether the user may still act; see [login.Session.Check]. It is nil if there was no login.
+	Check func() error
+	Close func()
 }
 
 // Dial returns clients for the daemons under a root directory. The daemons need not be running yet.
@@ -71,7 +73,7 @@ func Login(tree paths.Tree, name, password string) (Backend, error) {
 		return b, errors.Join(err, s.Close())
 	}
 	clients := b.Close
-	b.Identity, b.Collect, b.Alive = s.Identity, s.Report, s.Alive
+	b.Identity, b.Collect, b.Alive, b.Check = s.Identity, s.Report, s.Alive, s.Check
 	b.Close = func() { _ = s.Close(); clients() }
 	return b, nil
 }

@@ -86,8 +86,8 @@ func (j *Job) Progress() Progress {
 	return j.progress
 }
 
-// Run runs the job to its end. After a failure it skips the remaining steps, except those that
-// revert temporary changes.
+// Run runs the job to its end. After a failure, or if the user has lost access, it skips the remaining steps,
+// except those that revert temporary changes.
 func (j *Job) Run(ctx context.Context) {
 	var err error
 	skipped := ""
@@ -121,6 +121,11 @@ func (j *Job) Run(ctx context.Context) {
 }
 
 func (j *Job) run(ctx context.Context, i int, step plan.Step) error {
+	if check := j.feed.Check; i > 0 && check != nil { // the user may have lost access during the earlier steps
+		if err := check(); err != nil {
+			return err
+		}
+	}
 	if i > 0 || !j.written {
 		limited, cancel := context.WithTimeout(ctx, stepTimeout)
 		defer cancel()

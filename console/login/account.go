@@ -85,22 +85,31 @@ func Saslauthd(socket string) func(context.Context, string, []byte) error {
 
 // Become drops root privileges and becomes the named user, who must be a member of haclient.
 func Become(ctx context.Context, name string) (string, error) {
-	uid, errUser := lookUpIDs(ctx, "-u", name)
-	gid, errGroup := lookUpIDs(ctx, "-g", name)
+	uid, gid, groups, err := lookUpOperator(ctx, name)
+	if err != nil {
+		return "", err
+	}
+	if err := errors.Join(syscall.Setgroups(groups), syscall.Setgid(gid), syscall.Setuid(uid)); err != nil {
+		return "", fmt.Errorf("cannot drop root privileges: %w", err)
+	}
+	return fmt.Sprint(name, []int{uid}, groups), nil
+}
+
+// lookUpOperator returns the IDs of a user. It returns a [RevokedError] if the user is root or is not in haclient.
+func lookUpOperator(ctx context.Context, name string) (uid, gid int, groups []int, err error) {
+	uids, errUser := lookUpIDs(ctx, "-u", name)
+	gids, errGroup := lookUpIDs(ctx, "-g", name)
 	groups, errGroups := lookUpIDs(ctx, "-G", name)
 	operators, errOperators := user.LookupGroup(operatorGroup)
 	switch err := cmp.Or(errUser, errGroup, errGroups, errOperators); {
 	case err != nil:
-		return "", err
-	case uid[0] == 0:
-		return "", errors.New("root is not allowed to log in")
+		return 0, 0, nil, err
+	case uids[0] == 0:
+		return 0, 0, nil, &RevokedError{"root is not allowed to log in"}
 	case !slices.ContainsFunc(groups, func(g int) bool { return strconv.Itoa(g) == operators.Gid }):
-		return "", errors.New("the user is not a member of group " + operatorGroup)
+		return 0, 0, nil, &RevokedError{"the user is not a member of group " + operatorGroup}
 	}
-	if err := errors.Join(syscall.Setgroups(groups), syscall.Setgid(gid[0]), syscall.Setuid(uid[0])); err != nil {
-		return "", fmt.Errorf("cannot drop root privileges: %w", err)
-	}
-	return fmt.Sprint(name, uid, groups), nil
+	return uids[0], gids[0], groups, nil
 }
 
 // lookUpIDs looks up a user's IDs by running id(1), which supports directory services such as

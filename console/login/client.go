@@ -17,9 +17,12 @@ import (
 // A Session is a connection to a login helper process. The process runs as the logged-in
 // user. A Session is safe for concurrent use.
 type Session struct {
-	// Identity identifies the user and the user's groups. Two sessions with the same Identity have
-	// the same permissions.
+	// Identity identifies the user, the user's groups and the user's password. Two sessions with the same Identity have
+	// the same permissions, and [Session.Check] gives the same result for both.
 	Identity string
+
+	socket, user string
+	stamp        Stamp
 
 	mu   sync.Mutex // one request at a time
 	conn *net.UnixConn
@@ -40,8 +43,23 @@ func Open(socket, name, password string) (*Session, error) {
 		_ = s.Close()
 		return nil, err
 	}
-	s.Identity = r.Identity
+	s.socket, s.user, s.stamp = socket, name, r.Stamp
+	s.Identity = fmt.Sprint(r.Identity, r.Stamp)
 	return s, nil
+}
+
+// Check returns a [RevokedError] if the user's account has changed in a way that must end the login. Any other error
+// means that the account could not be checked.
+//
+// The session's own helper has given up the privileges that the check needs, so each check uses a new helper.
+func (s *Session) Check() error {
+	helper, err := dial(s.socket)
+	if err != nil {
+		return err
+	}
+	defer helper.Close()
+	_, _, err = helper.call(request{Op: opCheck, User: s.user, Stamp: s.stamp})
+	return err
 }
 
 // Summary asks the login helper to run "consoled summary" and returns the output. No login is
@@ -110,9 +128,11 @@ func (s *Session) call(q request) (r reply, file *os.File, err error) {
 		err = fmt.Errorf("login: the login helper is not responding: %w", err)
 	case r.Refused:
 		err = ErrRefused
+	case r.Revoked != "":
+		err = &RevokedError{r.Revoked}
 	case r.Error != "":
 		err = errors.New("login: " + r.Error)
-	case file == nil && q.Op != opLogin:
+	case file == nil && q.Op != opLogin && q.Op != opCheck:
 		err = errors.New("login: the login helper did not return a file descriptor")
 	}
 	return r, file, err

@@ -8,6 +8,8 @@
 // consoled. The daemons therefore see the real user, and consoled has no permissions beyond those of the logged-in
 // users.
 //
+// A helper can also check that the account of a logged-in user has not changed. Such a helper answers and exits.
+//
 // Each logged-in user has a separate helper process. To keep these processes small, this package avoids importing
 // large packages.
 package login

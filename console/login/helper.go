@@ -32,6 +32,8 @@ type Helper struct {
 	// a string that identifies the user and the user's groups. Production code sets the field to the function
 	// [Become].
 	Become func(ctx context.Context, name string) (string, error)
+	// Inspect returns the state of an account; see [Inspect]. If Inspect is nil, accounts are assumed never to change.
+	Inspect func(ctx context.Context, name string) (Stamp, error)
 }
 
 // Serve handles requests until the other side closes the connection or the login is refused.
@@ -41,7 +43,10 @@ func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
 	if err != nil {
 		return err
 	}
-	identity, err := h.authenticate(ctx, q)
+	if q.Op == opCheck {
+		return send(c, h.check(ctx, q), nil)
+	}
+	identity, stamp, err := h.authenticate(ctx, q)
 	if err != nil {
 		fmt.Fprintf(h.Log, "login of %.64q refused: %v\n", q.User, err)
 		return send(c, reply{Refused: true}, nil)
@@ -54,7 +59,7 @@ func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
 		_, _ = readRequest(c)
 		return nil
 	}
-	err = errors.Join(c.SetReadDeadline(time.Time{}), send(c, reply{Identity: identity}, nil))
+	err = errors.Join(c.SetReadDeadline(time.Time{}), send(c, reply{Identity: identity, Stamp: stamp}, nil))
 	for err == nil {
 		if q, err = readRequest(c); err == nil {
 			err = replyFunc(c)(h.open(ctx, q))
@@ -66,24 +71,54 @@ func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
 	return err
 }
 
-func (h Helper) authenticate(ctx context.Context, q request) (string, error) {
+func (h Helper) authenticate(ctx context.Context, q request) (identity string, stamp Stamp, err error) {
 	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
 	defer clear(q.Password)
 	switch {
 	case q.Op == opSummary:
-		return h.Become(ctx, daemonUser)
+		identity, err = h.Become(ctx, daemonUser)
+		return identity, stamp, err
 	case q.Op != opLogin:
-		return "", errors.New("the first request to the login helper must be a login request")
-	case !isValidUserName(q.User):
-		return "", errors.New("invalid user name")
+		return "", stamp, errors.New("the first request to the login helper must be a login request")
 	case len(q.Password) == 0 || len(q.Password) > maxPassword || bytes.IndexByte(q.Password, 0) >= 0:
-		return "", errors.New("the password is empty, is too long or contains a NUL byte")
+		return "", stamp, errors.New("the password is empty, is too long or contains a NUL byte")
+	}
+	// Take the stamp first. If the password changes during the login, the stamp is then outdated and the login ends.
+	if stamp, err = h.inspect(ctx, q.User); err != nil {
+		return "", stamp, err
 	}
 	if err := h.Verify(ctx, q.User, q.Password); err != nil {
-		return "", err
+		return "", stamp, err
 	}
-	return h.Become(ctx, q.User)
+	identity, err = h.Become(ctx, q.User)
+	return identity, stamp, err
+}
+
+func (h Helper) inspect(ctx context.Context, name string) (Stamp, error) {
+	switch {
+	case !isValidUserName(name):
+		return Stamp{}, errors.New("invalid user name")
+	case h.Inspect == nil:
+		return Stamp{}, nil
+	}
+	return h.Inspect(ctx, name)
+}
+
+// check compares an account with the stamp in the request. The reply never contains the current stamp.
+func (h Helper) check(ctx context.Context, q request) reply {
+	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
+	defer cancel()
+	now, err := h.inspect(ctx, q.User)
+	if err == nil {
+		err = q.Stamp.compare(now)
+	}
+	if revoked, ok := errors.AsType[*RevokedError](err); ok {
+		return reply{Revoked: revoked.Reason}
+	} else if err != nil {
+		return reply{Error: err.Error()}
+	}
+	return reply{}
 }
 
 // replyFunc returns a function that sends the result of a request to the client on c. The result is

@@ -24,10 +24,11 @@ const (
 	replyTimeout = 20 * time.Second // the time limit for one reply; allows for a slow directory server
 )
 
-// These are the requests that the login helper accepts. The first request on a connection must be opLogin or
-// opSummary. The other requests are allowed only after a login.
+// These are the requests that the login helper accepts. The first request on a connection must be opLogin,
+// opCheck or opSummary. The other requests are allowed only after a login.
 const (
 	opLogin   = "login"
+	opCheck   = "check"
 	opSummary = "summary"
 	opConnect = "connect"
 	opReport  = "report"
@@ -37,12 +38,15 @@ type request struct {
 	Op, User, Daemon string
 	Password         []byte
 	From             int64 // the start of a report's time range, in Unix time
+	Stamp            Stamp // the state of the account at the login
 }
 
 type reply struct {
 	Refused  bool
 	Error    string
 	Identity string
+	Stamp    Stamp
+	Revoked  string // why the account no longer allows the login
 }
 
 // send writes v to the socket as one JSON packet. If the argument "file" is not nil, the packet also carries that

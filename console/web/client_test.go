@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,17 +31,38 @@ type client struct {
 	server            *Server
 	from, cookie, key string
 	header            http.Header
+	log               *logBuffer
 }
 
 func serve(t testing.TB, root *etree.Element) client {
 	cluster := consoletest.New(root)
+	log := &logBuffer{}
 	s := New(Config{
 		Node: "node2", Login: cluster.Login, Settings: t.TempDir(),
-		Log:     slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError})),
+		Log:     slog.New(slog.NewMultiHandler(slog.NewTextHandler(log, nil), slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError}))),
 		Summary: func() ([]byte, error) { return []byte(`{"verdict":"fine","at":"2000-01-01T00:00:00Z"}`), nil },
 	})
 	t.Cleanup(s.Close)
-	return client{TB: t, Cluster: cluster, server: s, from: "192.0.2.1:1"}
+	return client{TB: t, Cluster: cluster, server: s, from: "192.0.2.1:1", log: log}
+}
+
+type logBuffer struct {
+	mu   sync.Mutex
+	text []byte
+}
+
+func (b *logBuffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.text = append(b.text, p...)
+	return len(p), nil
+}
+
+// count returns the number of matches of a pattern in the log.
+func (b *logBuffer) count(pattern string) int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(regexp.MustCompile(pattern).FindAll(b.text, -1))
 }
 
 // withExampleCluster runs a test against the example cluster consoletest.Shop, with a fake clock.

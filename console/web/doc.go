@@ -13,6 +13,9 @@
 // console. Actions require a second secret, called the action key. The page keeps the action key in the browser's
 // per-origin storage and sends it in a request header.
 //
+// The user's account is checked before each action, before each later step of a job, and twice a minute. If the account
+// has been revoked, all of its sessions end. An action is refused if the check cannot be made.
+//
 // The daemons, not the console, enforce the user's permissions. A disabled button is only a hint that the daemons
 // would refuse the action.
 package web

@@ -76,6 +76,7 @@ func (c *call) verify(name string) (feed.Backend, error) {
 	from, _ := netip.ParseAddrPort(c.r.RemoteAddr) // all requests without an address share one limit
 	a := attempt{sha256.Sum256([]byte(strings.ToLower(name))), from.Addr().Unmap()}
 	if err := c.limiter.beginAttempt(a); err != nil {
+		c.logRefusal(c.r, name, "there were too many login attempts")
 		return feed.Backend{}, err
 	}
 	floor := time.After(c.cfg.LoginTime)
@@ -133,6 +134,9 @@ func (c *call) loginPage(code int, problem, next string) error {
 // unlock checks the user's password again and gives the session a new action key, which
 // allows changes.
 func (c *call) unlock() error {
+	if err := c.requireAccount(); err != nil {
+		return err
+	}
 	b, err := c.verify(c.user)
 	if err != nil {
 		return err

@@ -116,6 +116,7 @@ func (c *call) clustersPage() error {
 
 func (c *call) shareSummary() error {
 	if !peers.Accepts(filepath.Join(c.cfg.Settings, "tokens"), strings.TrimPrefix(c.r.Header.Get("Authorization"), "Bearer ")) {
+		c.logRefusal(c.r, "", "the token is missing or unknown")
 		return refuse(http.StatusUnauthorized, "This request requires a token created by quorate console share.")
 	}
 	data, err := c.summary.get(c.cfg.Summary)

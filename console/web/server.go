@@ -55,6 +55,7 @@ type Server struct {
 	pages            *template.Template
 	planning, queued chan struct{}
 	limiter          loginLimiter
+	refusals         refusalLimiter
 	shelf            feed.Shelf
 	summary          cached[[]byte]
 	clusters         cached[[]peers.Peer]
@@ -64,6 +65,7 @@ type Server struct {
 	mu       sync.Mutex // guards the fields below, and the mutable fields of sessions and accounts
 	sessions map[[sha256.Size]byte]*session
 	accounts map[string]*account
+	ended    []endedSession // oldest first
 }
 
 // An authLevel says which credentials a route requires.
@@ -137,7 +139,9 @@ func New(cfg Config) *Server {
 			}
 		})
 	}
-	s.handler = http.NewCrossOriginProtection().Handler(mux)
+	sameOrigin := http.NewCrossOriginProtection()
+	sameOrigin.SetDenyHandler(http.HandlerFunc(s.refuseCrossOrigin))
+	s.handler = sameOrigin.Handler(mux)
 	return s
 }
 
@@ -162,6 +166,7 @@ func (s *Server) Close() {
 	}
 	s.mu.Unlock()
 	s.wg.Wait()
+	s.refusals.flush(s.cfg.Log)
 }
 
 // A call holds the state that a handler needs to serve one HTTP request.
@@ -256,6 +261,8 @@ func (c *call) fail(err error) {
 	switch page := c.r.Method == http.MethodGet && c.r.URL.Path != "/job"; {
 	case page && r == errNoSession:
 		err = c.loginPage(r.code, "", c.r.URL.RequestURI())
+	case page && r.code == http.StatusUnauthorized && c.r.URL.Path != "/summary":
+		err = c.loginPage(r.code, r.text, c.r.URL.RequestURI())
 	case page && c.scene != nil:
 		err = c.render(r.code, "error", c.page("This page cannot be shown", r.text))
 	}

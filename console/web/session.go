@@ -12,6 +12,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/console/feed"
@@ -48,6 +49,10 @@ type account struct {
 	checks   map[string]deviceCheck
 	report   *report
 	releases cached[map[string]string]
+	revoked  error // why the account can no longer be used
+
+	check    func() error // asks the login helper whether the user may still act
+	checking sync.Mutex   // held during a call of check
 }
 
 type session struct {
@@ -70,27 +75,43 @@ func (c *call) authorize(n authLevel) error {
 	if n == authNone {
 		return nil
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.session = c.sessionLocked()
-	if c.session == nil {
-		return errNoSession
-	}
-	if n == authCookieAndKey {
-		if sha256.Sum256([]byte(c.r.Header.Get(keyHeader))) != c.key || time.Since(c.active) > idleLimit {
-			return errLocked
+	hasKey, idle := false, false
+	c.locked(func() {
+		if c.session = c.sessionLocked(); c.session != nil {
+			hasKey, idle = sha256.Sum256([]byte(c.r.Header.Get(keyHeader))) == c.key, time.Since(c.active) > idleLimit
 		}
-		c.active = time.Now()
+	})
+	switch {
+	case c.session == nil:
+		return c.refuseCookie()
+	case n == authCookie:
+		return nil
+	case !hasKey:
+		c.logRefusal(c.r, c.user, "the cookie came without the session's action key")
+		return errLocked
 	}
+	if err := c.requireAccount(); err != nil {
+		return err
+	}
+	if idle {
+		return errLocked
+	}
+	c.locked(func() { c.active = time.Now() })
 	return nil
 }
 
-func (c *call) sessionLocked() *session {
+// cookie returns the digest of the request's session cookie, and whether the request has such a cookie.
+func (c *call) cookie() (id [sha256.Size]byte, ok bool) {
 	sent, err := c.r.Cookie(cookieName)
 	if err != nil {
-		return nil
+		return id, false
 	}
-	return c.sessions[sha256.Sum256([]byte(sent.Value))]
+	return sha256.Sum256([]byte(sent.Value)), true
+}
+
+func (c *call) sessionLocked() *session {
+	id, _ := c.cookie()
+	return c.sessions[id]
 }
 
 func (c *call) setCookie(v string, maxAge int) {
@@ -154,7 +175,10 @@ func (s *Server) locked(f func()) {
 
 func (s *Server) openLocked(b feed.Backend) *account {
 	ctx, cancel := context.WithCancel(context.Background())
-	a := &account{feed: feed.New(b, s.cfg.Node, &s.shelf), end: cancel, checks: map[string]deviceCheck{}}
+	a := &account{end: cancel, checks: map[string]deviceCheck{}, check: b.Check}
+	b.Check = func() error { return s.checkAccount(a) } // a check by a job also ends the sessions
+	a.feed = feed.New(b, s.cfg.Node, &s.shelf)
+	s.wg.Go(func() { s.watchAccount(ctx, a) })
 	s.accounts[b.Identity] = a
 	s.wg.Go(func() {
 		a.feed.Run(ctx)
@@ -166,6 +190,7 @@ func (s *Server) openLocked(b feed.Backend) *account {
 func (s *Server) endLocked(ses *session) {
 	if s.sessions[ses.id] == ses {
 		delete(s.sessions, ses.id)
+		s.ended = append(s.ended[max(0, len(s.ended)+1-maxEnded):], endedSession{ses.id, ses.user, ses.revoked})
 		ses.expiry.Stop()
 		close(ses.over)
 		s.releaseLocked(ses.account)

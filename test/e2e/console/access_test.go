@@ -160,3 +160,34 @@ func commands(b *tab) {
 	b.visit(2, "/clusters")
 	b.awaitText("#content", "berlin "+allUp)
 }
+
+// revocation changes the account of a logged-in user in each way that must end the login.
+func revocation(b *tab) {
+	const curl = "curl -sk --noproxy '*' -b /tmp/jar -c /tmp/jar -w ' %{http_code}' https://node2:7630"
+	const create = "userdel -f opal || true; useradd -G haclient opal; echo opal:" + password + " | chpasswd"
+	for change, reason := range map[string]string{
+		"userdel -f opal":                                   "the account does not exist",
+		"usermod -L opal":                                   "the account is locked",
+		"usermod -e 1 opal":                                 "has expired",
+		"gpasswd -d opal haclient":                          "not a member of group haclient",
+		"echo opal:other | chpasswd":                        "the password has changed",
+		"userdel -f opal; useradd -u 4711 -G haclient opal": "belongs to a different account",
+	} {
+		b.sh(2, create)
+		key, _, _ := strings.Cut(b.sh(2, curl+"/login -H 'X-Quorate-Key: none' -d user=opal -d password="+password), " ")
+		act := curl + "/check-device -d id=power -H 'X-Quorate-Key: " + key + "'"
+		b.expectOutput(act, "^ 200$")
+		b.sh(2, change)
+		b.expectOutput(act, "(?s)"+reason+".* 401$")
+		b.expectOutput(curl+"/nodes", "(?s)"+reason+".* 401$")
+	}
+	b.expectOutput("journalctl -u quorate-console -o cat", `request refused.*user=opal from=\d`)
+
+	// An open page must return to the login page although its user does nothing.
+	b.sh(2, create)
+	b.ensureLoggedOut()
+	b.login("opal")
+	b.sh(2, "usermod -L opal")
+	b.awaitText("#login", "logged out, because the account is locked")
+	b.t.Log(b.sh(2, "journalctl -u 'quorate-console*' -o cat -n 12"))
+}

@@ -190,6 +190,7 @@ func TestWebConsoleUserScenarios(t *testing.T) {
 		{"22 markup", true, testEscapingAndLayout},
 		{"24 report", false, report},
 		{"25 passwords", false, passwords},
+		{"revocation", true, revocation},
 		{"PAM", false, pam},
 		{"other actions", false, otherActions},
 		{"commands and clusters", false, commands},
