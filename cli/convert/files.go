@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cli/convert/plan"
 	"github.com/quorate/quorate/internal/atomicfile"
+	"github.com/quorate/quorate/internal/limitedfile"
 )
 
 const randomKeySize = 256
@@ -30,7 +31,7 @@ func keyFile(p *plan.Plan, path string) (file, error) {
 	f := file{path, p.Key, 0o400}
 	var err error
 	if f.data == nil {
-		f.data, err = os.ReadFile(path)
+		f.data, err = limitedfile.Read(path)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		f.data = make([]byte, randomKeySize)

@@ -6,12 +6,12 @@ package corosync
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/internal/limitedfile"
 	"github.com/quorate/quorate/messaging/qnet/cert"
 )
 
@@ -92,7 +92,7 @@ func parseCertutil(io *cli.IO, tool, spec string, args []string) (*certutil, err
 const exitBadFile = 2
 
 func (c *certutil) read() ([]byte, bool) {
-	b, err := os.ReadFile(c.file)
+	b, err := limitedfile.Read(c.file)
 	if err != nil {
 		c.io.Errorf("Can't open certificate file %s\n", c.file)
 	}

@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+
+	"github.com/quorate/quorate/internal/limitedfile"
 )
 
 // accessDir names a directory next to corosync.conf. The files in that directory contain uidgid sections.
@@ -37,7 +39,7 @@ func readAccess(dir string) ([]Principal, error) {
 		if st, err := os.Stat(path); err != nil || !st.Mode().IsRegular() {
 			continue
 		}
-		text, err := os.ReadFile(path)
+		text, err := limitedfile.Read(path)
 		if err != nil {
 			return nil, fmt.Errorf("conf: cannot read a uidgid file: %w", err)
 		}

@@ -8,12 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/limitedfile"
 	"github.com/quorate/quorate/internal/savedtext"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/cmap"
@@ -21,7 +21,7 @@ import (
 
 // Load reads the file at path and returns the configuration that it describes.
 func Load(path string) (*Config, error) {
-	text, err := os.ReadFile(path)
+	text, err := limitedfile.Read(path)
 	if err != nil {
 		return nil, fmt.Errorf("conf: cannot read the configuration: %w (copy it from another node, or write one)", err)
 	}

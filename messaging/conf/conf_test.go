@@ -200,3 +200,9 @@ func writeSection(b *strings.Builder, s *Section) {
 		b.WriteString("}\n")
 	}
 }
+
+func TestEndlessFileIsRefused(t *testing.T) {
+	if _, err := Load("/dev/zero"); err == nil || !strings.Contains(err.Error(), "/dev/zero is larger than 64 MiB") {
+		t.Errorf("got %v, want an error about the size", err)
+	}
+}
