@@ -22,6 +22,8 @@ import (
 	"github.com/quorate/quorate/internal/bzip2"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/internal/lazy"
+	"github.com/quorate/quorate/pengine/decisions"
+	"github.com/quorate/quorate/pengine/sched"
 )
 
 // Series is a sequence of numbered input files.
@@ -60,6 +62,8 @@ type Item struct {
 	CIB    []byte    // XML text; must not be modified afterward
 	Graph  []byte    // the resulting transition graph
 	At     time.Time // the current time that was passed to the scheduler
+	// Changes is what the scheduler decided. It is recorded after the CIB.
+	Changes []sched.Change
 	// Idle is true if the scheduler produced no actions for this input. If the archive cannot keep
 	// up, it drops idle inputs first.
 	Idle bool
@@ -259,7 +263,7 @@ func (a *Archive) writeOne(j job) error {
 		return err
 	}
 	document.Set(root, "execution-date", strconv.FormatInt(j.At.Unix(), 10))
-	data, mode := bzip2.Compress(document.Format(root)), a.mode()
+	data, mode := bzip2.Compress(decisions.Append(document.Format(root), j.Changes)), a.mode()
 	if err := atomicfile.WriteFile(j.path, data, mode); err != nil {
 		return err
 	}

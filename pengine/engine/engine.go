@@ -161,7 +161,7 @@ func (e *Engine) archiveInput(req pengine.Request, s archive.Series, res *sched.
 		return ""
 	}
 	return e.archive.Save(archive.Item{
-		Series: s, Most: most, CIB: req.CIB, Graph: g, At: req.Now, Idle: idle, Private: private,
+		Series: s, Most: most, CIB: req.CIB, Graph: g, At: req.Now, Idle: idle, Private: private, Changes: res.Changes,
 	})
 }
 
