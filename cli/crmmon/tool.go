@@ -64,7 +64,12 @@ type sectionChange struct {
 
 // Run implements crm_mon.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
-	o := &options{tool: io.Tool, request: io.CommandLine(io.Tool, args)}
+	return cli.Execute(ctx, io, new(options).command(io, args), args)
+}
+
+// command returns the command that fills in o from the command line and then runs crm_mon.
+func (o *options) command(io *cli.IO, args []string) *cobra.Command {
+	o.tool, o.request = io.Tool, io.CommandLine(io.Tool, args)
 	cmd := &cobra.Command{
 		Use: io.Tool, Short: "show the state of the cluster",
 		Args: cobra.ArbitraryArgs, // some callers pass extra arguments, which are ignored
@@ -85,7 +90,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	}
 	o.defineFlags(cmd.Flags())
 	o.style = formats.Declare(cmd, io, args)
-	return cli.Execute(ctx, io, cmd, args)
+	return cmd
 }
 
 func (o *options) defineFlags(fs *pflag.FlagSet) {
