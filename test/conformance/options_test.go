@@ -458,7 +458,7 @@ func TestUsageErrorsMatchPacemaker(t *testing.T) {
 		{"-x", good, "-O", dir + "/no/such"},
 		{"-x", good, "-G", dir + "/no/such"},
 		{"-x", good, "-D", dir + "/no/such"},
-		{"-x", good, "--output-as=json"},
+		{"-x", good, "--output-as=yaml"},
 		{"-x", dir + "/none.xml", "--output-as=xml"},
 		{"-x", good, "-i", "a", "--output-as=xml"},
 		{"-P", dir + "/none"},
