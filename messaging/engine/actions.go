@@ -398,6 +398,7 @@ func (e *Engine) sendHello(id messaging.NodeID, l int, to netip.AddrPort) {
 }
 
 func (e *Engine) onPeerRefused(r refused) {
+	e.recordLinkFault(r.link, r.dst, portClosed)
 	for id, p := range e.peers {
 		if ap, ok := p.addrs[r.link]; ok && ap.Addr() == r.dst {
 			e.handleLinkActions(e.links.Refused(id, r.link))

@@ -103,6 +103,7 @@ type peer struct {
 	counts [maxLinks]linkCounters
 	addrs  map[int]netip.AddrPort
 	limit  [maxLinks]int // largest UDP payload on each link, or 0 if unlimited
+	faults [maxLinks]linkFault
 	parts  assembly
 	hellos int           // number of hellos sent in the current period
 	since  time.Duration // start of the current period
@@ -337,6 +338,8 @@ func (e *Engine) handle(ev any) {
 		e.tick()
 	case refused:
 		e.onPeerRefused(ev)
+	case rejected:
+		e.recordLinkFault(ev.link, ev.src, ev.cause)
 	case tooBig:
 		e.onPacketTooBig(ev)
 	case otherKey:

@@ -135,6 +135,10 @@ func TestNodeWithWrongKeyIsNotAdmitted(t *testing.T) {
 		l.Await(3, false, 3)
 		<-time.After(5 * time.Second) // simulated time
 		l.Await(1, true, 1, 2)
+		faults, err := l.Nodes[1].Bus.Cmap(t.Context(), "runtime.totem.link_fault.")
+		if err != nil || len(faults) != 1 || faults[0].Key != "runtime.totem.link_fault.3.0" || faults[0].Value != "other_cluster" {
+			t.Errorf("cmap does not say why the link is down: %v, %v", faults, err)
+		}
 		mu.Lock()
 		defer mu.Unlock()
 		if !bytes.Contains(text.Bytes(), []byte("reason=other_cluster")) || !bytes.Contains(text.Bytes(), []byte("authkey")) {

@@ -197,6 +197,7 @@ func (e *Engine) handleRefusal(now time.Duration, p transport.Packet, r *auth.Re
 	if !worth || !e.seen.due(now, refusalKey{r.Reason, p.Src.Addr()}) {
 		return
 	}
+	e.post(rejected{p.Link, p.Src.Addr(), string(r.Reason)})
 	e.cfg.Log.Warn("packet refused", "src", p.Src.String(), "node", uint32(r.From), "link", p.Link,
 		"reason", string(r.Reason), "explanation", why)
 }

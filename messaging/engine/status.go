@@ -81,10 +81,11 @@ func (b *Bus) Cmap(ctx context.Context, prefix string) ([]messaging.CmapEntry, e
 	if !strings.HasPrefix(prefix, statsPrefix[:5]) {
 		out := b.e.cfg.Cmap.Prefix(prefix)
 		for made, entries := range map[string]func() []messaging.CmapEntry{
-			servicesPrefix: b.e.serviceEntries,
-			waitingKey:     b.e.waitingEntries,
-			unreachedKey:   b.e.unreachedEntries,
-			protocolPrefix: b.e.protocolEntries,
+			servicesPrefix:  b.e.serviceEntries,
+			waitingKey:      b.e.waitingEntries,
+			unreachedKey:    b.e.unreachedEntries,
+			linkFaultPrefix: b.e.linkFaultEntries,
+			protocolPrefix:  b.e.protocolEntries,
 		} {
 			if !strings.HasPrefix(prefix, made) && !strings.HasPrefix(made, prefix) {
 				continue
