@@ -82,6 +82,8 @@ type manager interface {
 	reload(ctx context.Context) error
 	resetFailed(ctx context.Context, name string) error
 	files(ctx context.Context) ([]string, error)
+	// journal returns the last lines that a unit's own processes have logged, or "" if they cannot be read in time.
+	journal(ctx context.Context, name string, since time.Time) string
 	// A hold unit keeps systemd from stopping a resource's unit too early during a shutdown. The hold method creates a
 	// hold unit for an active unit, if one is needed. The unhold method removes the hold unit, if there is one.
 	hold(ctx context.Context, name string) error

@@ -150,6 +150,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		c.forgetFootprint(ctx, name)
 		r = c.runAction(ctx, parent, req, name)
 	}
+	if req.Action == "start" {
+		c.explainFailedStart(parent, c.primaryName(name), began, &r)
+	}
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
 	switch {
 	case !isExecError(r):

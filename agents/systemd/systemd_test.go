@@ -58,6 +58,7 @@ func (*fake) isHeld(context.Context, string) (bool, error)                  { re
 func (*fake) processesInShutdown(context.Context, string) ([]uint32, error) { return nil, nil }
 func (*fake) hold(context.Context, string) error                            { return nil }
 func (*fake) unhold(context.Context, string) error                          { return nil }
+func (*fake) journal(context.Context, string, time.Time) string             { return "" }
 func (*fake) resetFailed(context.Context, string) error                     { return nil }
 func (*fake) expedite(context.Context, string) error                        { return nil }
 func (*fake) stopJobs(context.Context, string) (jobGraph, error)            { return jobGraph{}, nil }
