@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/merge"
+	"github.com/quorate/quorate/crmd/machine"
 )
 
 // Records provides access to the cluster's records with one user's permissions. Its methods return the errors defined
@@ -27,6 +28,12 @@ type Records interface {
 	Read(ctx context.Context, node, name string) ([]byte, error)
 	// CheckDevice tests a fence device from every node that is allowed to use it. It does not fence any node.
 	CheckDevice(ctx context.Context, device string) ([]Check, error)
+}
+
+// An Inspector reports on the machines of the cluster. The implementations of [Records] in this module provide it.
+type Inspector interface {
+	// Machines returns a report from each node whose controller is running and reachable, sorted by node.
+	Machines(ctx context.Context) ([]machine.Report, error)
 }
 
 // An Input identifies a saved scheduler input.

@@ -5,10 +5,13 @@ package client
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 
 	"google.golang.org/grpc"
 
 	"github.com/quorate/quorate/cib/merge"
+	"github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/crmd/server/wire"
 	"github.com/quorate/quorate/internal/ipc"
@@ -93,4 +96,16 @@ func (c *Client) CheckDevice(ctx context.Context, device string) (list []records
 		list = append(list, records.Check{Node: ch.GetNode(), Failure: ch.GetFailure(), Took: ch.GetTook().AsDuration()})
 	}
 	return list, c.errs.FromStatus(err)
+}
+
+// Machines implements [records.Inspector].
+func (c *Client) Machines(ctx context.Context) (reports []machine.Report, err error) {
+	r, err := recordsv1.NewInspectorClient(c.conn).Machines(ctx, &recordsv1.MachinesRequest{})
+	if err != nil {
+		return nil, c.errs.FromStatus(err)
+	}
+	if err := json.Unmarshal(r.GetReports(), &reports); err != nil {
+		return nil, fmt.Errorf("records: decoding the reports of the machines: %w", err)
+	}
+	return reports, nil
 }

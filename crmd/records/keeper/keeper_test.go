@@ -132,3 +132,18 @@ func TestACLsApplyToSavedInputsAndChanges(t *testing.T) {
 		}
 	})
 }
+
+func TestMachinesAreInspectedThroughTheRing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k, ring := start(t)
+		ring.Kill(3)
+		reports, err := k.As(acl.User{}).(records.Inspector).Machines(t.Context())
+		if err != nil || len(reports) != 2 {
+			t.Fatalf("got %d reports, want 2: %v", len(reports), err)
+		}
+		r := reports[1]
+		if r.Node != "node2" || len(r.Disks) == 0 || len(r.Silent) != 6 || r.Clock.Before(r.Asked) || r.Clock.After(r.Answered) {
+			t.Errorf("node2, which runs no daemons, reports %+v", r)
+		}
+	})
+}

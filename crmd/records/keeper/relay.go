@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/internal/msgpack"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine/status"
@@ -23,10 +24,11 @@ import (
 
 // These are the message kinds. A node answers a request of an unknown kind with an error.
 const (
-	kindAnswer = "answer"
-	kindList   = "list"
-	kindRead   = "read"
-	kindCheck  = "check"
+	kindAnswer  = "answer"
+	kindList    = "list"
+	kindRead    = "read"
+	kindCheck   = "check"
+	kindInspect = "inspect"
 )
 
 const rejoinPause = 500 * time.Millisecond
@@ -42,6 +44,9 @@ type message struct {
 	Data    []byte
 	Tried   bool
 	Took    time.Duration
+	Machine *machine.Report `codec:",omitempty"`
+
+	received time.Time // when the answer arrived; this field is not sent
 }
 
 type pendingRequest struct {
@@ -125,6 +130,7 @@ func (k *Keeper) onAnswer(from messaging.MemberID, m message) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if q := k.open[m.ID]; q != nil && slices.Contains(q.awaited, from) {
+		m.received = k.cfg.Clock.Wall()
 		q.answers = append(q.answers, m)
 		k.stopAwaitingLocked(m.ID, func(m messaging.MemberID) bool { return m == from })
 	}

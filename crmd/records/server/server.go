@@ -5,6 +5,7 @@ package server
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -25,16 +26,19 @@ func Methods() ipc.MethodTable {
 		recordsv1.Records_Inputs_FullMethodName:      ipc.AccessRead,
 		recordsv1.Records_Read_FullMethodName:        ipc.AccessRead,
 		recordsv1.Records_CheckDevice_FullMethodName: ipc.AccessWrite,
+		recordsv1.Inspector_Machines_FullMethodName:  ipc.AccessRead,
 	}
 }
 
 // Register adds the service to a server. The server's method table must include [Methods].
 func Register(s *ipc.Server, as func(acl.User) records.Records) {
 	recordsv1.RegisterRecordsServer(s, &service{as: as})
+	recordsv1.RegisterInspectorServer(s, &service{as: as})
 }
 
 type service struct {
 	recordsv1.UnimplementedRecordsServer
+	recordsv1.UnimplementedInspectorServer
 	as func(acl.User) records.Records
 }
 
@@ -96,4 +100,17 @@ func (s *service) CheckDevice(ctx context.Context, r *recordsv1.CheckDeviceReque
 		})
 	}
 	return resp, err
+}
+
+func (s *service) Machines(ctx context.Context, r *recordsv1.MachinesRequest) (*recordsv1.MachinesResponse, error) {
+	inspector, ok := s.forCaller(ctx).(records.Inspector)
+	if !ok {
+		return s.UnimplementedInspectorServer.Machines(ctx, r)
+	}
+	reports, err := inspector.Machines(ctx)
+	if err != nil {
+		return nil, err
+	}
+	text, err := json.Marshal(reports)
+	return &recordsv1.MachinesResponse{Reports: text}, err
 }

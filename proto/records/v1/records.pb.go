@@ -29,6 +29,89 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// MachinesRequest asks for Machines.
+type MachinesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MachinesRequest) Reset() {
+	*x = MachinesRequest{}
+	mi := &file_records_v1_records_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MachinesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MachinesRequest) ProtoMessage() {}
+
+func (x *MachinesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_records_v1_records_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MachinesRequest.ProtoReflect.Descriptor instead.
+func (*MachinesRequest) Descriptor() ([]byte, []int) {
+	return file_records_v1_records_proto_rawDescGZIP(), []int{0}
+}
+
+// MachinesResponse holds a report from each node that answered.
+type MachinesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A JSON array of reports, in the format of package crmd/machine.
+	Reports       []byte `protobuf:"bytes,1,opt,name=reports,proto3" json:"reports,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MachinesResponse) Reset() {
+	*x = MachinesResponse{}
+	mi := &file_records_v1_records_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MachinesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MachinesResponse) ProtoMessage() {}
+
+func (x *MachinesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_records_v1_records_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MachinesResponse.ProtoReflect.Descriptor instead.
+func (*MachinesResponse) Descriptor() ([]byte, []int) {
+	return file_records_v1_records_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *MachinesResponse) GetReports() []byte {
+	if x != nil {
+		return x.Reports
+	}
+	return nil
+}
+
 // AccessRequest asks for Access.
 type AccessRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -38,7 +121,7 @@ type AccessRequest struct {
 
 func (x *AccessRequest) Reset() {
 	*x = AccessRequest{}
-	mi := &file_records_v1_records_proto_msgTypes[0]
+	mi := &file_records_v1_records_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -50,7 +133,7 @@ func (x *AccessRequest) String() string {
 func (*AccessRequest) ProtoMessage() {}
 
 func (x *AccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[0]
+	mi := &file_records_v1_records_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -63,7 +146,7 @@ func (x *AccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessRequest.ProtoReflect.Descriptor instead.
 func (*AccessRequest) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{0}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{2}
 }
 
 // AccessResponse is empty if no ACL applies to the caller.
@@ -84,7 +167,7 @@ type AccessResponse struct {
 
 func (x *AccessResponse) Reset() {
 	*x = AccessResponse{}
-	mi := &file_records_v1_records_proto_msgTypes[1]
+	mi := &file_records_v1_records_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -96,7 +179,7 @@ func (x *AccessResponse) String() string {
 func (*AccessResponse) ProtoMessage() {}
 
 func (x *AccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[1]
+	mi := &file_records_v1_records_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -109,7 +192,7 @@ func (x *AccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessResponse.ProtoReflect.Descriptor instead.
 func (*AccessResponse) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{1}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *AccessResponse) GetRoles() []string {
@@ -156,7 +239,7 @@ type ChangesRequest struct {
 
 func (x *ChangesRequest) Reset() {
 	*x = ChangesRequest{}
-	mi := &file_records_v1_records_proto_msgTypes[2]
+	mi := &file_records_v1_records_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -168,7 +251,7 @@ func (x *ChangesRequest) String() string {
 func (*ChangesRequest) ProtoMessage() {}
 
 func (x *ChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[2]
+	mi := &file_records_v1_records_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -181,7 +264,7 @@ func (x *ChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangesRequest.ProtoReflect.Descriptor instead.
 func (*ChangesRequest) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{2}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{4}
 }
 
 // ChangesResponse lists changes, newest first.
@@ -194,7 +277,7 @@ type ChangesResponse struct {
 
 func (x *ChangesResponse) Reset() {
 	*x = ChangesResponse{}
-	mi := &file_records_v1_records_proto_msgTypes[3]
+	mi := &file_records_v1_records_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +289,7 @@ func (x *ChangesResponse) String() string {
 func (*ChangesResponse) ProtoMessage() {}
 
 func (x *ChangesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[3]
+	mi := &file_records_v1_records_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +302,7 @@ func (x *ChangesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangesResponse.ProtoReflect.Descriptor instead.
 func (*ChangesResponse) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{3}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ChangesResponse) GetChanges() []*Change {
@@ -245,7 +328,7 @@ type Change struct {
 
 func (x *Change) Reset() {
 	*x = Change{}
-	mi := &file_records_v1_records_proto_msgTypes[4]
+	mi := &file_records_v1_records_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -257,7 +340,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[4]
+	mi := &file_records_v1_records_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -270,7 +353,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{4}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Change) GetEpoch() uint64 {
@@ -326,7 +409,7 @@ type ReverseRequest struct {
 
 func (x *ReverseRequest) Reset() {
 	*x = ReverseRequest{}
-	mi := &file_records_v1_records_proto_msgTypes[5]
+	mi := &file_records_v1_records_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -338,7 +421,7 @@ func (x *ReverseRequest) String() string {
 func (*ReverseRequest) ProtoMessage() {}
 
 func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[5]
+	mi := &file_records_v1_records_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -351,7 +434,7 @@ func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseRequest.ProtoReflect.Descriptor instead.
 func (*ReverseRequest) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{5}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReverseRequest) GetEpoch() uint64 {
@@ -372,7 +455,7 @@ type ReverseResponse struct {
 
 func (x *ReverseResponse) Reset() {
 	*x = ReverseResponse{}
-	mi := &file_records_v1_records_proto_msgTypes[6]
+	mi := &file_records_v1_records_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -384,7 +467,7 @@ func (x *ReverseResponse) String() string {
 func (*ReverseResponse) ProtoMessage() {}
 
 func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[6]
+	mi := &file_records_v1_records_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -397,7 +480,7 @@ func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseResponse.ProtoReflect.Descriptor instead.
 func (*ReverseResponse) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{6}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReverseResponse) GetChange() []byte {
@@ -416,7 +499,7 @@ type InputsRequest struct {
 
 func (x *InputsRequest) Reset() {
 	*x = InputsRequest{}
-	mi := &file_records_v1_records_proto_msgTypes[7]
+	mi := &file_records_v1_records_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -428,7 +511,7 @@ func (x *InputsRequest) String() string {
 func (*InputsRequest) ProtoMessage() {}
 
 func (x *InputsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[7]
+	mi := &file_records_v1_records_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -441,7 +524,7 @@ func (x *InputsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InputsRequest.ProtoReflect.Descriptor instead.
 func (*InputsRequest) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{7}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{9}
 }
 
 // InputsResponse lists inputs, oldest first.
@@ -456,7 +539,7 @@ type InputsResponse struct {
 
 func (x *InputsResponse) Reset() {
 	*x = InputsResponse{}
-	mi := &file_records_v1_records_proto_msgTypes[8]
+	mi := &file_records_v1_records_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -468,7 +551,7 @@ func (x *InputsResponse) String() string {
 func (*InputsResponse) ProtoMessage() {}
 
 func (x *InputsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[8]
+	mi := &file_records_v1_records_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -481,7 +564,7 @@ func (x *InputsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InputsResponse.ProtoReflect.Descriptor instead.
 func (*InputsResponse) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{8}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *InputsResponse) GetInputs() []*Input {
@@ -511,7 +594,7 @@ type Input struct {
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_records_v1_records_proto_msgTypes[9]
+	mi := &file_records_v1_records_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -523,7 +606,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[9]
+	mi := &file_records_v1_records_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -536,7 +619,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{9}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Input) GetNode() string {
@@ -571,7 +654,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_records_v1_records_proto_msgTypes[10]
+	mi := &file_records_v1_records_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -583,7 +666,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[10]
+	mi := &file_records_v1_records_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -596,7 +679,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{10}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReadRequest) GetNode() string {
@@ -624,7 +707,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_records_v1_records_proto_msgTypes[11]
+	mi := &file_records_v1_records_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -636,7 +719,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[11]
+	mi := &file_records_v1_records_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -649,7 +732,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{11}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReadResponse) GetData() []byte {
@@ -669,7 +752,7 @@ type CheckDeviceRequest struct {
 
 func (x *CheckDeviceRequest) Reset() {
 	*x = CheckDeviceRequest{}
-	mi := &file_records_v1_records_proto_msgTypes[12]
+	mi := &file_records_v1_records_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -681,7 +764,7 @@ func (x *CheckDeviceRequest) String() string {
 func (*CheckDeviceRequest) ProtoMessage() {}
 
 func (x *CheckDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[12]
+	mi := &file_records_v1_records_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -694,7 +777,7 @@ func (x *CheckDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckDeviceRequest.ProtoReflect.Descriptor instead.
 func (*CheckDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{12}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CheckDeviceRequest) GetDevice() string {
@@ -714,7 +797,7 @@ type CheckDeviceResponse struct {
 
 func (x *CheckDeviceResponse) Reset() {
 	*x = CheckDeviceResponse{}
-	mi := &file_records_v1_records_proto_msgTypes[13]
+	mi := &file_records_v1_records_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -726,7 +809,7 @@ func (x *CheckDeviceResponse) String() string {
 func (*CheckDeviceResponse) ProtoMessage() {}
 
 func (x *CheckDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[13]
+	mi := &file_records_v1_records_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -739,7 +822,7 @@ func (x *CheckDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckDeviceResponse.ProtoReflect.Descriptor instead.
 func (*CheckDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{13}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CheckDeviceResponse) GetChecks() []*Check {
@@ -762,7 +845,7 @@ type Check struct {
 
 func (x *Check) Reset() {
 	*x = Check{}
-	mi := &file_records_v1_records_proto_msgTypes[14]
+	mi := &file_records_v1_records_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -774,7 +857,7 @@ func (x *Check) String() string {
 func (*Check) ProtoMessage() {}
 
 func (x *Check) ProtoReflect() protoreflect.Message {
-	mi := &file_records_v1_records_proto_msgTypes[14]
+	mi := &file_records_v1_records_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +870,7 @@ func (x *Check) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Check.ProtoReflect.Descriptor instead.
 func (*Check) Descriptor() ([]byte, []int) {
-	return file_records_v1_records_proto_rawDescGZIP(), []int{14}
+	return file_records_v1_records_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Check) GetNode() string {
@@ -816,7 +899,10 @@ var File_records_v1_records_proto protoreflect.FileDescriptor
 const file_records_v1_records_proto_rawDesc = "" +
 	"\n" +
 	"\x18records/v1/records.proto\x12\n" +
-	"records.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x0f\n" +
+	"records.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x11\n" +
+	"\x0fMachinesRequest\",\n" +
+	"\x10MachinesResponse\x12\x18\n" +
+	"\areports\x18\x01 \x01(\fR\areports\"\x0f\n" +
 	"\rAccessRequest\"\x8d\x01\n" +
 	"\x0eAccessResponse\x12\x14\n" +
 	"\x05roles\x18\x01 \x03(\tR\x05roles\x12\x1b\n" +
@@ -865,7 +951,9 @@ const file_records_v1_records_proto_rawDesc = "" +
 	"\aReverse\x12\x1a.records.v1.ReverseRequest\x1a\x1b.records.v1.ReverseResponse\x12?\n" +
 	"\x06Inputs\x12\x19.records.v1.InputsRequest\x1a\x1a.records.v1.InputsResponse\x129\n" +
 	"\x04Read\x12\x17.records.v1.ReadRequest\x1a\x18.records.v1.ReadResponse\x12N\n" +
-	"\vCheckDevice\x12\x1e.records.v1.CheckDeviceRequest\x1a\x1f.records.v1.CheckDeviceResponseB7Z5github.com/quorate/quorate/proto/records/v1;recordsv1b\x06proto3"
+	"\vCheckDevice\x12\x1e.records.v1.CheckDeviceRequest\x1a\x1f.records.v1.CheckDeviceResponse2R\n" +
+	"\tInspector\x12E\n" +
+	"\bMachines\x12\x1b.records.v1.MachinesRequest\x1a\x1c.records.v1.MachinesResponseB7Z5github.com/quorate/quorate/proto/records/v1;recordsv1b\x06proto3"
 
 var (
 	file_records_v1_records_proto_rawDescOnce sync.Once
@@ -879,47 +967,51 @@ func file_records_v1_records_proto_rawDescGZIP() []byte {
 	return file_records_v1_records_proto_rawDescData
 }
 
-var file_records_v1_records_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_records_v1_records_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_records_v1_records_proto_goTypes = []any{
-	(*AccessRequest)(nil),         // 0: records.v1.AccessRequest
-	(*AccessResponse)(nil),        // 1: records.v1.AccessResponse
-	(*ChangesRequest)(nil),        // 2: records.v1.ChangesRequest
-	(*ChangesResponse)(nil),       // 3: records.v1.ChangesResponse
-	(*Change)(nil),                // 4: records.v1.Change
-	(*ReverseRequest)(nil),        // 5: records.v1.ReverseRequest
-	(*ReverseResponse)(nil),       // 6: records.v1.ReverseResponse
-	(*InputsRequest)(nil),         // 7: records.v1.InputsRequest
-	(*InputsResponse)(nil),        // 8: records.v1.InputsResponse
-	(*Input)(nil),                 // 9: records.v1.Input
-	(*ReadRequest)(nil),           // 10: records.v1.ReadRequest
-	(*ReadResponse)(nil),          // 11: records.v1.ReadResponse
-	(*CheckDeviceRequest)(nil),    // 12: records.v1.CheckDeviceRequest
-	(*CheckDeviceResponse)(nil),   // 13: records.v1.CheckDeviceResponse
-	(*Check)(nil),                 // 14: records.v1.Check
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
+	(*MachinesRequest)(nil),       // 0: records.v1.MachinesRequest
+	(*MachinesResponse)(nil),      // 1: records.v1.MachinesResponse
+	(*AccessRequest)(nil),         // 2: records.v1.AccessRequest
+	(*AccessResponse)(nil),        // 3: records.v1.AccessResponse
+	(*ChangesRequest)(nil),        // 4: records.v1.ChangesRequest
+	(*ChangesResponse)(nil),       // 5: records.v1.ChangesResponse
+	(*Change)(nil),                // 6: records.v1.Change
+	(*ReverseRequest)(nil),        // 7: records.v1.ReverseRequest
+	(*ReverseResponse)(nil),       // 8: records.v1.ReverseResponse
+	(*InputsRequest)(nil),         // 9: records.v1.InputsRequest
+	(*InputsResponse)(nil),        // 10: records.v1.InputsResponse
+	(*Input)(nil),                 // 11: records.v1.Input
+	(*ReadRequest)(nil),           // 12: records.v1.ReadRequest
+	(*ReadResponse)(nil),          // 13: records.v1.ReadResponse
+	(*CheckDeviceRequest)(nil),    // 14: records.v1.CheckDeviceRequest
+	(*CheckDeviceResponse)(nil),   // 15: records.v1.CheckDeviceResponse
+	(*Check)(nil),                 // 16: records.v1.Check
+	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 18: google.protobuf.Duration
 }
 var file_records_v1_records_proto_depIdxs = []int32{
-	4,  // 0: records.v1.ChangesResponse.changes:type_name -> records.v1.Change
-	15, // 1: records.v1.Change.at:type_name -> google.protobuf.Timestamp
-	9,  // 2: records.v1.InputsResponse.inputs:type_name -> records.v1.Input
-	15, // 3: records.v1.Input.saved:type_name -> google.protobuf.Timestamp
-	14, // 4: records.v1.CheckDeviceResponse.checks:type_name -> records.v1.Check
-	16, // 5: records.v1.Check.took:type_name -> google.protobuf.Duration
-	0,  // 6: records.v1.Records.Access:input_type -> records.v1.AccessRequest
-	2,  // 7: records.v1.Records.Changes:input_type -> records.v1.ChangesRequest
-	5,  // 8: records.v1.Records.Reverse:input_type -> records.v1.ReverseRequest
-	7,  // 9: records.v1.Records.Inputs:input_type -> records.v1.InputsRequest
-	10, // 10: records.v1.Records.Read:input_type -> records.v1.ReadRequest
-	12, // 11: records.v1.Records.CheckDevice:input_type -> records.v1.CheckDeviceRequest
-	1,  // 12: records.v1.Records.Access:output_type -> records.v1.AccessResponse
-	3,  // 13: records.v1.Records.Changes:output_type -> records.v1.ChangesResponse
-	6,  // 14: records.v1.Records.Reverse:output_type -> records.v1.ReverseResponse
-	8,  // 15: records.v1.Records.Inputs:output_type -> records.v1.InputsResponse
-	11, // 16: records.v1.Records.Read:output_type -> records.v1.ReadResponse
-	13, // 17: records.v1.Records.CheckDevice:output_type -> records.v1.CheckDeviceResponse
-	12, // [12:18] is the sub-list for method output_type
-	6,  // [6:12] is the sub-list for method input_type
+	6,  // 0: records.v1.ChangesResponse.changes:type_name -> records.v1.Change
+	17, // 1: records.v1.Change.at:type_name -> google.protobuf.Timestamp
+	11, // 2: records.v1.InputsResponse.inputs:type_name -> records.v1.Input
+	17, // 3: records.v1.Input.saved:type_name -> google.protobuf.Timestamp
+	16, // 4: records.v1.CheckDeviceResponse.checks:type_name -> records.v1.Check
+	18, // 5: records.v1.Check.took:type_name -> google.protobuf.Duration
+	2,  // 6: records.v1.Records.Access:input_type -> records.v1.AccessRequest
+	4,  // 7: records.v1.Records.Changes:input_type -> records.v1.ChangesRequest
+	7,  // 8: records.v1.Records.Reverse:input_type -> records.v1.ReverseRequest
+	9,  // 9: records.v1.Records.Inputs:input_type -> records.v1.InputsRequest
+	12, // 10: records.v1.Records.Read:input_type -> records.v1.ReadRequest
+	14, // 11: records.v1.Records.CheckDevice:input_type -> records.v1.CheckDeviceRequest
+	0,  // 12: records.v1.Inspector.Machines:input_type -> records.v1.MachinesRequest
+	3,  // 13: records.v1.Records.Access:output_type -> records.v1.AccessResponse
+	5,  // 14: records.v1.Records.Changes:output_type -> records.v1.ChangesResponse
+	8,  // 15: records.v1.Records.Reverse:output_type -> records.v1.ReverseResponse
+	10, // 16: records.v1.Records.Inputs:output_type -> records.v1.InputsResponse
+	13, // 17: records.v1.Records.Read:output_type -> records.v1.ReadResponse
+	15, // 18: records.v1.Records.CheckDevice:output_type -> records.v1.CheckDeviceResponse
+	1,  // 19: records.v1.Inspector.Machines:output_type -> records.v1.MachinesResponse
+	13, // [13:20] is the sub-list for method output_type
+	6,  // [6:13] is the sub-list for method input_type
 	6,  // [6:6] is the sub-list for extension type_name
 	6,  // [6:6] is the sub-list for extension extendee
 	0,  // [0:6] is the sub-list for field type_name
@@ -936,9 +1028,9 @@ func file_records_v1_records_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_records_v1_records_proto_rawDesc), len(file_records_v1_records_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   17,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_records_v1_records_proto_goTypes,
 		DependencyIndexes: file_records_v1_records_proto_depIdxs,

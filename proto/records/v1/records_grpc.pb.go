@@ -331,3 +331,111 @@ var Records_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "records/v1/records.proto",
 }
+
+const (
+	Inspector_Machines_FullMethodName = "/records.v1.Inspector/Machines"
+)
+
+// InspectorClient is the client API for Inspector service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Inspector is served by crmd.
+type InspectorClient interface {
+	// Machines reports on the clocks, disks, daemons and links of the nodes.
+	Machines(ctx context.Context, in *MachinesRequest, opts ...grpc.CallOption) (*MachinesResponse, error)
+}
+
+type inspectorClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewInspectorClient(cc grpc.ClientConnInterface) InspectorClient {
+	return &inspectorClient{cc}
+}
+
+func (c *inspectorClient) Machines(ctx context.Context, in *MachinesRequest, opts ...grpc.CallOption) (*MachinesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(MachinesResponse)
+	err := c.cc.Invoke(ctx, Inspector_Machines_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// InspectorServer is the server API for Inspector service.
+// All implementations must embed UnimplementedInspectorServer
+// for forward compatibility.
+//
+// Inspector is served by crmd.
+type InspectorServer interface {
+	// Machines reports on the clocks, disks, daemons and links of the nodes.
+	Machines(context.Context, *MachinesRequest) (*MachinesResponse, error)
+	mustEmbedUnimplementedInspectorServer()
+}
+
+// UnimplementedInspectorServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedInspectorServer struct{}
+
+func (UnimplementedInspectorServer) Machines(context.Context, *MachinesRequest) (*MachinesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Machines not implemented")
+}
+func (UnimplementedInspectorServer) mustEmbedUnimplementedInspectorServer() {}
+func (UnimplementedInspectorServer) testEmbeddedByValue()                   {}
+
+// UnsafeInspectorServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to InspectorServer will
+// result in compilation errors.
+type UnsafeInspectorServer interface {
+	mustEmbedUnimplementedInspectorServer()
+}
+
+func RegisterInspectorServer(s grpc.ServiceRegistrar, srv InspectorServer) {
+	// If the following call panics, it indicates UnimplementedInspectorServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Inspector_ServiceDesc, srv)
+}
+
+func _Inspector_Machines_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MachinesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(InspectorServer).Machines(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Inspector_Machines_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(InspectorServer).Machines(ctx, req.(*MachinesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Inspector_ServiceDesc is the grpc.ServiceDesc for Inspector service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Inspector_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "records.v1.Inspector",
+	HandlerType: (*InspectorServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Machines",
+			Handler:    _Inspector_Machines_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "records/v1/records.proto",
+}
