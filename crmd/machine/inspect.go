@@ -44,7 +44,7 @@ var certificateFiles = []string{
 }
 
 // Inspect reports on the machine whose files are under root, which is "" for the standard locations. It leaves the
-// fields Node and Clock to the caller.
+// fields Node, Clock and MissingAgents to the caller.
 func Inspect(ctx context.Context, root string, bus messaging.Bus) Report {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()

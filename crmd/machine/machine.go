@@ -23,7 +23,9 @@ type Report struct {
 	Config       string   // the SHA-256 digest of corosync.conf, in hexadecimal, or "" if the file is unreadable
 	Disks        []Disk
 	Certificates []Certificate
-	Ring         *Ring // nil if messagingd does not answer
+	// MissingAgents lists the agents that the configuration names and the machine lacks, such as ocf:heartbeat:nginx.
+	MissingAgents []string
+	Ring          *Ring // nil if messagingd does not answer
 }
 
 // A Disk is a file system that holds files of the cluster.

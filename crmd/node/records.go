@@ -25,12 +25,13 @@ func newKeeper(env *daemon.Env, cfg engine.Config, executor *lrmdclient.Client, 
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}),
 	}
 	return keeper.New(keeper.Config{
-		Bus:   cfg.Bus,
-		Store: cfg.Store,
-		Paths: env.Paths,
-		Call:  devices.Call,
-		Clock: env.Clock,
-		Log:   env.Log,
+		Bus:      cfg.Bus,
+		Store:    cfg.Store,
+		Paths:    env.Paths,
+		Call:     devices.Call,
+		Clock:    env.Clock,
+		Log:      env.Log,
+		Executor: executor,
 	})
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/crmd/fencing"
-	"github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/internal/lazy"
 )
 
@@ -37,9 +36,7 @@ func (k *Keeper) computeAnswer(ctx context.Context, self string, q message) mess
 		a.Tried, err = k.checkDevice(ctx, self, q.Name)
 		a.Took = k.cfg.Clock.Now() - began
 	case kindInspect:
-		now := k.cfg.Clock.Wall()
-		a.Machine = new(machine.Inspect(ctx, k.cfg.Paths.Root, k.cfg.Bus))
-		a.Machine.Clock = now
+		a.Machine = k.inspect(ctx)
 	default:
 		err = errors.New("this node's release does not support the request")
 	}

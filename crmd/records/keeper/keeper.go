@@ -27,6 +27,7 @@ import (
 	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/internal/paths"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -47,6 +48,8 @@ type Config struct {
 	Call  func(context.Context, fence.Call) agents.Result // runs a fence agent
 	Clock clock.Clock
 	Log   *slog.Logger
+	// Executor says which agents are installed. It may be nil.
+	Executor lrmd.Executor
 }
 
 // A Keeper serves the records on one node. It is safe for concurrent use.
