@@ -6,14 +6,17 @@ package corosync
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/admin/health"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/observe"
 	"github.com/quorate/quorate/messaging/client"
 	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/tokengap"
@@ -40,10 +43,22 @@ func runDoctor(ctx context.Context, io *cli.IO, args []string) int {
 			if status.Transport == string(conf.UDP) {
 				io.Printf("\n%s", multicastAdvice(keys))
 			}
+			printFindings(io, health.Check(observe.Cluster(cmd.Context(), io)))
 			return nil
 		},
 	}
 	return cli.Execute(ctx, io, cmd, args)
+}
+
+// printFindings prints the problems that "quorate check" finds. They do not affect the exit code.
+func printFindings(io *cli.IO, findings []health.Finding) {
+	findings = slices.DeleteFunc(findings, func(f health.Finding) bool { return f.Severity < health.Warning })
+	if len(findings) > 0 {
+		io.Printf("\nProblems, as quorate check reports them:\n")
+	}
+	for _, f := range findings {
+		io.Printf("  %s: %s\n", f.Severity, f)
+	}
 }
 
 // cmapKeys holds cmap values by key.
@@ -97,8 +112,7 @@ func tokenAdvice(k cmapKeys) string {
 	p("Token timeout: %d ms", token.Milliseconds())
 	since := k.timeText("stats.token_gap.since")
 	if gap == 0 {
-		p("  No token has arrived from another node since %s: "+
-			"run this command again after the cluster has run for a few days.", since)
+		p("  No token has arrived from another node since %s, so there is nothing to base a recommendation on.", since)
 		return b.String()
 	}
 	p("  Longest time without the token since %s: %d ms (ended at %s).", since, gap.Milliseconds(), k.timeText(worst+"timestamp"))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cli/crm/health"
 	"github.com/quorate/quorate/cli/crm/setup"
+	"github.com/quorate/quorate/cli/internal/observe"
 	"github.com/quorate/quorate/cli/remote"
 )
 
@@ -206,12 +207,13 @@ func (e *hostCommand) health(ctx context.Context, args []string) error {
 		answers[i] = health.Answer{Node: node, Text: text, Err: err, Asked: asked, Answered: time.Now()}
 		return nil
 	})
-	found := health.OfMachines(answers)
-	if c, err := e.sh.loadCluster(ctx, true); err != nil {
-		found.Errors = append(found.Errors, err.Error())
-	} else {
-		found.AddCluster(c)
+	seen := observe.Cluster(ctx, e.sh.io)
+	var unreadable []string // an unreadable CIB is an error for this command
+	if seen.CIB == nil {
+		unreadable, seen.Unchecked = seen.Unchecked, nil
 	}
+	found := health.OfCluster(seen, answers)
+	found.Errors = append(found.Errors, unreadable...)
 	for _, w := range found.Warnings {
 		e.sh.warn("%s", w)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cli/adopt"
 	"github.com/quorate/quorate/cli/agenttest"
 	"github.com/quorate/quorate/cli/agenttool"
+	"github.com/quorate/quorate/cli/check"
 	"github.com/quorate/quorate/cli/classic"
 	"github.com/quorate/quorate/cli/convert"
 	"github.com/quorate/quorate/cli/corosync"
@@ -44,6 +45,7 @@ func tools() []cli.Tool {
 		simulate.Tools(),
 		crmmon.Tools(),
 		report.Tools(),
+		check.Tools(),
 		survives.Tools(),
 		sbdtool.Tools(),
 		firstrun.Tools(find),

@@ -4,11 +4,15 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/admin/health"
+	"github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -22,11 +26,6 @@ echo stopped $(for d in messagingd cibd lrmd pengined transitiond crmd; do syste
 echo boot $(systemctl is-enabled quorate.target pacemaker.service)
 echo disk $(df --output=pcent var/lib/pacemaker | tr -cd 0-9)
 echo links $(corosync-cfgtool -s | grep -c disconnected)`
-
-const (
-	maxSkew  = 2 * time.Second // Script reports the time in whole seconds
-	fullDisk = 95              // percent
-)
 
 // An Answer holds the output of running [Script] on one node. It also records when the caller started the script
 // and when the output arrived. Both times come from the caller's clock.
@@ -63,77 +62,83 @@ func (f *Findings) warn(format string, args ...any) {
 }
 
 // OfMachines looks for problems in the facts that each node reported. It also looks for differences
-// between nodes, using the first node that answered as the reference.
+// between nodes.
 func OfMachines(answers []Answer) Findings {
+	return OfCluster(health.Observation{Machines: []machine.Report{{Node: "this machine"}}}, answers)
+}
+
+// OfCluster judges an observation together with the answers. The answers add what only a login can show: the state of
+// the machines that the cluster cannot reach, the keys, the releases and whether the cluster starts at boot.
+func OfCluster(o health.Observation, answers []Answer) Findings {
 	var f Findings
 	var first *Answer
+	o.Machines = slices.Clone(o.Machines)
 	for _, a := range answers {
 		if a.Err != nil {
 			f.fail("%v", a.Err)
 			continue
 		}
-		if first == nil {
-			first = &a
+		first = cmp.Or(first, &a)
+		f.addSetup(*first, a)
+		i := slices.IndexFunc(o.Machines, func(m machine.Report) bool { return m.Node == a.Node })
+		if i >= 0 && o.Machines[i].Failure == "" {
+			continue
 		}
-		f.addMachine(a)
-		f.addDifferences(*first, a)
+		if i >= 0 {
+			o.Machines = slices.Delete(o.Machines, i, i+1)
+		}
+		o.Machines = append(o.Machines, a.report())
+		if n := a.number("links"); n > 0 {
+			f.fail("%s: %d link(s) are down; run 'quorate check' on that node", a.Node, n)
+		}
 	}
+	f.add(health.Check(o))
 	return f
 }
 
-func (f *Findings) addMachine(a Answer) {
-	if stopped := a.fact("stopped"); stopped != "" {
-		f.fail("%s: these daemons are not running: %s; run 'crm cluster start %[1]s'", a.Node, stopped)
-	}
-	if n := a.number("links"); n > 0 {
-		f.fail("%s: %d link(s) are down; run 'crm corosync status' on that node", a.Node, n)
-	}
-	if used := a.number("disk"); used >= fullDisk {
-		f.fail("%s: the file system that holds /var/lib/pacemaker is %d%% full; free some space for the CIB", a.Node, used)
-	}
-	if !strings.Contains(a.fact("boot"), "enabled") {
-		f.warn("%s: the cluster does not start at boot; run 'crm cluster enable %[1]s'", a.Node)
-	}
-	clock := time.Unix(a.number("clock"), 0)
-	if skew := max(a.Asked.Sub(clock), clock.Sub(a.Answered)); skew > maxSkew {
-		f.warn("%s: the clock is %s off from this machine's clock; run a time service on all nodes", a.Node, skew.Round(time.Second))
+// report converts the answer into the report that the node's controller would have given.
+func (a Answer) report() machine.Report {
+	config, _, _ := strings.Cut(a.fact("corosync.conf"), " ")
+	return machine.Report{
+		Node:     a.Node,
+		Clock:    time.Unix(a.number("clock"), 0),
+		Asked:    a.Asked,
+		Answered: a.Answered,
+		Silent:   strings.Fields(a.fact("stopped")),
+		Config:   config,
+		// The script reports only a percentage.
+		Disks: []machine.Disk{{Path: "/var/lib/pacemaker", Size: 100, Free: uint64(max(100-a.number("disk"), 0))}},
 	}
 }
 
-func (f *Findings) addDifferences(first, a Answer) {
+// addSetup checks how a machine is set up, and compares it with the first machine that answered.
+func (f *Findings) addSetup(first, a Answer) {
+	if !strings.Contains(a.fact("boot"), "enabled") {
+		f.warn("%s: the cluster does not start at boot; run 'crm cluster enable %[1]s'", a.Node)
+	}
 	if a.fact("authkey") != first.fact("authkey") {
 		f.fail("%s: the authkey differs from that of %s; run 'crm cluster copy /etc/corosync/authkey' on a node "+
 			"that has the correct key", a.Node, first.Node)
-	}
-	if a.fact("corosync.conf") != first.fact("corosync.conf") {
-		f.warn("%s: corosync.conf differs from that of %s; see crm corosync diff", a.Node, first.Node)
 	}
 	if a.fact("release") != first.fact("release") {
 		f.warn("%s runs %q, but %s runs %q; finish the upgrade", a.Node, a.fact("release"), first.Node, first.fact("release"))
 	}
 }
 
-// AddCluster adds findings about the cluster status.
-func (f *Findings) AddCluster(c *status.Cluster) {
-	if !c.Quorate {
-		f.fail("there is no quorum; see crm corosync status quorum")
-	}
-	for _, n := range c.Nodes {
-		switch {
-		case n.Unclean:
-			f.fail("%s is unclean: it has to be fenced; see crm history node %[1]s", n.Name)
-		case !n.Online:
-			f.fail("%s is offline; see crm history node %[1]s", n.Name)
-		case n.Standby || n.Maintenance:
-			f.warn("%s is in standby or maintenance, so it cannot take over resources", n.Name)
+// alwaysErrors lists the findings that make "crm cluster health" fail even if they are not critical.
+var alwaysErrors = []health.Code{health.NodeOffline, health.Link, health.Failure, health.AgentMissing}
+
+func (f *Findings) add(findings []health.Finding) {
+	for _, found := range findings {
+		if found.Severity == health.Critical || slices.Contains(alwaysErrors, found.Code) {
+			f.fail("%s", found)
+		} else {
+			f.warn("%s", found)
 		}
 	}
-	f.Errors = append(f.Errors, c.Errors...)
-	if len(c.Failed) > 0 {
-		f.fail("%d resource action(s) have failed; see crm status, then run crm resource cleanup", len(c.Failed))
-	}
-	if !c.Options.FencingEnabled || !c.HaveFencing {
-		f.warn("there is no fencing, so if a node hangs, a resource can become active on two nodes; " +
-			"add a fence device and set stonith-enabled=true")
-	}
+}
+
+// AddCluster adds findings about the cluster status.
+func (f *Findings) AddCluster(c *status.Cluster) {
+	f.add(health.Check(health.Observation{Now: c.Now, CIB: c.Root, Status: c}))
 }

@@ -18,12 +18,12 @@ func TestEachProblemProducesOneFinding(t *testing.T) {
 	}
 	for fact, want := range map[string]struct{ err, warning string }{
 		"clock 1009":             {}, // a slow connection must not be reported as clock skew
-		"clock 940":              {warning: "1m0s off"},
+		"clock 940":              {warning: "1m0s behind"},
 		"release 2":              {warning: "upgrade"},
 		"corosync.conf b":        {warning: "corosync.conf differs"},
 		"boot disabled disabled": {warning: "at boot"},
 		"authkey other":          {err: "authkey differs"},
-		"stopped cibd":           {err: "not running: cibd"},
+		"stopped cibd":           {err: "do not answer: cibd"},
 		"disk 99":                {err: "99% full"},
 		"links 1":                {err: "link(s) are down"},
 	} {

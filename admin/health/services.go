@@ -1,0 +1,150 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package health
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorate/quorate/pengine/explain"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+func (c *checker) checkServices(in sched.Input, cluster *status.Cluster) {
+	in.Trace = true
+	plan, err := sched.Schedule(in)
+	var e *explain.Explainer
+	if err == nil {
+		e, err = explain.New(in)
+	}
+	if err != nil {
+		c.add(Unknown, Unchecked, nil, "the services were not checked, because the scheduler failed: %v", err).next("crm_verify -LV")
+		return
+	}
+	for _, text := range plan.Blocks {
+		c.add(Critical, Blocked, nil, "%s", text).next("crm_mon -1")
+	}
+	c.checkOutages(e, cluster)
+	var unmanaged []string
+	for _, top := range cluster.Resources {
+		for _, r := range primitives(top) {
+			if len(r.ActiveOn) > 1 && r.MigrationTarget == nil && r.HandedTo == nil && !c.has(Duplicate, r.XMLID()) {
+				c.add(Critical, Duplicate, []string{r.XMLID()}, "%s is active on %s at once", r.ID, list(nodeNames(r.ActiveOn))).
+					next("crm resource why", r.XMLID())
+			}
+			isInMaintenance := cluster.Options.Maintenance || slices.ContainsFunc(r.ActiveOn, func(n *status.Node) bool { return n.Maintenance })
+			if !r.Is(status.Managed) && !r.Is(status.Blocked) && !isInMaintenance && !slices.Contains(unmanaged, top.ID) {
+				unmanaged = append(unmanaged, top.ID)
+			}
+		}
+	}
+	if len(unmanaged) > 0 {
+		c.add(Warning, Maintenance, unmanaged, "%s not managed and will not be recovered", subject(unmanaged, "is", "are")).
+			next("crm resource why", unmanaged[0])
+	}
+	c.checkFailures(cluster, exclusions(plan))
+}
+
+func primitives(r *status.Resource) []*status.Resource {
+	if r.Variant == status.Primitive {
+		return []*status.Resource{r}
+	}
+	var all []*status.Resource
+	for _, child := range r.Children {
+		all = append(all, primitives(child)...)
+	}
+	return all
+}
+
+func nodeNames(nodes []*status.Node) []string {
+	var names []string
+	for _, n := range nodes {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+// checkOutages reports the services that should run and do not.
+func (c *checker) checkOutages(e *explain.Explainer, cluster *status.Cluster) {
+	var down groups[explain.Diagnosis]
+	for _, top := range cluster.Resources {
+		d, err := e.Diagnose(top.ID)
+		if err != nil || top.Is(status.Removed) || d.Condition != explain.Down && d.Condition != explain.Starting {
+			continue
+		}
+		down.add(d, top.ID)
+		for _, r := range primitives(top) {
+			c.explained[r.XMLID()] = true
+		}
+	}
+	for d, ids := range down.all {
+		state := " down"
+		if d.Condition == explain.Starting {
+			state = " not running yet"
+		}
+		c.add(Critical, ServiceDown, ids, "%s%s: %s", subject(ids, "is", "are"), state, d.Cause).next(d.Command)
+	}
+}
+
+// checkFailures reports the failed operations and missing agents of the resources that have not been reported as down.
+func (c *checker) checkFailures(cluster *status.Cluster, isExcluded func(r *status.Resource, node string) bool) {
+	type failure struct{ resource, task, reason string }
+	var failures groups[failure]
+	var missing groups[string] // by resource
+	agents := map[string]string{}
+	// It is normal for a node to lack the software of a resource that may not run there.
+	lacks := func(r *status.Resource, node string) {
+		if !c.explained[r.XMLID()] && !slices.Contains(missing.subjects[r.XMLID()], node) && !isExcluded(r, node) {
+			agents[r.XMLID()] = r.Agent()
+			missing.add(r.XMLID(), node)
+		}
+	}
+	for _, f := range cluster.Failed {
+		switch {
+		case f.Rsc == nil || c.explained[f.Rsc.XMLID()]:
+		case f.Exit == status.ExitNotInstalled:
+			lacks(f.Rsc, f.Node.Name)
+		case cluster.FailedProbe(f.Rsc, f.Node.Name) != f || !isExcluded(f.Rsc, f.Node.Name):
+			failures.add(failure{f.Rsc.XMLID(), f.Task, cmp.Or(f.Reason, f.Exit.Word())}, f.Node.Name)
+		}
+	}
+	for _, top := range cluster.Resources {
+		for _, r := range primitives(top) {
+			for _, m := range c.Machines {
+				if slices.Contains(m.MissingAgents, r.Agent()) && !r.InBundle() {
+					lacks(r, m.Node)
+				}
+			}
+		}
+	}
+	for id, nodes := range missing.all {
+		c.add(Warning, AgentMissing, []string{id}, "%s cannot run on %s until you install the agent %s and the software that it needs",
+			id, list(nodes), agents[id]).next("crm resource refresh", id)
+	}
+	for f, nodes := range failures.all {
+		c.add(Warning, Failure, []string{f.resource}, "the %s operation of %s failed on %s: %s",
+			f.task, f.resource, list(nodes), f.reason).next("crm resource cleanup", f.resource)
+	}
+}
+
+// exclusions returns a function that reports whether location constraints keep a resource away from a node. A
+// constraint on one member of a group counts for the whole group.
+func exclusions(plan *sched.Result) func(r *status.Resource, node string) bool {
+	type place struct{ top, node string }
+	banned, named := map[place]bool{}, map[place]bool{}
+	for _, t := range plan.Trace() {
+		for _, p := range t.Places {
+			key := place{t.Resource.Top(true).ID, p.Node}
+			for _, step := range p.Steps {
+				named[key] = named[key] || step.Kind == sched.CauseLocation
+				banned[key] = banned[key] || step.Kind == sched.CauseLocation && step.Score <= -status.Infinity
+			}
+		}
+	}
+	return func(r *status.Resource, node string) bool {
+		key := place{r.Top(true).ID, node}
+		return banned[key] || !named[key] && (!plan.Cluster.Options.SymmetricCluster || r.Is(status.ExclusiveProbes))
+	}
+}
