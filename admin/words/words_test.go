@@ -72,7 +72,8 @@ nine \`
 	want := []Command{
 		{Text: "one two three", Line: 2, Comments: []string{"# first"}},
 		{Text: "four", Line: 9, Comments: []string{"# kept"}},
-		{Text: `five "ab"`, Line: 11},
+		{Text: `five "ab"`, Line: 11, Findings: []Finding{{Place: "line 12, column 1", Text: "a quoted value continues on this line, " +
+			"and the spaces around the line break are dropped; put the value on one line"}}},
 		{Text: "six seven", Line: 13},
 		{Text: "eight", Line: 17},
 		{Text: "nine", Line: 18},
