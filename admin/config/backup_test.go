@@ -16,6 +16,8 @@ import (
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 // A generator builds a random configuration. The strings in the configuration contain characters and words that
@@ -33,7 +35,8 @@ func (g *generator) text() string {
 	var b strings.Builder
 	for range g.upTo(3) {
 		b.WriteString(g.oneOf("a", "\n", " ", "#", `\`, `"`, "'", "\t", "\r", "=", ":", "$", "@", "<", "&", "{", "é", "\u00a0", "\u2028",
-			"meta", "\nproperty x=1\n", "\n#", "- "))
+			"meta", "\nproperty x=1\n", "\n#", "- ", "\rproperty x=1", "\u0085", "\u202e", "\u200b", "\ufeff", "\x7f", "\u009b", "“", "–",
+			"|", ">", "&quot;", grammar.Mask, `value="&#42;*****"`, "rule", "set", "xml"))
 	}
 	return b.String()
 }
@@ -86,9 +89,9 @@ func (g *generator) addResource(parent *etree.Element, tags ...string) *etree.El
 		return e
 	}
 	document.Set(e, "class", "stonith")
-	document.Set(e, "type", "fence_x")
+	document.Set(e, "type", g.name())
 	if g.upTo(2) == 2 {
-		g.addSets(g.add(document.Add(e, "operations"), "op", "name", "monitor", "interval", "5"), "instance_attributes")
+		g.addSets(g.add(document.Add(e, "operations"), "op", "name", g.name(), "interval", "5", "description", g.text()), "instance_attributes")
 	}
 	return e
 }
@@ -96,16 +99,26 @@ func (g *generator) addResource(parent *etree.Element, tags ...string) *etree.El
 func (g *generator) fill(c *Config) {
 	g.addSets(c.section("crm_config", true), "cluster_property_set")
 	g.addSets(document.Child(c.section("nodes", true), "node"), "instance_attributes")
+	if g.upTo(3) == 3 {
+		g.add(c.section("nodes", true), "node", "uname", "n"+g.text(), "description", "d"+g.text())
+	}
 	for range g.upTo(2) {
 		rsc := g.addResource(c.section("resources", true), "primitive", "group", "clone")
 		id := document.ID(slices.Collect(document.All(rsc, "primitive"))[0])
-		switch g.upTo(4) {
+		switch g.upTo(7) {
 		case 1:
 			g.addRule(g.add(c.section("constraints", true), "rsc_location", "rsc", id))
 		case 2:
 			g.add(c.section("constraints", true), "rsc_location", "rsc-pattern", g.name(), "score", "1", "node", g.name())
 		case 3:
 			g.add(c.section("fencing-topology", true), "fencing-level", "target", g.name(), "index", g.oneOf("1", "2"), "devices", id)
+		case 4:
+			g.add(c.section("constraints", true), "rsc_ticket", "rsc", id, "ticket", g.name())
+		case 5:
+			g.add(c.section("constraints", true), "rsc_colocation", "rsc", id, "with-rsc", id, "score", "1", "node-attribute", g.text())
+		case 6:
+			bundle := g.add(c.section("resources", true), "bundle")
+			document.Add(bundle, "podman", "image", g.text(), "options", g.text())
 		}
 	}
 	g.addSets(c.section(g.oneOf("rsc_defaults", "op_defaults"), true), "meta_attributes")
@@ -114,6 +127,7 @@ func (g *generator) fill(c *Config) {
 	}
 	for range g.upTo(1) {
 		g.add(g.add(c.section("acls", true), "acl_role"), "acl_permission", "kind", "read", "xpath", g.text())
+		document.Add(c.section("acls", true), "acl_target", "id", "u"+g.text())
 	}
 }
 
@@ -145,9 +159,21 @@ func TestSaveAndLoadRoundTrip(t *testing.T) {
 		objects := saved.Objects()
 		Sort(objects)
 		text := saved.Text(objects, grammar.Style{IDs: true, OneLine: g.upTo(1) == 1})
+		shown := saved.Text(objects, grammar.Style{Hide: sensitive.Named}) + grammar.XML(saved.Root(), grammar.Style{})
+		if !quote.Plain(strings.ReplaceAll(text+shown, "\n", "")) {
+			r.Fatalf("the text contains control characters: %q", text+shown)
+		}
+		isXML := g.upTo(4) == 4
+		if isXML {
+			text = grammar.XML(saved.Document(objects, true), grammar.Style{IDs: true})
+		}
 		method := g.oneOf("replace", "update", "push")
 		for i, c := range []*Config{begin(t), New(saved.Root(), nil)} {
-			list, err := c.ReadText(strings.NewReader(text))
+			read := c.ReadText
+			if isXML {
+				read = ReadXML
+			}
+			list, err := read(strings.NewReader(text))
 			if err == nil {
 				err = methods[method](c, list)
 			}

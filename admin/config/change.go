@@ -131,6 +131,9 @@ func (c *Config) Set(path, value string) error {
 	if _, has := document.Lookup(op, name); !has && !known {
 		return fmt.Errorf("Attribute not found: %s", path)
 	}
+	if value == grammar.Mask {
+		return fmt.Errorf("%s is not a secret, so %s cannot stand for its value; enter the value", path, value)
+	}
 	c.stateAttr(op, name, value)
 	return nil
 }

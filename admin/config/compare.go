@@ -32,6 +32,7 @@ func Between(base, root *etree.Element) *Config { return &Config{base: base, roo
 func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	next := New(now, c.provider)
 	maps.Copy(next.stated, c.stated)
+	next.lines = c.lines
 	if theirs := next.configuration(); document.Equal(View(c.base).configuration(), theirs) {
 		next.root.InsertChildAt(theirs.Index(), document.Clone(c.configuration()))
 		next.root.RemoveChild(theirs)

@@ -31,6 +31,9 @@ type Config struct {
 	objects map[string]*etree.Element // objects by ID; nil if the index must be rebuilt
 	ids     map[string]bool           // all IDs in use; nil if the index must be rebuilt
 	notes   []string
+
+	warnings []string          // about the text that was read last
+	lines    map[[2]string]int // the line of that text that defined each object; never modified once the text is read
 }
 
 // New returns a Config that edits a copy of root.

@@ -6,6 +6,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -22,6 +23,10 @@ func (c *Config) Define(list []string) error {
 	o, err := grammar.Parse(c.Context(), list)
 	if err != nil {
 		return err
+	}
+	if _, loaded := c.lines[identity(o)]; loaded { // the object no longer comes from that line
+		c.lines = maps.Clone(c.lines)
+		delete(c.lines, identity(o))
 	}
 	if err := c.Unmask([]grammar.Object{o}); err != nil {
 		return err

@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -15,77 +14,20 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/admin/grammar"
-	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cib/document"
 )
-
-// ReadText parses objects written in the crm language. The error lists every problem with its line
-// number.
-func (c *Config) ReadText(r io.Reader) ([]grammar.Object, error) {
-	ctx := c.Context()
-	var out []grammar.Object
-	var wrong []error
-	for cmd, err := range words.Commands(r) {
-		if err != nil {
-			return nil, err
-		}
-		list, err := grammar.Split(cmd.Text)
-		if err != nil {
-			wrong = append(wrong, fmt.Errorf("%d: %w", cmd.Line, err))
-			continue
-		}
-		o, err := grammar.Parse(ctx, list)
-		if err != nil {
-			wrong = append(wrong, fmt.Errorf("%d: %w", cmd.Line, err))
-			continue
-		}
-		for i, text := range cmd.Comments {
-			o.Element.InsertChildAt(i, newComment(text))
-		}
-		if name := document.Get(o.Element, "uname"); name != "" && !slices.Contains(ctx.Nodes, name) {
-			ctx.Nodes = append(ctx.Nodes, name) // so that a fencing topology later in the text includes this node
-		}
-		out = append(out, o)
-	}
-	return out, errors.Join(wrong...)
-}
-
-// newComment turns a comment line into an XML comment. XML does not allow a comment to contain "--" or to end with
-// "-", so newComment inserts spaces where necessary.
-func newComment(text string) *etree.Comment {
-	for strings.Contains(text, "--") {
-		text = strings.ReplaceAll(text, "--", "- -")
-	}
-	if strings.HasSuffix(text, "-") {
-		text += " "
-	}
-	return etree.NewComment(text)
-}
-
-// ReadXML reads the objects of a document.
-func ReadXML(r io.Reader) ([]grammar.Object, error) {
-	text, err := io.ReadAll(r)
-	if err != nil {
-		return nil, err
-	}
-	root, err := document.Parse(text)
-	if err != nil {
-		return nil, err
-	}
-	if root.Tag != "cib" || document.Child(root, "configuration") == nil {
-		return nil, fmt.Errorf("syntax: expected a cib element that contains a configuration, found %s", root.Tag)
-	}
-	c := &Config{base: root, root: root}
-	out := c.Objects()
-	return slices.DeleteFunc(out, func(o grammar.Object) bool { // nested resources are part of their parents
-		return grammar.IsResource(o.Element) && o.Element.Parent().Tag != "resources"
-	}), nil
-}
 
 // Update adds objects to the configuration, replacing those with the same IDs. Nodes and sets of options
 // (property, rsc_defaults and op_defaults) are merged instead of replaced. If Update fails, the configuration is
 // unchanged.
 func (c *Config) Update(list []grammar.Object) error {
+	if err := c.Unmask(list); err != nil {
+		return err
+	}
+	return c.update(list)
+}
+
+func (c *Config) update(list []grammar.Object) error {
 	loaded := optionsIn(list)
 	update := func(o grammar.Object) error { return c.applyOne(o, true) }
 	if err := c.apply(c.flatten(list, false), func(o grammar.Object) error { return c.state(o, update) }); err != nil {
@@ -110,7 +52,7 @@ func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) er
 		if err := add(o); err != nil {
 			c.root, c.stated, c.notes = before, stated, nil
 			c.invalidate()
-			return err
+			return c.atLine(o, err)
 		}
 		// Adding a group can delete a constraint as a side effect, and leaves a note that tells the user about the
 		// deletion. If the current object is such a constraint, the constraint has just been added again, so remove the
@@ -320,9 +262,12 @@ func (c *Config) flatten(list []grammar.Object, edited bool) []grammar.Object {
 // list is ignored for these objects. The list might come from a saved file, and such a file is sorted by ID instead of
 // having the CIB's order.
 func (c *Config) Replace(list []grammar.Object) error {
+	if err := c.Unmask(list); err != nil {
+		return err
+	}
 	before := document.Clone(c.root)
 	c.Erase(false)
-	if err := c.Update(list); err != nil {
+	if err := c.update(list); err != nil {
 		c.root = before
 		c.invalidate()
 		return err
@@ -359,6 +304,9 @@ func restoreOrder(section, old *etree.Element) {
 // Deleting a node is rarely useful: the cluster adds the node again, so the only effect is that the node loses its
 // attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
+	if err := c.Unmask(list); err != nil {
+		return err
+	}
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
 	list = c.flatten(list, false)
@@ -432,6 +380,9 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 // node or set of options, it is merged into that object. If it names an existing object of any other kind, Exchange
 // returns an error.
 func (c *Config) Exchange(old, list []grammar.Object) error {
+	if err := c.Unmask(list); err != nil {
+		return err
+	}
 	before := document.Clone(c.root)
 	old, list = c.withMembersShownAsXML(old), c.flatten(list, true)
 	replaceable := map[[2]string]bool{}

@@ -15,12 +15,18 @@ import (
 )
 
 // Unmask restores hidden secrets in the listed objects. It replaces each "******" ([grammar.Mask]) with the current
-// value of the same setting in c. It fails if c has no such setting, or if the match is ambiguous.
+// value of the same setting in c. It fails if c has no such setting, or if the match is ambiguous. The methods that add
+// objects call Unmask themselves.
 func (c *Config) Unmask(list []grammar.Object) error {
 	var wrong []error
 	for _, outer := range list {
 		for _, o := range append(resourcesIn(outer.Element), outer) {
-			wrong = append(wrong, c.unmask(o))
+			wrong = append(wrong, c.atLine(o, c.unmask(o)))
+		}
+	}
+	for _, o := range list {
+		for e := range document.All(o.Element, "") {
+			document.Unset(e, grammar.Literal)
 		}
 	}
 	return errors.Join(wrong...)
@@ -30,12 +36,16 @@ func (c *Config) unmask(o grammar.Object) error {
 	typed := ownPairs(o.Element)
 	ambiguous := map[*etree.Element]*etree.Element{}
 	for _, nv := range typed {
-		if document.Get(nv, "value") != grammar.Mask {
+		if _, literal := document.Lookup(nv, grammar.Literal); literal || document.Get(nv, "value") != grammar.Mask {
 			continue
 		}
 		old, ok := c.findCounterpart(o)
 		if !ok {
 			return maskError(o, nv)
+		}
+		if source := samePair(old.Element, nv); source != nil {
+			document.Set(nv, "value", document.Get(source, "value"))
+			continue
 		}
 		peers, current := sameSettings(typed, nv, o.Element), sameSettings(ownPairs(old.Element), nv, o.Element)
 		if len(peers) != len(current) {
@@ -54,6 +64,16 @@ func (c *Config) unmask(o grammar.Object) error {
 	for _, nv := range typed {
 		if source := ambiguous[nv]; source != nil && !equalIgnoringIDs(source.Parent(), nv.Parent()) {
 			return maskError(o, nv)
+		}
+	}
+	return nil
+}
+
+// samePair returns the nvpair of an object that has the ID and the name of nv, or nil if there is none.
+func samePair(object, nv *etree.Element) *etree.Element {
+	for _, have := range ownPairs(object) {
+		if id := document.ID(nv); id != "" && document.ID(have) == id && document.Get(have, "name") == document.Get(nv, "name") {
+			return have
 		}
 	}
 	return nil

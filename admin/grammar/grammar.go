@@ -10,7 +10,6 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/admin/words"
-	"github.com/quorate/quorate/internal/quote"
 )
 
 // A Context holds the facts about a configuration that affect how words are interpreted.
@@ -50,7 +49,7 @@ func (e *Error) Error() string {
 	}
 	b.WriteString(": " + e.Reason)
 	if e.At < len(e.Words) {
-		b.WriteString(" near <" + e.Words[e.At] + ">")
+		b.WriteString(" near <" + words.Shown(e.Words)[e.At] + ">")
 	}
 	b.WriteString("\n" + words.Mark(e.Words, e.At))
 	if kind, ok := Lookup(e.Kind); ok && !strings.Contains(e.Reason, "expected") {
@@ -75,9 +74,12 @@ func invalidInXML(r rune) bool {
 
 // Parse parses the definition of an object. The first word is the object's kind, or xml.
 func Parse(ctx *Context, list []string) (Object, error) {
+	if len(list) == 0 {
+		return Object{}, &Error{Reason: "expected a kind of object"}
+	}
 	for _, w := range list {
 		if !utf8.ValidString(w) || strings.ContainsFunc(w, invalidInXML) {
-			return Object{}, &ValueError{"the value contains characters that XML does not allow: " + quote.Line(w)}
+			return Object{}, &ValueError{"the value contains characters that XML does not allow: " + words.Shown([]string{w})[0]}
 		}
 	}
 	if strings.EqualFold(list[0], "xml") {
@@ -99,7 +101,7 @@ func Parse(ctx *Context, list []string) (Object, error) {
 		return Object{}, err
 	}
 	if r.more() {
-		return Object{}, r.fail("unknown arguments: %s%s", words.Join(r.words[r.at:]), hint(r.peek(), kind.ends))
+		return Object{}, r.fail("unknown arguments: %s%s", r.rest(), hint(r.peek(), kind.ends))
 	}
 	return ObjectOf(e, kind.Section), nil
 }

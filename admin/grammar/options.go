@@ -8,7 +8,6 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cib/document"
 )
 
@@ -37,7 +36,7 @@ func readProperties(r *reader) (*etree.Element, error) {
 		name, value, ok := strings.Cut(r.peek(), "=")
 		switch {
 		case !ok || name == "":
-			return nil, r.fail("unknown arguments: %s, expected NAME=VALUE", words.Join(r.words[r.at:]))
+			return nil, r.fail("unknown arguments: %s, expected NAME=VALUE", r.rest())
 		case value == "":
 			return nil, r.fail("empty value for %s is not allowed", name)
 		}

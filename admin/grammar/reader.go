@@ -40,6 +40,9 @@ func (r *reader) take() string {
 	return w
 }
 
+// rest returns the remaining words for a message.
+func (r *reader) rest() string { return words.Join(words.Shown(r.words[r.at:])) }
+
 // accept reports whether the next word is the given keyword. If it is, accept consumes the word.
 func (r *reader) accept(keyword string) bool {
 	if r.more() && strings.EqualFold(r.peek(), keyword) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 // A clause maps a keyword, such as params, to the XML tag of the attribute set that it introduces.
@@ -94,7 +95,7 @@ func (r *reader) parsePair(set *etree.Element) error {
 		}
 	}
 	if name == "" {
-		return r.fail("unknown arguments: %s", words.Join(r.words[r.at:]))
+		return r.fail("unknown arguments: %s", r.rest())
 	}
 	r.at++
 	nv := document.Add(set, "nvpair", "name", name)
@@ -146,7 +147,7 @@ func (w *writer) pair(nv *etree.Element) string {
 		return id + name
 	}
 	if w.hide != nil && w.hide(name) {
-		value = Mask
+		value = sensitive.Masked(value)
 	}
 	return id + name + "=" + words.Quote(value)
 }

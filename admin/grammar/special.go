@@ -52,13 +52,14 @@ const XMLUsage = "<ELEMENT …>"
 
 // parseXML reads xml <ELEMENT …>.
 func parseXML(list []string) (Object, error) {
+	// The message omits the XML, which might contain secrets.
 	fail := func(format string, args ...any) (Object, error) {
-		return Object{}, &Error{Kind: "xml", Reason: fmt.Sprintf(format, args...), Words: list}
+		return Object{}, &Error{Kind: "xml", Reason: fmt.Sprintf(format, args...), Words: list[:1]}
 	}
 	if len(list) != 2 {
 		return fail("expected 1 argument: xml %s", XMLUsage)
 	}
-	e, err := document.ParseString(list[1], document.DefaultLimits())
+	e, err := ParseXML([]byte(list[1]))
 	if err != nil {
 		return fail("cannot parse XML data: %v", err)
 	}

@@ -12,10 +12,12 @@ import (
 
 	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 // Mask is shown in place of a sensitive value.
-const Mask = "******"
+const Mask = sensitive.Mask
 
 // A Style controls how objects are formatted.
 type Style struct {
@@ -25,7 +27,7 @@ type Style struct {
 	Refs map[string]bool
 	// If the field IDs is true, the text includes the IDs of attribute sets and nvpairs that are the target of an
 	// id-ref. Without those IDs, the references would break when the text is loaded into another cluster. (That problem
-	// occurs with crmsh's output.)
+	// occurs with crmsh's output.) The text also distinguishes a value that equals [Mask] from a hidden one.
 	IDs bool
 	// OneLine separates clauses with spaces instead of line breaks.
 	OneLine bool
@@ -68,13 +70,13 @@ func Text(ctx *Context, o Object, style Style) string {
 	for _, c := range o.Element.Child {
 		if c, ok := c.(*etree.Comment); ok {
 			for line := range strings.SplitSeq(strings.TrimSpace(c.Data), "\n") {
-				lines = append(lines, "#"+strings.TrimPrefix(strings.TrimSpace(line), "#"))
+				lines = append(lines, "#"+quote.Line(strings.TrimPrefix(strings.TrimSpace(line), "#")))
 			}
 		}
 	}
 	w := writer{ctx: ctx, kind: o.Kind, refs: style.Refs, ids: style.IDs}
 	if !w.writeObject(o) {
-		return strings.Join(append(lines, rawText(o.Element, style)), "\n")
+		return strings.Join(append(lines, xmlCommand(o.Element, style)), "\n")
 	}
 	if style.Hide != nil {
 		w.hide, w.clauses = style.Hide, nil
@@ -93,7 +95,7 @@ func Text(ctx *Context, o Object, style Style) string {
 // NeedsXML reports whether [Text] has to format an object as an xml command because the crm language cannot
 // express the object. For a group or clone, the xml command also contains the definitions of the members.
 func NeedsXML(ctx *Context, o Object) bool {
-	w := writer{ctx: ctx, kind: o.Kind}
+	w := writer{ctx: ctx, kind: o.Kind, ids: true}
 	return !w.writeObject(o)
 }
 
@@ -104,14 +106,30 @@ func (w *writer) writeObject(o Object) bool {
 		return false
 	}
 	o.Kind.write(w, o.Element)
-	return !w.needsXML && w.canRoundTrip(o)
+	return !w.needsXML && !(w.ids && hasLiteralMask(o.Element)) && w.canRoundTrip(o)
 }
 
-// canRoundTrip reports whether parsing the clauses reproduces the object.
+// hasLiteralMask reports whether an object, not counting its members, has a value that equals [Mask].
+func hasLiteralMask(e *etree.Element) bool {
+	return e.Tag == "nvpair" && document.Get(e, "value") == Mask ||
+		slices.ContainsFunc(e.ChildElements(), func(child *etree.Element) bool { return !IsResource(child) && hasLiteralMask(child) })
+}
+
+// canRoundTrip reports whether reading the clauses, each on a line of its own, reproduces the object.
 func (w *writer) canRoundTrip(o Object) bool {
+	var j words.Joiner
+	var read []words.Command
+	for _, clause := range w.clauses {
+		read = append(read, j.Add("\t"+clause+` \`)...)
+	}
+	read = append(read, j.End()...)
 	text := strings.Join(w.clauses, " ")
+	if len(read) != 1 || read[0].Text != text || read[0].Err() != nil ||
+		len(read[0].Findings) > 0 && strings.ContainsFunc(text, words.Invisible) {
+		return false
+	}
 	list, err := words.Split(text)
-	if err != nil || slices.ContainsFunc(w.clauses, isMisreadAsLine) {
+	if err != nil || strings.HasSuffix(text, `\`) {
 		return false
 	}
 	ctx := *w.ctx
@@ -119,15 +137,6 @@ func (w *writer) canRoundTrip(o Object) bool {
 	ctx.Provider = nil
 	again, err := Parse(&ctx, list)
 	return err == nil && Alike(o.Element, again.Element)
-}
-
-// isMisreadAsLine reports whether a clause would be parsed incorrectly if it were printed on a line of its own. This
-// can happen because [words.Commands] splits its input at every line break, even inside quotes. That function also
-// trims each line, and skips lines that look like comments.
-func isMisreadAsLine(clause string) bool {
-	trimmed := strings.TrimSpace(clause)
-	return strings.Contains(clause, "\n") || trimmed != strings.Trim(clause, " ") ||
-		strings.HasPrefix(trimmed, "#") || strings.HasSuffix(trimmed, `\`)
 }
 
 // defaults lists the default attribute values for each element, as alternating names and values.
@@ -210,38 +219,6 @@ func rulesFirstKey(e *etree.Element) int {
 	return 1
 }
 
-// rawText formats an object as an xml command.
-func rawText(e *etree.Element, style Style) string {
-	shown := Shown(e, style.Hide)
-	joinCommentLines(shown)
-	// Wrap an op_defaults set in its section element. Without the wrapper, the parser would read the
-	// meta_attributes element back as rsc_defaults.
-	if style.IDs && e.Parent() != nil && e.Parent().Tag == "op_defaults" {
-		above := document.New("op_defaults")
-		above.AddChild(shown)
-		shown = above
-	}
-	if style.OneLine {
-		return "xml " + string(document.Compact(shown))
-	}
-	text := strings.TrimRight(string(document.Format(shown)), "\n")
-	return "xml " + strings.ReplaceAll(text, "\n", " \\\n")
-}
-
-// joinCommentLines replaces each line break in an XML comment with a space. XML cannot escape a line break inside
-// a comment, and a literal line break would cause two problems when the shell reads the text again. The line break
-// could end the command early. In addition, the next line could start with "#", and the shell would then skip that
-// line.
-func joinCommentLines(root *etree.Element) {
-	for e := range document.All(root, "") {
-		for _, child := range e.Child {
-			if c, ok := child.(*etree.Comment); ok {
-				c.Data = strings.ReplaceAll(c.Data, "\n", " ")
-			}
-		}
-	}
-}
-
 // Shown returns a copy of an element for display. Sensitive values are hidden, and attributes that
 // have their default value are omitted.
 func Shown(e *etree.Element, hide func(string) bool) *etree.Element {
@@ -249,7 +226,7 @@ func Shown(e *etree.Element, hide func(string) bool) *etree.Element {
 	for x := range document.All(e, "") {
 		x.Attr = slices.DeleteFunc(x.Attr, func(a etree.Attr) bool { return a.Key != "type" && isDefault(x, a) })
 		if x.Tag == "nvpair" && hide != nil && hide(document.Get(x, "name")) && document.Get(x, "value") != "" {
-			document.Set(x, "value", Mask)
+			document.Set(x, "value", sensitive.Masked(document.Get(x, "value")))
 		}
 	}
 	return e

@@ -52,14 +52,17 @@ type inspector struct {
 	freeForm bool // a word has occurred after which any text is expected
 }
 
-// add records a fault. It keeps only the first of equal faults, and always has room for a fatal one.
+// add records a fault. It keeps only the first fault of each kind, and always has room for a fatal one.
 func (in *inspector) add(at int, text string, fatal bool) {
-	isRepeated := slices.ContainsFunc(in.faults, func(f fault) bool { return f.text == text && (f.fatal || !fatal) })
+	isRepeated := slices.ContainsFunc(in.faults, func(f fault) bool { return kindOf(f.text) == kindOf(text) && (f.fatal || !fatal) })
 	hasRoom := len(in.faults) < maxFaults || fatal && len(in.faults) == maxFaults
 	if text != "" && !isRepeated && hasRoom {
 		in.faults = append(in.faults, fault{at, text, fatal})
 	}
 }
+
+// kindOf returns the text of a fault without its first words, if those name a visible character.
+func kindOf(text string) string { return text[strings.IndexByte(text, ')')+1:] }
 
 // inspect returns the faults of a command whose lines have been joined.
 func inspect(text string) []fault {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/admin/words"
+	"github.com/quorate/quorate/cli/exit"
 )
 
 // crmshVersion is the release of crmsh whose commands the shell accepts. Programs compare the output of --version
@@ -16,6 +17,9 @@ const crmshVersion = "4.4.1"
 
 // readArguments converts the arguments that follow the options to the words of a command.
 func (sh *shell) readArguments(args []string) ([]string, error) {
+	if !sh.reportFindings(words.InspectArguments(args)) {
+		return nil, exit.Silent(exit.Error)
+	}
 	var list []string
 	var altered []int
 	var err error

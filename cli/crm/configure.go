@@ -51,18 +51,22 @@ func configureLevel() *level {
 		leave: (*shell).endConfigure,
 	}
 	for _, k := range grammar.Kinds() {
-		l.commands = append(l.commands, command{
-			name:    k.Name,
-			aliases: k.Aliases,
-			usage:   k.Usage,
-			short:   k.Short,
-			edits:   true,
-			run:     defineHandler(k.Name),
-		})
+		c := command{name: k.Name, aliases: k.Aliases, usage: k.Usage, short: k.Short, edits: true, run: defineHandler(k.Name)}
+		switch k.Name {
+		case "node":
+			c.run = guardLevelCommand(nodeLevel, "node %s:member", c.run)
+		case "primitive":
+			alias := c
+			alias.name, alias.short = "resource", "the same as primitive"
+			alias.run = guardLevelCommand(resourceLevel, "primitive %s", c.run)
+			alias.aliases, c.aliases = nil, nil
+			l.commands = append(l.commands, alias)
+		}
+		l.commands = append(l.commands, c)
 	}
 	l.commands = slices.Concat(l.commands, editCommands(), reviewCommands())
-	for _, c := range operatingLevels() {
-		if c.name == "template" || c.name == "history" {
+	for _, c := range topLevel().commands {
+		if c.name == "template" || c.name == "history" || c.name == "status" {
 			l.commands = append(l.commands, c)
 		}
 	}

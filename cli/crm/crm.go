@@ -6,6 +6,7 @@ package crm
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"regexp"
@@ -180,12 +181,19 @@ func (sh *shell) runInput(ctx context.Context, file string) int {
 	case file == "" && isTerminal(in):
 		return sh.interact(ctx)
 	}
+	unclosed := 0 // the line of a command whose quotation is not closed
 	for cmd, err := range words.Commands(in) {
+		if err == nil && unclosed > 0 {
+			err = fmt.Errorf("line %d: %w", unclosed, errOpenQuote)
+		}
 		if err != nil {
 			sh.printError(err)
 			return sh.code() // do not commit the changes of a script that was only partly read
 		}
-		sh.runLine(ctx, cmd.Text)
+		sh.runTyped(ctx, cmd)
+		if hasOpenQuote(cmd) {
+			unclosed = cmd.Line
+		}
 		if sh.quit || ctx.Err() != nil {
 			break
 		}

@@ -17,6 +17,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"unicode"
 
 	"github.com/peterh/liner"
 
@@ -63,30 +64,34 @@ func (sh *shell) interact(ctx context.Context) int {
 				break
 			}
 			ended = true
-			sh.runInterruptibly(ctx, "quit")
+			sh.runInterruptibly(ctx, words.Command{Text: "quit"})
 			continue
 		}
 		ended = false
-		if strings.TrimSpace(text) != "" && !sh.hasSecret(text) {
+		// Look at the whole command, because the name of a secret might be on an earlier line.
+		if strings.TrimSpace(text) != "" && !sh.hasSecret(j.Begun()+" "+text) {
 			keep(text)
 		}
 		for _, cmd := range j.Add(text) {
-			sh.runInterruptibly(ctx, cmd.Text)
+			sh.runInterruptibly(ctx, cmd)
+		}
+		if !j.More() {
+			j = words.Joiner{} // number the lines of each command from 1
 		}
 	}
 	sh.io.Printf("bye\n")
 	return sh.code()
 }
 
-// runInterruptibly runs a line and cancels it on Ctrl-C.
-func (sh *shell) runInterruptibly(ctx context.Context, text string) {
+// runInterruptibly runs a command and cancels it on Ctrl-C.
+func (sh *shell) runInterruptibly(ctx context.Context, cmd words.Command) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 	sh.agents = nil // agents may have been installed since the last command
 	if sh.session != nil && sh.session.awaitsConfirmation {
 		_ = sh.rebaseSession(ctx) // ignore errors; the next command that needs the cluster reports them
 	}
-	sh.runLine(ctx, text)
+	sh.runTyped(ctx, cmd)
 }
 
 // A prompter reads lines from the terminal. After each line it restores the original
@@ -164,8 +169,8 @@ func formatCompletions(found []string) []string {
 
 // hasSecret reports whether a line may contain a secret and must be kept out of the history.
 func (sh *shell) hasSecret(line string) bool {
-	names := strings.FieldsFunc(line, func(c rune) bool { return strings.ContainsRune(" \t=.\"'", c) })
-	return strings.Contains(line, "passw") || slices.Contains(names, "secret") || slices.ContainsFunc(names, sh.isHidden)
+	names := strings.FieldsFunc(line, func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(`=.:"'`, c) })
+	return slices.ContainsFunc(names, sh.isHidden)
 }
 
 // loadHistory reads the history of earlier sessions and returns a function that appends a line to
@@ -177,7 +182,10 @@ func (sh *shell) loadHistory(in *liner.State) (keep func(line string)) {
 		return in.AppendHistory
 	}
 	old, _ := os.ReadFile(path)
-	if n, _ := in.ReadHistory(bytes.NewReader(old)); n > 2*liner.HistoryLimit {
+	// An earlier release, or a session with another obscure-pattern, might have recorded lines with secrets.
+	lines := slices.DeleteFunc(slices.Collect(strings.Lines(string(old))), sh.hasSecret)
+	clean := strings.Join(lines, "")
+	if n, _ := in.ReadHistory(strings.NewReader(clean)); n > 2*liner.HistoryLimit || len(clean) < len(old) {
 		var newest bytes.Buffer
 		_, _ = in.WriteHistory(&newest)
 		_ = atomicfile.WriteFile(path, newest.Bytes(), 0o600)

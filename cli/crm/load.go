@@ -37,18 +37,16 @@ func writeFile(path, text string) error {
 }
 
 // parse reads configuration objects from r. The input is XML if the argument xml is true, and is in the crm
-// language otherwise. If the input has the placeholder "******" for a secret, parse substitutes the secret's
-// current value.
+// language otherwise.
 func (sh *shell) parse(r io.Reader, xml bool) ([]grammar.Object, error) {
-	read := sh.session.conf.ReadText
 	if xml {
-		read = config.ReadXML
+		return config.ReadXML(r)
 	}
-	list, err := read(r)
-	if err != nil {
-		return nil, err
+	list, err := sh.session.conf.ReadText(r)
+	for _, warning := range sh.session.conf.Warnings() {
+		tagLines(sh.io.Stderr, "WARNING", warning)
 	}
-	return list, sh.session.conf.Unmask(list)
+	return list, err
 }
 
 func load(ctx context.Context, sh *shell, args []string) error {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cli/crm/prefs"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 func optionsLevel() *level {
@@ -177,9 +178,11 @@ func saveOptions(_ context.Context, sh *shell, _ []string) error {
 	return writeFile(file, sh.userPrefs.Write(string(old)))
 }
 
-// isHidden reports whether the value of the named parameter must be hidden.
+// isHidden reports whether the value of the named parameter must be hidden. The user's patterns can only add to
+// the secrets that all tools hide.
 func (sh *shell) isHidden(name string) bool {
-	return slices.ContainsFunc(strings.Split(sh.prefs.Get("obscure-pattern"), "|"), func(p string) bool { return glob(p, name) })
+	patterns := strings.Split(sh.prefs.Get("obscure-pattern"), "|")
+	return sensitive.Named(name) || slices.ContainsFunc(patterns, func(p string) bool { return p != "" && glob(p, name) })
 }
 
 // highlighter returns the function that show uses to highlight words, or nil for no highlighting.

@@ -42,7 +42,7 @@ func (sh *shell) parseSelection(args []string) (selection, error) {
 	if len(args) > 0 && args[0] == "xml" {
 		c.xml, args = true, args[1:]
 	}
-	patterns := strings.Split(sh.prefs.Get("obscure-pattern"), "|")
+	var patterns []string
 	objects := conf.Objects()
 	var chosen map[*etree.Element]bool
 	both := false
@@ -79,7 +79,7 @@ func (sh *shell) parseSelection(args []string) (selection, error) {
 		slices.SortStableFunc(c.objects, func(a, b grammar.Object) int { return cmp.Compare(a.Kind.Rank, b.Kind.Rank) })
 	}
 	c.hide = func(name string) bool {
-		return slices.ContainsFunc(patterns, func(p string) bool { return glob(p, name) })
+		return sh.isHidden(name) || slices.ContainsFunc(patterns, func(p string) bool { return glob(p, name) })
 	}
 	return c, nil
 }
@@ -164,7 +164,8 @@ func (sh *shell) formatSelection(c selection, style grammar.Style) string {
 		return sh.session.conf.Text(c.objects, style)
 	}
 	root := sh.session.conf.Document(c.objects, c.all)
-	return "<?xml version=\"1.0\" ?>\n" + string(document.Format(grammar.Shown(root, style.Hide)))
+	style.OneLine = false
+	return "<?xml version=\"1.0\" ?>\n" + grammar.XML(grammar.Shown(root, nil), style)
 }
 
 func save(_ context.Context, sh *shell, args []string) error {

@@ -51,6 +51,7 @@ type Form struct {
 	Section      string // the CIB section that the user must be allowed to write
 	Creates      bool   // the form adds a permanent object
 	Groups       []Group
+	Warnings     []string // parts of the input that look like mistakes, but do not prevent the change
 
 	root   *etree.Element // the copy of the configuration that the form edits
 	finish func() error
@@ -142,6 +143,8 @@ func (f *Field) fill(q url.Values, creates bool) {
 	case f.Value == "":
 	case f.Secret && strings.Contains(f.Value, records.Hidden):
 		err = errors.New("Clear the field, then type the new secret.")
+	case f.Value == records.Hidden:
+		err = errors.New("This field is not a secret, so asterisks cannot stand for its value. Type the value.")
 	case f.check != nil:
 		err = f.check(f.Value)
 	case f.Choices != nil && !slices.Contains(f.Choices, f.Value):

@@ -61,8 +61,14 @@ func (f *Form) define(text string) error {
 	conf := config.New(f.root, nil)
 	for command, err := range words.Commands(strings.NewReader(text)) {
 		list, errSplit := grammar.Split(command.Text)
-		if err := cmp.Or(err, errSplit); err != nil {
+		if err := cmp.Or(err, command.Err(), errSplit); err != nil {
 			return err
+		}
+		for _, finding := range command.Findings {
+			f.Warnings = append(f.Warnings, finding.Text)
+		}
+		if len(list) == 0 {
+			continue
 		}
 		if err := conf.Define(list); err != nil {
 			return err

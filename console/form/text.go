@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
@@ -17,13 +18,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/merge"
 	"github.com/quorate/quorate/cib/schema"
-	"github.com/quorate/quorate/console/view"
-	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
-func (f *Form) text(src Source, q url.Values) error {
-	shown := view.Shown(src.Picture.Root)
-	conf := config.New(shown, nil)
+func (f *Form) text(_ Source, q url.Values) error {
+	conf := config.New(f.root, nil)
 	objects, id := conf.Objects(), q.Get("id")
 	if o, ok := conf.Find(id); ok {
 		objects = []grammar.Object{o}
@@ -35,31 +34,36 @@ func (f *Form) text(src Source, q url.Values) error {
 	}
 	config.Sort(objects)
 	f.Title = "Edit " + cmp.Or(id, "the configuration")
-	f.makeTextEditor(q, shown, "Configuration in crm shell syntax",
-		conf.Text(objects, grammar.Style{IDs: true}), func(text string) (*etree.Element, error) {
-			list, err := conf.ReadText(strings.NewReader(text))
-			if err == nil {
-				err = conf.Exchange(objects, list)
-			}
-			return conf.Root(), err
-		})
+	f.makeTextEditor(q, "Configuration in crm shell syntax", conf.Text(objects, editorStyle), func(text string) (*etree.Element, error) {
+		list, err := conf.ReadText(strings.NewReader(text))
+		if err == nil {
+			err = conf.Exchange(objects, list)
+		}
+		f.Warnings = conf.Warnings()
+		return conf.Root(), err
+	})
 	return nil
 }
 
-func (f *Form) xml(src Source, q url.Values) error {
-	shown := view.Shown(src.Picture.Root)
-	whole := document.Child(shown, "configuration")
+func (f *Form) xml(_ Source, q url.Values) error {
+	whole := document.Child(f.root, "configuration")
 	if whole == nil {
 		return errors.New("your role does not allow reading the configuration")
 	}
 	f.Title = "Edit the configuration as XML"
-	f.makeTextEditor(q, shown, "XML", string(document.Format(whole)), func(text string) (*etree.Element, error) {
-		e, err := document.Parse([]byte(text))
+	f.makeTextEditor(q, "XML", grammar.XML(whole, editorStyle), func(text string) (*etree.Element, error) {
+		e, err := grammar.ParseXML([]byte(text))
 		if err != nil {
 			return nil, err
 		}
-		edited := &etree.Element{Tag: shown.Tag, Attr: shown.Attr}
+		edited := &etree.Element{Tag: f.root.Tag, Attr: f.root.Attr}
 		edited.AddChild(e)
+		outermost := slices.DeleteFunc(config.View(edited).Objects(), func(o grammar.Object) bool {
+			return grammar.IsResource(o.Element.Parent())
+		})
+		if err := config.View(f.root).Unmask(outermost); err != nil {
+			return nil, err
+		}
 		if faults := schema.Validate(edited, nil); len(faults) > 0 {
 			return nil, fmt.Errorf("%s: %s", faults[0].Path, faults[0].Msg)
 		}
@@ -68,14 +72,15 @@ func (f *Form) xml(src Source, q url.Values) error {
 	return nil
 }
 
-// makeTextEditor turns f into a form with a single text field. The displayed text has its secrets
-// masked. Saving the form does not overwrite the real secrets, because only the user's edits are
-// merged into the configuration.
-func (f *Form) makeTextEditor(q url.Values, shown *etree.Element, label, text string, read func(string) (*etree.Element, error)) {
+// editorStyle formats text that masks secrets and can be read back.
+var editorStyle = grammar.Style{IDs: true, Hide: sensitive.Named}
+
+// makeTextEditor turns f into a form with a single text field. The function read converts the edited text to a CIB.
+func (f *Form) makeTextEditor(q url.Values, label, text string, read func(string) (*etree.Element, error)) {
 	f.Intro += "Objects that you remove from the text are deleted. " +
-		"Secrets are shown as " + records.Hidden + " and keep their values unless you replace them."
+		"Secrets are shown as " + sensitive.Mask + " and keep their values unless you replace them."
 	unix := strings.NewReplacer("\r\n", "\n").Replace
-	edited := shown
+	edited := f.root
 	field := &Field{Name: "text", Label: label, Value: text, Lines: true, Required: true, check: func(v string) (err error) {
 		if q.Has("was:text") && unix(q.Get("was:text")) != text {
 			return errors.New("Someone else changed this configuration after the page was loaded. Copy your edits and reload the page.")
@@ -85,16 +90,7 @@ func (f *Form) makeTextEditor(q url.Values, shown *etree.Element, label, text st
 	}}
 	f.Groups = []Group{{Title: "Configuration", Fields: []*Field{field}}}
 	f.finish = func() error {
-		// Apply the user's edits to the real configuration, and ignore merge conflicts.
-		// Conflicts are expected, because the user edited a text in which the secrets were
-		// masked.
-		f.root, _ = merge.Diff(shown, edited).Apply(f.root)
-		for nv := range document.All(f.root, "nvpair") {
-			if document.Get(nv, "value") == records.Hidden {
-				return fmt.Errorf("the hidden value of %s cannot be kept, because the entry was renamed or copied; "+
-					"enter the secret again", document.ID(nv))
-			}
-		}
+		f.root, _ = merge.Diff(f.root, edited).Apply(f.root) // this keeps the order of the unchanged objects
 		return nil
 	}
 }

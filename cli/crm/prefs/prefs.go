@@ -88,10 +88,9 @@ func All() []Option {
 				"'ask' means 'always'",
 		},
 		{
-			Name:    "obscure-pattern",
-			Key:     "core.obscure_pattern",
-			Default: "passw*",
-			Text:    "hide the values of parameters whose names match these patterns; separate patterns with |",
+			Name: "obscure-pattern",
+			Key:  "core.obscure_pattern",
+			Text: "besides passwords and other secrets, hide the values whose names match these patterns; separate patterns with |",
 		},
 		{
 			Name:    "skill-level",

@@ -25,8 +25,16 @@ var (
 	ErrEscape = words.ErrEscape
 )
 
-// Commands calls [words.Commands].
-func Commands(r io.Reader) iter.Seq2[Command, error] { return words.Commands(r) }
+// Commands calls [words.Commands], and omits the commands that have no text.
+func Commands(r io.Reader) iter.Seq2[Command, error] {
+	return func(yield func(Command, error) bool) {
+		for cmd, err := range words.Commands(r) {
+			if (cmd.Text != "" || err != nil) && !yield(cmd, err) {
+				return
+			}
+		}
+	}
+}
 
 // Join calls [words.Join].
 func Join(list []string) string { return words.Join(list) }
