@@ -6,12 +6,14 @@ package config
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/merge"
+	"github.com/quorate/quorate/internal/quote"
 )
 
 // View returns a read-only Config for a document, without copying it.
@@ -143,17 +145,22 @@ func (c *Config) ConflictLine(conflict merge.Conflict, hide func(string) bool) s
 }
 
 // Diff returns the old form of each changed object, prefixed with "-", and its new form, prefixed
-// with "+".
+// with "+". The new form ends with the names of the hidden values that have changed.
 func (c *Config) Diff(hide func(string) bool) []string {
 	before := View(c.base)
 	var out []string
 	style := grammar.Style{Hide: hide, OneLine: true}
 	for _, o := range c.changedObjects() {
-		if old, ok := before.findCounterpart(o); ok {
+		old, existed := before.findCounterpart(o)
+		if existed {
 			out = append(out, "- "+grammar.Text(before.Context(), old, style))
 		}
 		if now, ok := c.findCounterpart(o); ok {
-			out = append(out, "+ "+grammar.Text(c.Context(), now, style))
+			line := "+ " + grammar.Text(c.Context(), now, style)
+			if names := changedSecrets(old.Element, now.Element, hide); existed && len(names) > 0 {
+				line += " (new value for " + quote.Line(strings.Join(names, ", ")) + ")"
+			}
+			out = append(out, line)
 		}
 	}
 	return out

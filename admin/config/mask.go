@@ -79,6 +79,21 @@ func samePair(object, nv *etree.Element) *etree.Element {
 	return nil
 }
 
+// changedSecrets returns the names of the hidden settings whose values differ between two versions of an object.
+func changedSecrets(old, now *etree.Element, hide func(string) bool) []string {
+	var names []string
+	for _, nv := range ownPairs(now) {
+		name := document.Get(nv, "name")
+		if hide == nil || !hide(name) {
+			continue
+		}
+		if was := samePair(old, nv); was != nil && document.Get(was, "value") != document.Get(nv, "value") {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 func maskError(o grammar.Object, nv *etree.Element) error {
 	return fmt.Errorf("%s: %s=%s means \"keep the current value\", but the current value is missing or ambiguous; "+
 		"enter the real value (the output of 'save' includes the secrets that 'show' hides)",

@@ -88,7 +88,7 @@ func editCommands() []command {
 		{name: "xml", usage: grammar.XMLUsage, short: "define any object in XML", edits: true, run: defineHandler("xml")},
 		{
 			name:  "show",
-			usage: "[xml] [changed|OBJECT|GLOB|type:KIND|tag:TAG|related:OBJECT|obscure:NAME]…",
+			usage: "[xml|--json] [changed|OBJECT|GLOB|type:KIND|tag:TAG|related:OBJECT|obscure:NAME]…",
 			short: "show objects",
 			run:   show,
 		},
@@ -100,7 +100,7 @@ func editCommands() []command {
 			edits: true,
 			run:   filter,
 		},
-		{name: "load", usage: "[xml] {replace|update|push} {FILE|URL|-}", short: "load objects from a file", edits: true, run: load},
+		{name: "load", usage: loadUsage, short: "load objects from a file", run: load},
 		{name: "save", usage: "[xml] [OBJECT…] FILE", short: "write objects to a file", run: save},
 		{name: "delete", aliases: []string{"rm"}, usage: "[--force] OBJECT…", short: "delete objects", edits: true, run: remove},
 		{name: "rename", usage: "OBJECT NEW-ID", short: "change the ID of an object", edits: true, run: rename},

@@ -6,6 +6,7 @@ package crm
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -157,7 +158,11 @@ func (sh *shell) runCommandLine(ctx context.Context, c commandLine) int {
 		if isTerminal(sh.io.Stdin) {
 			sh.ask = func(question string) string { return sh.readAnswer(ctx, question) }
 		}
-		sh.reportError(underlineBadWord(sh.dispatch(ctx, command), command))
+		err := sh.dispatch(ctx, command)
+		if errors.Is(err, errWouldChange) {
+			return exitWouldChange
+		}
+		sh.reportError(underlineBadWord(err, command))
 		if len(sh.levels) == 1 || sh.quit {
 			return sh.code()
 		}

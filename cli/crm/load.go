@@ -49,13 +49,78 @@ func (sh *shell) parse(r io.Reader, xml bool) ([]grammar.Object, error) {
 	return list, err
 }
 
+const loadUsage = "[--dry-run] [--json] [xml] {replace|update|push} {FILE|URL|-}"
+
+// errWouldChange is the result of a dry run that has found a change, if the dry run is the shell's only command. It has
+// no text, because it only sets the exit code.
+var errWouldChange = errors.New("")
+
+// exitWouldChange is the exit code for errWouldChange. The codes 1 and 2 mean an error and a wrong option.
+const exitWouldChange = 3
+
 func load(ctx context.Context, sh *shell, args []string) error {
+	args, dry := takeWord(args, "--dry-run")
+	args, asJSON := takeWord(args, "--json")
+	switch {
+	case dry:
+		return sh.loadDry(ctx, args, asJSON)
+	case asJSON:
+		return errors.New("configure.load: expected --dry-run with --json; to report a real change as JSON, use 'commit --json'")
+	}
+	return sh.editSession(ctx, true, func() error {
+		before := document.Clone(sh.session.conf.Root())
+		if err := sh.loadFile(ctx, args); err != nil {
+			return err
+		}
+		sh.printNotes()
+		if changed := config.Between(before, sh.session.conf.Root()).ChangedIDs(); len(changed) > 0 {
+			sh.info("changed: %s", strings.Join(changed, " "))
+		} else {
+			sh.info("nothing to change")
+		}
+		return nil
+	})
+}
+
+// loadDry shows what loading a file and committing would do. It changes neither the cluster nor the session.
+func (sh *shell) loadDry(ctx context.Context, args []string, asJSON bool) error {
+	var loaded *config.Config
+	err := sh.editSession(ctx, false, func() error {
+		own := sh.session.conf
+		defer func() { sh.session.conf = own }()
+		loaded, _ = own.Rebase(own.Base()) // this makes a copy
+		sh.session.conf = loaded
+		return sh.loadFile(ctx, args)
+	})
+	if err != nil && asJSON {
+		return sh.reportAsJSON(&review{}, func() error { return err })
+	}
+	if err != nil {
+		return err
+	}
+	out := sh.io.Stdout
+	if asJSON {
+		out = sh.io.Stderr
+	}
+	tagLines(out, "INFO", strings.Join(loaded.Notes(), "\n"))
+	changed, err := sh.dryRun(ctx, loaded, asJSON)
+	switch {
+	case err == nil && !changed:
+		tagLines(out, "INFO", "nothing to change")
+	case err == nil && sh.oneShot:
+		return errWouldChange
+	}
+	return err
+}
+
+// loadFile applies the objects of a file to the session's configuration.
+func (sh *shell) loadFile(ctx context.Context, args []string) error {
 	xml := len(args) > 0 && args[0] == "xml"
 	if xml {
 		args = args[1:]
 	}
 	if len(args) != 2 {
-		return errors.New("configure.load: expected 2 arguments: load [xml] {replace|update|push} {FILE|URL|-}")
+		return errors.New("configure.load: expected 2 arguments: load " + loadUsage)
 	}
 	conf := sh.session.conf
 	push := func(list []grammar.Object) error { return conf.Push(list, sh.force) }
@@ -68,19 +133,12 @@ func load(ctx context.Context, sh *shell, args []string) error {
 		return fmt.Errorf("could not open %s: %s", args[1], exit.Reason(err))
 	}
 	defer in.Close()
-	before := document.Clone(conf.Root())
 	list, err := sh.parse(in, xml)
 	if err == nil {
 		err = how(list)
 	}
 	if err != nil {
 		return fmt.Errorf("%w\nnothing was loaded from %s", err, args[1])
-	}
-	sh.printNotes()
-	if changed := config.Between(before, conf.Root()).ChangedIDs(); len(changed) > 0 {
-		sh.info("changed: %s", strings.Join(changed, " "))
-	} else {
-		sh.info("nothing to change")
 	}
 	return nil
 }

@@ -150,9 +150,15 @@ func show(ctx context.Context, sh *shell, args []string) error {
 	if sh.interactive && !sh.hasPendingChanges() {
 		_ = sh.rebaseSession(ctx) // if the cluster is unreachable, show the session's possibly outdated copy
 	}
+	args, asJSON := takeWord(args, "--json")
 	c, err := sh.parseSelection(args)
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
+	case asJSON && c.xml:
+		return errors.New("configure.show: expected either xml or --json")
+	case asJSON:
+		return sh.printSelectionJSON(c)
 	}
 	sh.printPaged(ctx, sh.formatSelection(c, grammar.Style{Hide: c.hide, Paint: sh.highlighter()}))
 	return nil

@@ -80,8 +80,8 @@ func guardLevelCommand(other func() *level, instead string, define handler) hand
 		if !isCommand || isDefinition {
 			return define(ctx, sh, args)
 		}
-		return fmt.Errorf("%s: in this level, '%s' starts a definition, and '%s' would be the name of the new object\n"+
-			"to run the command, type: crm %[2]s %[4]s\nto define the object, start with: %s",
-			sh.qualifiedName(l.name), l.name, name, words.Join(words.Shown(args)), fmt.Sprintf(instead, name))
+		return fmt.Errorf("syntax in %s: in this level, '%[1]s' starts a definition, and '%s' would be the name of the new object\n"+
+			"to run the command, type: crm %[1]s %[3]s\nto define the object, start with: %s",
+			l.name, name, words.Join(words.Shown(args)), fmt.Sprintf(instead, name))
 	}
 }
