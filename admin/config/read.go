@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// ReadText parses objects written in the crm language. The error lists every problem with its line number. If there
-// is no error, the caller must show [Config.Warnings] to the user.
+// ReadText parses objects written in the crm language. The error lists every problem with its line number. After a
+// successful call, the caller must show [Config.Warnings] to the user.
 func (c *Config) ReadText(r io.Reader) ([]grammar.Object, error) {
 	ctx := c.Context()
 	var out []grammar.Object

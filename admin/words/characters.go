@@ -42,7 +42,7 @@ func describeInvisible(r rune) string {
 	return fmt.Sprintf("U+%04X is an invisible character; delete it", r)
 }
 
-// checkCharacter looks at the character at offset i of a word. The argument quoted says whether the character is
+// checkCharacter looks at the character at offset i of a word. The argument quoted is true if the character is
 // between quotation marks. The result is "" if the character is unremarkable.
 func checkCharacter(word string, i int, quoted bool) (problem string, fatal bool) {
 	r, size := utf8.DecodeRuneInString(word[i:])
