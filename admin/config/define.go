@@ -147,8 +147,17 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 // list becomes a top-level resource.
 func (c *Config) replace(old, e *etree.Element) {
 	parent, at := old.Parent(), old.Index()
+	// Update the indexes in place. Rebuilding them for each object would make loading a file quadratic.
+	c.taken("")
+	for x := range document.All(withMemberPlaceholders(old), "") {
+		if !isReference(x) {
+			delete(c.ids, document.ID(x))
+		}
+	}
+	if id := grammar.ObjectOf(old, "").ID; c.objects[id] == old {
+		c.objects[id] = e
+	}
 	parent.RemoveChildAt(at)
-	c.invalidate()
 	c.assignIDs(e, old)
 	parent.InsertChildAt(at, e)
 	resources := c.section("resources", true)
