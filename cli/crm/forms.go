@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/admin/recipe"
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/limitedfile"
 )
 
 // The forms type implements the shell's "template" level. A form is a file in the user's
@@ -143,7 +144,7 @@ func (f *forms) apply(ctx context.Context, sh *shell, args []string) error {
 }
 
 func renderForm(path string) (string, error) {
-	text, err := os.ReadFile(path)
+	text, err := limitedfile.Read(path)
 	if err != nil {
 		return "", err
 	}

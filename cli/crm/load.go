@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/atomicfile"
+	"github.com/quorate/quorate/internal/limitedfile"
 )
 
 // writeFile writes a file that only the user can read, because it may contain secrets.
@@ -213,7 +214,7 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 		if err := sh.runEditor(ctx, file); err != nil {
 			return err
 		}
-		text, err := os.ReadFile(file)
+		text, err := limitedfile.Read(file)
 		if err != nil || string(text) == before {
 			return err
 		}

@@ -10,11 +10,11 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/crmd/calls"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 // Access summarizes the restrictions that the ACLs place on a user. The zero value means no restrictions.
@@ -104,13 +104,13 @@ func roles(root *etree.Element, u acl.User) []string {
 }
 
 // Hidden is the placeholder that is shown instead of a secret.
-const Hidden = "******"
+const Hidden = sensitive.Mask
 
 // Mask replaces the values of all secret parameters in e and its descendants with [Hidden].
 func Mask(e *etree.Element) {
 	for nv := range document.All(e, "nvpair") {
-		if isSecret(nv) && document.Get(nv, "value") != secret.Placeholder {
-			document.Set(nv, "value", Hidden)
+		if value := document.Get(nv, "value"); value != "" && isSecret(nv) {
+			document.Set(nv, "value", sensitive.Masked(value))
 		}
 	}
 }
@@ -120,7 +120,12 @@ func Mask(e *etree.Element) {
 // token-server.
 func isSecret(e *etree.Element) bool {
 	name := document.Get(e, "name")
-	return secret.Named(name) && !strings.Contains(name, "#") && !strings.HasPrefix(name, "master-")
+	if set := e.Parent(); set != nil && set.Parent() != nil && (strings.Contains(name, "#") || strings.HasPrefix(name, "master-")) {
+		if owner := set.Parent().Tag; owner == "node" || owner == "transient_attributes" {
+			return false
+		}
+	}
+	return sensitive.Named(name)
 }
 
 // Strip prepares a saved CIB for a user who is restricted by ACLs. It masks secrets and removes every part that

@@ -45,13 +45,16 @@ func Describe(ch disk.Change, a Access, zone *time.Location) Change {
 	return Change{Epoch: version.Epoch, At: at, User: by.User, Client: by.Tool, Node: by.Node, Words: lines}
 }
 
-// redactPatchset removes secrets and the internal records of confirmed commits from a patchset.
+// redactPatchset removes the parts of a patchset that the user may not read, and the internal records of confirmed
+// commits. [history.Words] masks the secrets.
 func redactPatchset(diff *etree.Element, a Access) {
-	Mask(diff)
 	for _, c := range slices.Collect(document.Children(diff, "change")) {
 		path := document.Get(c, "path")
 		if e := document.Child(c, ""); e != nil && document.Get(c, "operation") == "create" {
 			path += "/" + e.Tag + "[@id='" + document.ID(e) + "']"
+			if a.Hides { // the description of a moved resource includes the changes inside it
+				strip(e, path)
+			}
 		}
 		// Omit the rollback record that a confirmed commit stores in the CIB. (A confirmed
 		// commit is a change that is rolled back unless the user confirms it.) Omit the
@@ -61,11 +64,6 @@ func redactPatchset(diff *etree.Element, a Access) {
 		if a.Hides && isIrrelevantToPlacement(path) || strings.Contains(path, "[@id='"+trial.SetID) ||
 			section && document.At(c, "acls", "acl_target") == nil {
 			diff.RemoveChild(c)
-		}
-		if isSecret(document.At(c, "change-result", "nvpair")) {
-			for attr := range document.All(c, "change-attr") {
-				document.Set(attr, "value", Hidden)
-			}
 		}
 	}
 }
