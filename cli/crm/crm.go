@@ -195,7 +195,13 @@ func (sh *shell) runInput(ctx context.Context, file string) int {
 			sh.printError(err)
 			return sh.code() // do not commit the changes of a script that was only partly read
 		}
+		failedBefore := sh.failed
+		sh.failed = false
 		sh.runTyped(ctx, cmd)
+		if sh.failed && file != "" && file != "-" && cmd.Err() == nil {
+			sh.printError(fmt.Errorf("the command in line %d of %s has failed", cmd.Line, file))
+		}
+		sh.failed = sh.failed || failedBefore
 		if hasOpenQuote(cmd) {
 			unclosed = cmd.Line
 		}

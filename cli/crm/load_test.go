@@ -76,3 +76,13 @@ func TestShowJSONListsObjectsWithoutSecrets(t *testing.T) {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
 }
+
+func TestFailedCommandInScriptFileIsNamedByLine(t *testing.T) {
+	d := newFixture(t)
+	file := filepath.Join(t.TempDir(), "script")
+	d.must(writeFile(file, "configure\n\ngroup g nowhere\nshow\n"))
+	if code, _ := d.call("", "-f", file); code != 1 || strings.Count(d.out.String(), "the command in line") != 1 ||
+		!strings.Contains(d.out.String(), "line 3 of "+file) {
+		t.Errorf("exit code %d\n%s", code, &d.out)
+	}
+}
