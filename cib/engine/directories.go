@@ -17,9 +17,17 @@ import (
 // example, systemd resets the mode of a state directory whenever it starts a unit.
 const guardInterval = time.Second
 
-// guardDirectories restricts the directories that hold copies of the CIB to their owner while ACLs are enabled, and
-// lets the group read them otherwise. The engine does this because every node has a replica, whereas only the DC runs
-// the scheduler. Closing a directory also protects the files that other programs or older releases have put there.
+// The permission bits that closing a directory clears, and those that opening it sets.
+const (
+	othersAccess fs.FileMode = 0o077
+	groupReads   fs.FileMode = 0o050
+)
+
+const modeFailure = "cannot set the mode of a directory that holds copies of the CIB; make hacluster its owner"
+
+// guardDirectories lets the group read the directories that hold copies of the CIB only while the engine knows that
+// ACLs are disabled. The engine does this because every node has a replica, whereas only the DC runs the scheduler.
+// Closing a directory also protects the files that other programs or older releases have put there.
 func (e *Engine) guardDirectories() {
 	if e.cfg.Inputs == "" {
 		return
@@ -28,7 +36,7 @@ func (e *Engine) guardDirectories() {
 	for e.ctx.Err() == nil {
 		err := e.setDirectoryModes()
 		if err != nil && !failing {
-			e.cfg.Log.Error("cannot set the mode of a directory that holds copies of the CIB; make hacluster its owner", "err", err)
+			e.cfg.Log.Error(modeFailure, "err", err)
 		}
 		failing = err != nil
 		timer := e.clk.NewTimer(guardInterval)
@@ -39,21 +47,25 @@ func (e *Engine) guardDirectories() {
 		}
 		timer.Stop()
 	}
-	_ = e.setDirectoryModes() // The last change before the shutdown may have enabled ACLs.
+	// A stopped node does not learn that ACLs have been enabled, so it must not stay open.
+	if err := e.changeModes(0, othersAccess); err != nil {
+		e.cfg.Log.Error(modeFailure, "err", err)
+	}
 }
 
 func (e *Engine) setDirectoryModes() error {
 	// Read the replica's mode before the document, so that a replica that is ready implies a current document.
 	ready := e.met.mode() == replica.ModeReady
-	var set, unset fs.FileMode
 	switch {
 	case acl.Enabled(e.current.Load().root):
-		unset = 0o077
+		return e.changeModes(0, othersAccess)
 	case ready:
-		set = 0o050
-	default:
-		return nil // ACLs may have been enabled while this node was down.
+		return e.changeModes(groupReads, 0)
 	}
+	return nil // ACLs may have been enabled while this node was down.
+}
+
+func (e *Engine) changeModes(set, unset fs.FileMode) error {
 	return errors.Join(changeMode(e.cfg.Inputs, set, unset), changeMode(e.cfg.Dir, set, unset))
 }
 

@@ -52,8 +52,9 @@ type Config struct {
 	// saved.
 	RunDir string
 	// Inputs is the directory of the saved scheduler inputs. If the disk has no space for
-	// the CIB, the oldest inputs are removed. While ACLs are enabled, the engine restricts
-	// Inputs and Dir to their owner. If Inputs is "", the engine does neither.
+	// the CIB, the oldest inputs are removed. The engine restricts Inputs and Dir to their
+	// owner while ACLs are enabled, and when it is closed.
+	// If Inputs is "", the engine does neither.
 	Inputs string
 	// NodeName is this node's name. If it is "", the name is taken from the messaging layer.
 	NodeName string

@@ -135,7 +135,7 @@ while read -r f; do if bzip2 -cdf "$f" 2>/dev/null | grep -q CANARY; then echo "
 	c.run(one, "crm_attribute", "--name", "enable-acl", "--update", "true")
 	c.awaitIdle()
 	c.run(one, "crm_simulate", "-QLS", "-O", "/tmp/after.xml", "-G", "/tmp/graph.xml")
-	wantClosed("after ACLs were enabled", one, c.Node(2))
+	wantClosed("after ACLs were enabled", c.members()...)
 	c.start(three)
 	c.awaitOnline(c.members()...)
 	wantClosed("after a late start", three)
