@@ -6,7 +6,6 @@ package quorate_test
 import (
 	"context"
 	"fmt"
-	"log"
 	"os"
 	"time"
 
@@ -17,7 +16,8 @@ import (
 // This example sets a transient attribute of the local node, as attrd_updater does, and reads it back.
 func Example_changeAttribute() {
 	if err := setAttribute(context.Background(), "uplink", "fast"); err != nil {
-		log.Fatal(err)
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
 	}
 	// Output:
 	// uplink is fast on node1

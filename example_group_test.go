@@ -6,7 +6,6 @@ package quorate_test
 import (
 	"context"
 	"fmt"
-	"log"
 	"os"
 	"time"
 
@@ -17,7 +16,8 @@ import (
 // This example joins a process group, sends a message to all members and waits until that message comes back.
 func Example_joinGroup() {
 	if err := greet(context.Background(), "chat"); err != nil {
-		log.Fatal(err)
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
 	}
 	// Output:
 	// members: 1

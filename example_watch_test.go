@@ -6,7 +6,6 @@ package quorate_test
 import (
 	"context"
 	"fmt"
-	"log"
 	"os"
 	"time"
 
@@ -22,7 +21,8 @@ import (
 // This example follows the CIB and reports the state of the resource web until it is running.
 func Example_watchStatus() {
 	if err := awaitResource(context.Background(), "web"); err != nil {
-		log.Fatal(err)
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
 	}
 	// Output:
 	// web is not running

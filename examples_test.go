@@ -5,7 +5,7 @@ package quorate_test
 
 import (
 	"context"
-	"log"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -67,7 +67,7 @@ func TestMain(m *testing.M) {
 
 func must(err error) {
 	if err != nil {
-		log.Fatal(err)
+		panic(err)
 	}
 }
 
@@ -80,8 +80,8 @@ func modify(ctx context.Context, store cib.Store, section, xml string) error {
 type withoutTest struct{ testing.TB }
 
 func (withoutTest) Helper()                           {}
-func (withoutTest) Fatal(args ...any)                 { log.Fatal(args...) }
-func (withoutTest) Errorf(format string, args ...any) { log.Fatalf(format, args...) }
+func (withoutTest) Fatal(args ...any)                 { panic(fmt.Sprint(args...)) }
+func (withoutTest) Errorf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
 
 // A startingStore stands in for the controller. It records a start of the resource web once a client is watching.
 type startingStore struct{ cib.Store }
