@@ -6,6 +6,7 @@ package preview
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
@@ -39,6 +40,15 @@ type Action struct {
 	Transition int // counted from 1
 	// Pending is true if the cluster would take the action even without the change. [Preview.Actions] omits such actions.
 	Pending bool
+}
+
+// Kind names the action in one lowercase word, such as "start", "move", "promote", "fence" or "unfence".
+func (a Action) Kind() string {
+	if a.Verb == "Fence (on)" {
+		return "unfence"
+	}
+	verb, _, _ := strings.Cut(a.Verb, " ")
+	return strings.ToLower(verb)
 }
 
 // Of predicts how the cluster will react if the CIB before is replaced with the CIB after. Both CIBs must include the

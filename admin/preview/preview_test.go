@@ -6,6 +6,7 @@ package preview
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -62,6 +63,9 @@ func settled(t *testing.T, text string) *etree.Element {
 // describe formats a preview as one line.
 func describe(p Preview) string {
 	parts := p.Summary()
+	if n := len(p.Actions); n > 0 && p.Actions[n-1].Transition > 1 {
+		parts = append(parts, fmt.Sprint(p.Actions[n-1].Transition, " transitions"))
+	}
 	add := func(label string, ids []string) {
 		if len(ids) > 0 {
 			parts = append(parts, label+" "+strings.Join(ids, " "))
@@ -99,10 +103,17 @@ func TestPreviewListsTheConsequencesOfAChange(t *testing.T) {
 			running: unfenced, pending: web, change: "primitive mail ocf:x:y",
 			want: "Start mail ( n2 )",
 		},
-		"a later transition": {
-			running: unfenced + "primitive far ocf:pacemaker:remote meta target-role=Stopped\nprimitive web ocf:x:y\nclone webs web",
-			change:  "primitive far ocf:pacemaker:remote meta target-role=Started",
-			want:    "Start far ( n1 ); Start web:2 ( far )",
+		"unfencing": {
+			change: "primitive disk stonith:fence_scsi meta provides=unfencing\n" + web,
+			want: "Fence (on) n2 'required by disk monitor'; Fence (on) n1 'required by disk monitor'; " +
+				"Start disk ( n1 ); Start web ( n1 ); disturbs",
+		},
+		// A resource that is not critical influences the placement of web only until web runs.
+		"a second transition": {
+			running: unfenced,
+			change:  web + "primitive report ocf:x:y meta critical=false\ncolocation c inf: report web\nlocation l report -inf: n1",
+			want: "Start web ( n2 ); Start report ( n2 ); Move web ( n2 -> n1 ); Stop report ( n2 ) due to node availability; " +
+				"2 transitions; disturbs",
 		},
 		"a node that was never seen": {
 			running: "primitive power stonith:x", change: "node 3: n3",

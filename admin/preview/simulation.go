@@ -5,7 +5,6 @@ package preview
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/beevik/etree"
@@ -119,7 +118,7 @@ func (s *Simulation) Preview() Preview {
 		}
 		p.Actions = append(p.Actions, a)
 		p.Disturbs = p.Disturbs || a.Node != "" || a.Role > status.RoleStopped
-		if strings.HasPrefix(a.Verb, "Fence") && !slices.Contains(p.Fenced, a.Node) {
+		if a.Kind() == "fence" && !slices.Contains(p.Fenced, a.Node) {
 			p.Fenced = append(p.Fenced, a.Node)
 		}
 	}

@@ -72,4 +72,3 @@ func ExitReasons(c *status.Cluster, id string) string {
 	slices.Sort(lines)
 	return "Exit reasons reported by the agents:\n" + strings.Join(slices.Compact(lines), "")
 }
-
