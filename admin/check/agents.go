@@ -187,12 +187,20 @@ func (r agentCheck) checkUnique(identities map[lrmd.Agent]map[string][]string) {
 		}
 		identities[r.agent] = byValues
 	}
-	for _, other := range identities[r.agent][fmt.Sprintf("%q", own)] {
-		if other != r.id {
-			r.report(Warning, r.element, "", "%s has the same %s as %s; the agent cannot tell the two resources apart",
-				r.id, strings.Join(slices.Sorted(maps.Keys(own)), ", "), other)
-			return
-		}
+	same := identities[r.agent][fmt.Sprintf("%q", own)]
+	i := slices.IndexFunc(same, func(id string) bool { return id != r.id })
+	if i < 0 {
+		return
+	}
+	// Name the pair in document order, so that both resources yield the same finding.
+	first, second := same[i], r.id
+	if i > 0 {
+		first, second = second, first
+	}
+	text := fmt.Sprintf("%s has the same %s as %s; the agent cannot tell the two resources apart",
+		second, strings.Join(slices.Sorted(maps.Keys(own)), ", "), first)
+	if !r.reported[text] {
+		r.report(Warning, r.element, "", "%s", text)
 	}
 }
 

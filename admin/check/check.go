@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// A Severity says whether a finding blocks a commit in the shell.
+// A Severity determines whether a finding blocks a commit in the shell.
 type Severity string
 
 // These are the severities.

@@ -49,14 +49,6 @@ func (h *home) names() []string {
 	return names
 }
 
-// removedOptions gives the replacement of each cluster option that older guides still recommend.
-var removedOptions = map[string]string{
-	"default-resource-stickiness": "resource-stickiness in rsc_defaults",
-	"default-migration-threshold": "migration-threshold in rsc_defaults",
-	"is-managed-default":          "is-managed in rsc_defaults",
-	"default-action-timeout":      "timeout in op_defaults",
-}
-
 // cloneOptions lists the meta attributes that the scheduler reads only from the clone itself.
 var cloneOptions = []string{
 	"clone-max", "clone-node-max", "clone-min", "interleave", "promotable", "promoted-max", "promoted-node-max",
@@ -80,12 +72,8 @@ func pairs(e *etree.Element, tag string) iter.Seq2[string, *etree.Element] {
 // checkSettings finds settings that have no effect because they are in the wrong place or have the wrong name. It
 // accepts names that resemble no option, because agents and tools store their own data next to the options.
 func (c *checker) checkSettings() {
-	for name, nv := range pairs(document.Section(c.CIB, "crm_config"), "cluster_property_set") {
-		if instead := removedOptions[name]; instead != "" {
-			c.advise(nv, "property: %s is obsolete; set %s instead", name, instead)
-		} else {
-			c.checkOption("property", nv, clusterHome)
-		}
+	for _, nv := range pairs(document.Section(c.CIB, "crm_config"), "cluster_property_set") {
+		c.checkOption("property", nv, clusterHome)
 	}
 	for _, nv := range pairs(document.Section(c.CIB, "rsc_defaults"), "meta_attributes") {
 		c.checkOption("rsc_defaults", nv, metaHome)
@@ -194,7 +182,8 @@ func (c *checker) checkResourceSettings(e *etree.Element) {
 	}
 	for name, nv := range pairs(e, "instance_attributes") {
 		switch {
-		case about != nil || !isDistinctive(name): // the agent's metadata allows a better check
+		case about != nil: // the agent's metadata allows a better check
+		case !isDistinctive(name) && !slices.Contains(cloneOptions, name):
 		case metaHome.has(name):
 			c.advise(nv, "%s", metaAmongParameters(id, name))
 		default:

@@ -11,6 +11,6 @@
 // and index. The result is not validated: a constraint from one side may refer to a resource that the other
 // side deleted.
 //
-// Every way to take back a change uses [Change.Undo]: quorate cib undo, the shell, the console, and the rollback of
+// Every way to revert a change uses [Change.Undo]: quorate cib undo, the shell, the console, and the rollback of
 // an unconfirmed commit.
 package merge

@@ -14,11 +14,12 @@ import (
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/cib/advice"
 	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/lrmd"
 )
 
-// machine gives the checker access to this machine's agents and files.
+// machine returns the checker's view of this machine's agents and files.
 func (sh *shell) machine(ctx context.Context) check.Machine {
 	m := check.NewMachine(ctx, sh.cachedAgents().classes(), os.Stat)
 	m.Describe = func(a lrmd.Agent) *metadata.Agent { return sh.cachedAgents().metadataOf(ctx, a) }
@@ -29,7 +30,8 @@ func (sh *shell) noAgent(ctx context.Context, a lrmd.Agent) error {
 	return wordErrorf(a.Type, "%s", sh.machine(ctx).Missing(a))
 }
 
-// check runs one of the checker's functions on a changed configuration, with the user's options.
+// check runs one of the checker's functions on a changed configuration, with the user's options. The
+// line of a finding is the line of the loaded text that defined the finding's object.
 func (sh *shell) check(ctx context.Context, conf *config.Config, run func(check.Input) []check.Finding) []check.Finding {
 	in := check.Input{CIB: conf.Root(), Before: conf.Base(), Now: time.Now(), Machine: sh.machine(ctx)}
 	if sh.prefs.Get("check-frequency") == "never" {
@@ -37,6 +39,9 @@ func (sh *shell) check(ctx context.Context, conf *config.Config, run func(check.
 	}
 	found := run(in)
 	for i, f := range found {
+		if f.Object != "" {
+			found[i].Line = conf.LineOf(f.Object)
+		}
 		if f.Kind == check.Agent && sh.prefs.Get("check-mode") == "relaxed" {
 			found[i].Severity = check.Warning
 		}
@@ -49,7 +54,7 @@ func findingTexts(found []check.Finding, severity check.Severity) []string {
 	var texts []string
 	for _, f := range found {
 		if f.Severity == severity {
-			texts = append(texts, quote.Line(f.Text))
+			texts = append(texts, advice.Hint{Line: f.Line, Text: quote.Line(f.Text)}.String())
 		}
 	}
 	return texts

@@ -106,6 +106,7 @@ type (
 		Severity check.Severity `json:"severity"`
 		Kind     check.Kind     `json:"kind"`
 		Object   string         `json:"object,omitempty"`
+		Line     int            `json:"line,omitempty"`
 		Text     string         `json:"text"`
 	}
 	actionJSON struct {
@@ -142,7 +143,7 @@ func (r *review) toJSON(err error) commitJSON {
 		out.Error = err.Error()
 	}
 	for _, f := range r.findings {
-		out.Findings = append(out.Findings, findingJSON{f.Severity, f.Kind, f.Object, f.Text})
+		out.Findings = append(out.Findings, findingJSON{f.Severity, f.Kind, f.Object, f.Line, f.Text})
 	}
 	for _, a := range r.preview.Actions {
 		out.Actions = append(out.Actions, actionToJSON(a))
@@ -160,10 +161,9 @@ func actionToJSON(a preview.Action) actionJSON {
 		}
 		return r.String()
 	}
-	verb, _, _ := strings.Cut(a.Verb, " ")
 	return actionJSON{
 		Transition: a.Transition,
-		Action:     strings.ToLower(verb),
+		Action:     a.Kind(),
 		Resource:   a.Resource,
 		Node:       a.Node,
 		From:       a.From,
