@@ -24,7 +24,7 @@ func TestCommandsInManualWork(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, name := range []string{"survives", "agents", "models", "backup", "troubleshooting", "fencing"} {
+	for _, name := range []string{"survives", "agents", "models", "troubleshooting", "fencing"} {
 		c.runManualPage(name)
 	}
 	if c.Node(3).Running() {

@@ -1,0 +1,374 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package backup
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/cib/disk"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/internal/paths"
+)
+
+const (
+	ringText = `totem {
+  version: 2
+  cluster_name: blue
+}
+nodelist {
+  node {
+    name: node1
+    nodeid: 1
+    ring0_addr: 192.0.2.1
+  }
+}
+`
+	cibText = `<cib validate-with="pacemaker-3.9" admin_epoch="3" epoch="40" num_updates="7" have-quorum="1" dc-uuid="1"><configuration>
+<crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<nodes><node id="1" uname="node1"/></nodes><resources><primitive id="web" class="ocf" provider="heartbeat" type="Dummy">
+<instance_attributes id="p"><nvpair id="p1" name="password" value="hunter22"/></instance_attributes></primitive></resources>
+<constraints/></configuration>
+<status><node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
+	secretPath = "/var/lib/pacemaker/lrm/secrets/web/token"
+)
+
+// A testNode is a node's root directory. If cibFile is set, that file stands in for the CIB daemon.
+type testNode struct {
+	t       *testing.T
+	root    string
+	cibFile string
+	stdin   io.Reader
+}
+
+func emptyNode(t *testing.T) *testNode {
+	t.Helper()
+	root, err := os.MkdirTemp("", "node") //nolint:usetesting // the path of a socket must be short
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(root) })
+	return &testNode{t: t, root: root, stdin: strings.NewReader("")}
+}
+
+// backedUpNode returns a configured node and the path of its backup.
+func backedUpNode(t *testing.T) (*testNode, string) {
+	t.Helper()
+	n := emptyNode(t)
+	n.write(corosyncConf, 0o644, ringText)
+	n.write("/etc/corosync/authkey", 0o400, "ring key")
+	n.write("/etc/pacemaker/authkey", 0o440, "remote key")
+	n.write("/etc/booth/booth.conf", 0o640, "site=192.0.2.9")
+	n.write("/etc/default/sbd", 0o644, "SBD_DEVICE=/dev/x")
+	n.write(secretPath, 0o600, "token")
+	if os.Geteuid() == 0 {
+		n.must(os.Chown(n.root+"/etc/pacemaker/authkey", 1, 54321))
+	}
+	n.must(os.Chmod(n.root+"/var/lib/pacemaker/lrm/secrets", 0o700))
+	n.cibFile = filepath.Join(t.TempDir(), "cib.xml")
+	n.must(os.WriteFile(n.cibFile, []byte(cibText), 0o600))
+	saved := filepath.Join(t.TempDir(), "backup.tar.gz")
+	n.run(exit.OK, `^Saved configuration 3.40 and 6 files`, "backup", saved)
+	return n, saved
+}
+
+func (n *testNode) must(err error) {
+	n.t.Helper()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+func (n *testNode) write(name string, mode fs.FileMode, text string) {
+	n.t.Helper()
+	name = n.root + name
+	n.must(errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.RemoveAll(name), os.WriteFile(name, []byte(text), mode)))
+}
+
+func (n *testNode) editCIB(pairs ...string) {
+	n.t.Helper()
+	n.must(os.WriteFile(n.cibFile, []byte(strings.NewReplacer(pairs...).Replace(cibText)), 0o600))
+}
+
+// run runs a tool, checks its exit code and output, and returns the output.
+func (n *testNode) run(want exit.Code, pattern, tool string, args ...string) string {
+	n.t.Helper()
+	var out bytes.Buffer
+	stdio := &cli.IO{Stdin: n.stdin, Stdout: &out, Stderr: &out, Paths: paths.Tree{Root: n.root}, Env: func(name string) string {
+		return map[string]string{"CIB_file": n.cibFile}[name]
+	}}
+	run := map[string]func() int{
+		"backup":  func() int { return runBackup(n.t.Context(), stdio, args) },
+		"restore": func() int { return runRestore(n.t.Context(), stdio, args) },
+	}
+	if code := exit.Code(run[tool]()); code != want || !regexp.MustCompile("(?s)"+pattern).Match(out.Bytes()) {
+		n.t.Errorf("%s %q: got exit code %d, want %d and %s in:\n%s", tool, args, code, want, pattern, &out)
+	}
+	return out.String()
+}
+
+// state describes every file of the node, and its CIB file.
+func (n *testNode) state() map[string]string {
+	n.t.Helper()
+	state := map[string]string{}
+	n.must(filepath.Walk(n.root, func(name string, info fs.FileInfo, err error) error {
+		if err == nil {
+			data, _ := os.ReadFile(name) // fails for a directory
+			state[strings.TrimPrefix(name, n.root)] = fmt.Sprint(info.Mode(), ownerOf(info), string(data))
+		}
+		return err
+	}))
+	if data, err := os.ReadFile(n.cibFile); err == nil {
+		state["CIB_file"] = string(data)
+	}
+	return state
+}
+
+// runWithoutEffect runs a restore that must not change anything.
+func (n *testNode) runWithoutEffect(want exit.Code, pattern string, args ...string) string {
+	n.t.Helper()
+	before := n.state()
+	out := n.run(want, pattern, "restore", args...)
+	if diff := cmp.Diff(before, n.state()); diff != "" {
+		n.t.Errorf("restore %q changed the node:\n%s", args, diff)
+	}
+	return out
+}
+
+func TestRestoreRecreatesAWipedNode(t *testing.T) {
+	original, saved := backedUpNode(t)
+	if info, err := os.Stat(saved); err != nil || info.Mode() != 0o600 {
+		t.Errorf("the backup is not private: %v, %v", info, err)
+	}
+	n := emptyNode(t)
+	n.runWithoutEffect(exit.OK, `create \S+/etc/corosync/authkey.*dry run`, "--dry-run", saved)
+	n.run(exit.OK, `is restored`, "restore", saved)
+	want, got := original.state(), n.state()
+	delete(want, "CIB_file")
+	delete(got, cibLocation.path)
+	delete(got, cibLocation.path+"/cib.xml")
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("files (-want +got):\n%s", diff)
+	}
+	root, err := disk.ReadLatest(n.root + cibLocation.path)
+	n.must(err)
+	if text := string(document.Format(root)); !strings.Contains(text, `admin_epoch="0" epoch="1"`) ||
+		!strings.Contains(text, "hunter22") || strings.Contains(text, "node_state") || strings.Contains(text, "have-quorum") {
+		t.Errorf("want the configuration with the lowest version and no status, got:\n%s", text)
+	}
+	n.runWithoutEffect(exit.OK, `Nothing needs to be restored`, saved)
+	n.run(exit.OK, `not running on this node.*Saved configuration 0.1 `, "backup", saved)
+}
+
+func TestRestoreIsAnOrdinaryChangeOfALiveCIB(t *testing.T) {
+	n, saved := backedUpNode(t)
+	n.editCIB(`id="web"`, `id="mail"`, `admin_epoch="3" epoch="40"`, `admin_epoch="1" epoch="9"`)
+	if out := n.runWithoutEffect(exit.Unsafe, `mail.*Start +web.*add --yes`, saved); strings.Contains(out, "hunter22") {
+		t.Errorf("the plan shows a password:\n%s", out)
+	}
+	n.stdin = strings.NewReader("yes\n")
+	n.run(exit.OK, `is restored`, "restore", saved)
+	if text := n.state()["CIB_file"]; !strings.Contains(text, `admin_epoch="1" epoch="10"`) ||
+		!strings.Contains(text, `id="web"`) || !strings.Contains(text, "node_state") {
+		t.Errorf("want the saved configuration with the next version and the current status, got:\n%s", text)
+	}
+}
+
+// A hookedReader calls a function before each read.
+type hookedReader struct {
+	io.Reader
+
+	hook func()
+}
+
+func (r hookedReader) Read(p []byte) (int, error) {
+	r.hook()
+	return r.Reader.Read(p)
+}
+
+func TestFailedRestoreIsRolledBack(t *testing.T) {
+	for title, c := range map[string]struct {
+		sabotage func(*testNode)
+		code     exit.Code
+	}{
+		"the configuration changes": {func(n *testNode) { n.editCIB(`id="web"`, `id="other"`) }, exit.Error},
+		"a file cannot be written":  {func(n *testNode) { n.write("/var/lib/pacemaker/lrm", 0o600, "") }, exit.CantCreat},
+		"a link leads out of its directory": {func(n *testNode) {
+			n.must(errors.Join(os.RemoveAll(n.root+"/var/lib/pacemaker/lrm"), os.Symlink(n.root+"/etc", n.root+"/var/lib/pacemaker/lrm")))
+		}, exit.CantCreat},
+	} {
+		t.Run(title, func(t *testing.T) {
+			n, saved := backedUpNode(t)
+			n.editCIB(`id="web"`, `id="mail"`)
+			n.write("/etc/corosync/authkey", 0o600, "another key")
+			n.write(secretPath, 0o600, "another token")
+			n.must(errors.Join(os.RemoveAll(n.root+"/etc/booth"), os.Chmod(n.root+"/etc/pacemaker", 0o700)))
+			var before map[string]string
+			n.stdin = hookedReader{strings.NewReader("y\n"), func() {
+				c.sabotage(n)
+				before = n.state()
+			}}
+			n.run(c.code, `Nothing was changed`, "restore", saved)
+			if diff := cmp.Diff(before, n.state()); diff != "" {
+				t.Errorf("the node changed:\n%s", diff)
+			}
+		})
+	}
+}
+
+func TestRingFilesOfARunningNodeAreNotReplaced(t *testing.T) {
+	n, saved := backedUpNode(t)
+	n.write("/etc/corosync/authkey", 0o400, "another key")
+	n.write(secretPath, 0o600, "another token")
+	n.must(os.MkdirAll(n.root+"/run/quorate", 0o755))
+	standIn, err := new(net.ListenConfig).Listen(t.Context(), "unix", n.root+"/run/quorate/messagingd.sock")
+	n.must(err)
+	n.runWithoutEffect(exit.Unsafe, `running on this node, so /etc/corosync/authkey`, "--yes", "--force", saved)
+	n.run(exit.OK, `cibsecret sync`, "restore", "--yes", "--only", "secrets,cib", saved)
+	n.must(standIn.Close())
+	n.run(exit.OK, `node:\n  replace \S+/etc/corosync/authkey\nThe backup`, "restore", "--yes", saved)
+}
+
+func TestBackupOfAnotherClusterNeedsForce(t *testing.T) {
+	for title, change := range map[string]func(*testNode){
+		"name of the ring":  func(n *testNode) { n.write(corosyncConf, 0o644, strings.ReplaceAll(ringText, "blue", "red")) },
+		"nodes of the ring": func(n *testNode) { n.write(corosyncConf, 0o644, strings.ReplaceAll(ringText, "node1", "db1")) },
+		"nodes of the CIB":  func(n *testNode) { n.editCIB("node1", "db1") },
+	} {
+		t.Run(title, func(t *testing.T) {
+			n, saved := backedUpNode(t)
+			change(n)
+			n.runWithoutEffect(exit.Unsafe, `comes from the cluster.*--force`, "--yes", saved)
+			n.run(exit.OK, `WARNING: the backup comes from.*is restored`, "restore", "--yes", "--force", saved)
+		})
+	}
+}
+
+func TestStoredCIBOfAStoppedNodeIsNotReplaced(t *testing.T) {
+	_, saved := backedUpNode(t)
+	n := emptyNode(t)
+	n.write(cibLocation.path+"/cib.xml", 0o600, strings.ReplaceAll(cibText, `id="web"`, `id="newer"`))
+	n.runWithoutEffect(exit.Unsafe, `only while the cluster runs`, "--yes", "--force", saved)
+	n.run(exit.OK, `is restored`, "restore", "--only", "ring,settings,secrets", saved)
+}
+
+func TestMachineKeyStaysOnItsMachine(t *testing.T) {
+	a := &archive{manifest: manifest{Format: format, Host: "elsewhere"}, files: []file{
+		{path: "/etc/pacemaker", isDir: true, mode: 0o750, owner: owner{uid: os.Geteuid(), gid: os.Getegid()}},
+		{path: machineKey, mode: 0o400},
+	}}
+	n := emptyNode(t)
+	n.run(exit.OK, `remote.key is not restored`, "restore", store(t, encoded(t, a)))
+	if _, restored := n.state()[machineKey]; restored {
+		t.Error("the key of another machine was restored")
+	}
+}
+
+func encoded(t *testing.T, a *archive) []byte {
+	t.Helper()
+	data, err := a.encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+func store(t *testing.T, data []byte) string {
+	t.Helper()
+	name := filepath.Join(t.TempDir(), "backup.tar.gz")
+	if err := os.WriteFile(name, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+// rewritten returns a copy of a stored archive in which edit has changed the entry of the ring's key. The entry is
+// omitted if edit clears its name.
+func rewritten(t *testing.T, stored []byte, edit func(h *tar.Header, data []byte)) []byte {
+	t.Helper()
+	z, err := gzip.NewReader(bytes.NewReader(stored))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out bytes.Buffer
+	packer := gzip.NewWriter(&out)
+	r, w := tar.NewReader(z), tar.NewWriter(packer)
+	for h, end := r.Next(); end == nil; h, end = r.Next() {
+		data, _ := io.ReadAll(r)
+		if h.Name == "files/etc/corosync/authkey" {
+			edit(h, data)
+		}
+		if h.Name != "" {
+			err = errors.Join(err, w.WriteHeader(h))
+			_, _ = w.Write(data[:h.Size])
+		}
+	}
+	if err := errors.Join(err, w.Close(), packer.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes()
+}
+
+func TestBadArchivesChangeNothing(t *testing.T) {
+	_, saved := backedUpNode(t)
+	good, err := os.ReadFile(saved)
+	if err != nil {
+		t.Fatal(err)
+	}
+	withFiles := func(files ...file) []byte {
+		return encoded(t, &archive{manifest: manifest{Format: format}, files: files})
+	}
+	ring := file{path: "/etc/corosync", isDir: true}
+	for _, c := range []struct {
+		data []byte
+		want string
+	}{
+		{nil, `not made by quorate backup`},
+		{[]byte(cibText), `not made by quorate backup`},
+		{good[:len(good)-60], `unexpected EOF`},
+		{good[:len(good)-2], `unexpected EOF`},
+		{encoded(t, &archive{manifest: manifest{Format: format + 1}}), `has format 2`},
+		{encoded(t, &archive{manifest: manifest{Format: format}, cib: document.New("cib")}), `no configuration`},
+		{withFiles(ring, file{path: "/etc/corosync/../shadow"}), `outside the directories`},
+		{withFiles(file{path: "/etc/corosync-other"}), `outside the directories`},
+		{withFiles(file{path: "/var/lib/pacemaker/cib/cib.xml"}), `outside the directories`},
+		{withFiles(file{path: "/etc/corosync"}), `not a directory`},
+		{withFiles(ring, ring), `does not match`},
+		{withFiles(ring, file{path: "/etc/corosync/a"}, file{path: "/etc/corosync/a/b"}), `no directory for`},
+		{rewritten(t, good, func(_ *tar.Header, data []byte) { data[0]++ }), `does not match`},
+		{rewritten(t, good, func(h *tar.Header, _ []byte) { h.Name = "" }), `is missing`},
+		{rewritten(t, good, func(h *tar.Header, _ []byte) { h.Name = "/etc/corosync/authkey" }), `outside the directories`},
+		{rewritten(t, good, func(h *tar.Header, _ []byte) { h.Mode = 0o4755 }), `not an ordinary file`},
+		{rewritten(t, good, func(h *tar.Header, _ []byte) { h.Typeflag, h.Linkname, h.Size = tar.TypeSymlink, "..", 0 }), `not an ordinary`},
+	} {
+		emptyNode(t).runWithoutEffect(exit.DataErr, c.want, "--yes", store(t, c.data))
+	}
+}
+
+func TestBackupReplacesOnlyBackups(t *testing.T) {
+	n, saved := backedUpNode(t)
+	n.must(os.Chmod(saved, 0o644))
+	n.run(exit.OK, `Saved`, "backup", saved)
+	if info, err := os.Stat(saved); err != nil || info.Mode() != 0o600 {
+		t.Errorf("the backup is not private: %v, %v", info, err)
+	}
+	n.run(exit.CantCreat, `is not a backup`, "backup", n.cibFile)
+	n.run(exit.CantCreat, `is not a backup`, "backup", n.root)
+	emptyNode(t).run(exit.NoInput, `no cluster configuration`, "backup", saved)
+}
