@@ -14,6 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/adopt"
 	"github.com/quorate/quorate/cli/agenttest"
 	"github.com/quorate/quorate/cli/agenttool"
+	"github.com/quorate/quorate/cli/alerttool"
+	"github.com/quorate/quorate/cli/backup"
 	"github.com/quorate/quorate/cli/check"
 	"github.com/quorate/quorate/cli/classic"
 	"github.com/quorate/quorate/cli/convert"
@@ -50,6 +52,8 @@ func tools() []cli.Tool {
 		sbdtool.Tools(),
 		firstrun.Tools(find),
 		remotekey.Tools(),
+		backup.Tools(),
+		alerttool.Tools(),
 		install.Tools(quorate.Files, slices.Collect(maps.Keys(daemons()))),
 		adopt.Tools(),
 		convert.Tools(),

@@ -56,33 +56,51 @@ func New(env []string, clk clock.Clock, log *slog.Logger) *Runner {
 // Start runs an alert agent in the background. It queues the alert if too many agents are
 // running.
 func (r *Runner) Start(a lrmd.Alert) error {
-	if !filepath.IsAbs(a.Path) || a.Timeout <= 0 {
-		return fmt.Errorf("%w: alert %s needs an absolute agent path and a positive timeout, got %q and %v",
-			lrmd.ErrInvalid, a.ID, a.Path, a.Timeout)
-	}
-	as, err := r.user()
+	cmd, err := r.command(a)
 	if err != nil {
 		return err
 	}
 	if !r.queueSlots.TryAcquire(1) {
 		return fmt.Errorf("%w: %d alerts are waiting to run", lrmd.ErrBusy, maxWaiting)
 	}
-	env := slices.Clone(r.env)
-	for k, v := range a.Env {
-		env = append(env, k+"="+v)
-	}
 	go func() {
 		defer r.queueSlots.Release(1)
 		_ = r.runSlots.Acquire(context.Background(), 1) // cannot fail with a background context
 		defer r.runSlots.Release(1)
-		argv := launch.Indirectly(a.Path)
-		out := r.exec.Run(context.Background(), exec.Command{Path: argv[0], Args: argv[1:], Env: env, Timeout: a.Timeout, User: as})
+		out := r.exec.Run(context.Background(), cmd)
 		if out.Err != nil || out.TimedOut || out.Code != 0 || out.Signal != 0 {
 			r.log.Warn("alert agent failed", "alert", a.ID, "agent", a.Path,
 				"exit_code", out.Code, "timed_out", out.TimedOut, "error", out.Err, "stderr", lastLine(out.Stderr))
 		}
 	}()
 	return nil
+}
+
+// Run runs an alert agent in the same way as [Runner.Start], but does so at once and waits for the outcome.
+func (r *Runner) Run(ctx context.Context, a lrmd.Alert) (exec.Outcome, error) {
+	cmd, err := r.command(a)
+	if err != nil {
+		return exec.Outcome{}, err
+	}
+	return r.exec.Run(ctx, cmd), nil
+}
+
+// command returns the command that delivers an alert.
+func (r *Runner) command(a lrmd.Alert) (exec.Command, error) {
+	if !filepath.IsAbs(a.Path) || a.Timeout <= 0 {
+		return exec.Command{}, fmt.Errorf("%w: alert %s needs an absolute agent path and a positive timeout, got %q and %v",
+			lrmd.ErrInvalid, a.ID, a.Path, a.Timeout)
+	}
+	as, err := r.user()
+	if err != nil {
+		return exec.Command{}, err
+	}
+	env := slices.Clone(r.env)
+	for k, v := range a.Env {
+		env = append(env, k+"="+v)
+	}
+	argv := launch.Indirectly(a.Path)
+	return exec.Command{Path: argv[0], Args: argv[1:], Env: env, Timeout: a.Timeout, User: as}, nil
 }
 
 // maxLoggedOutput limits how many bytes of a failed agent's output are logged.
