@@ -178,15 +178,16 @@ func TestRestoreRecreatesAWipedNode(t *testing.T) {
 
 func TestRestoreIsAnOrdinaryChangeOfALiveCIB(t *testing.T) {
 	n, saved := backedUpNode(t)
-	n.editCIB(`id="web"`, `id="mail"`, `admin_epoch="3" epoch="40"`, `admin_epoch="1" epoch="9"`)
+	n.editCIB(`id="web"`, `id="mail"`, `admin_epoch="3" epoch="40"`, `admin_epoch="1" epoch="9"`,
+		`</cluster_property_set>`, `<nvpair id="o2" name="have-watchdog" value="true"/></cluster_property_set>`)
 	if out := n.runWithoutEffect(exit.Unsafe, `mail.*Start +web.*add --yes`, saved); strings.Contains(out, "hunter22") {
 		t.Errorf("the plan shows a password:\n%s", out)
 	}
 	n.stdin = strings.NewReader("yes\n")
 	n.run(exit.OK, `is restored`, "restore", saved)
 	if text := n.state()["CIB_file"]; !strings.Contains(text, `admin_epoch="1" epoch="10"`) ||
-		!strings.Contains(text, `id="web"`) || !strings.Contains(text, "node_state") {
-		t.Errorf("want the saved configuration with the next version and the current status, got:\n%s", text)
+		!strings.Contains(text, `id="web"`) || !strings.Contains(text, "node_state") || !strings.Contains(text, "have-watchdog") {
+		t.Errorf("want the saved configuration with the next version, the current status and have-watchdog, got:\n%s", text)
 	}
 }
 

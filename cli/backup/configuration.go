@@ -90,7 +90,9 @@ func replaceConfiguration(root, saved *etree.Element) error {
 	if old == nil {
 		return errors.New("the cluster's configuration cannot be read; run the command as root")
 	}
-	root.InsertChildAt(old.Index(), document.Clone(document.Child(from, "configuration")))
+	restored := document.Clone(document.Child(from, "configuration"))
+	keepDetectedProperties(document.Child(old, "crm_config"), document.Child(restored, "crm_config"))
+	root.InsertChildAt(old.Index(), restored)
 	root.RemoveChild(old)
 	if len(schema.Validate(root, nil)) > 0 {
 		document.Set(root, "validate-with", schema.Of(from))
@@ -99,6 +101,35 @@ func replaceConfiguration(root, saved *etree.Element) error {
 		return fmt.Errorf("the saved configuration does not fit this cluster: %s", faults[0])
 	}
 	return nil
+}
+
+// detectedProperties lists the properties in which the DC records facts about the running cluster.
+var detectedProperties = []string{"have-watchdog", "dc-version", "cluster-infrastructure"}
+
+// keepDetectedProperties copies the detected properties from the current crm_config section to the restored one. Their saved
+// values describe the cluster of the past, and an outdated have-watchdog would affect fencing.
+func keepDetectedProperties(current, restored *etree.Element) {
+	for set := range document.Children(current, "cluster_property_set") {
+		for pair := range document.Children(set, "nvpair") {
+			if name := document.Get(pair, "name"); slices.Contains(detectedProperties, name) {
+				keepProperty(restored, document.ID(set), pair)
+			}
+		}
+	}
+}
+
+func keepProperty(restored *etree.Element, setID string, pair *etree.Element) {
+	for saved := range document.All(restored, "nvpair") {
+		if document.Get(saved, "name") == document.Get(pair, "name") {
+			document.Set(saved, "value", document.Get(pair, "value"))
+			return
+		}
+	}
+	set := document.ChildWith(restored, "cluster_property_set", "id", setID)
+	if set == nil {
+		set = document.Add(restored, "cluster_property_set", "id", setID)
+	}
+	set.AddChild(document.Clone(pair))
 }
 
 // writeCIB restores the configuration of a running cluster, unless it has changed since the user saw the differences.

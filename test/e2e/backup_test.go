@@ -24,7 +24,8 @@ func TestBackupRestoresWipedNodes(t *testing.T) {
 	c.run(one, "quorate", "remote", "authkey")
 	c.run(one, "quorate", "backup", "/root/saved")
 	saved := c.run(one, "base64", "/root/saved")
-	const describe = "crm configure show; stat -c '%n %U %G %a' /etc/corosync /etc/corosync/* /etc/pacemaker/authkey"
+	const describe = "crm configure show type:node type:primitive; crm_attribute -Gq -n stonith-enabled; " +
+		"stat -c '%n %U %G %a' /etc/corosync /etc/corosync/* /etc/pacemaker/authkey"
 	want := c.run(one, "sh", "-c", describe)
 	wipeAndRestore := func(nodes ...*lab.Node) {
 		c.run(one, "crm", "-w", "configure", "property", "stop-all-resources=true")
