@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/pengine/status"
@@ -111,6 +112,18 @@ func TestPeriodicCheckDetectsABrokenFenceDevice(t *testing.T) {
 	c.wantReadiness("cannot be fenced: timed out")
 	if c.graphs != graphs || len(c.fenced) > 0 {
 		c.fatalf("checks caused %d computations, and fenced %v", c.graphs-graphs, c.fenced)
+	}
+}
+
+func TestCleanupOfAFenceDeviceChecksItAgain(t *testing.T) {
+	c := formedCluster(t, 13, fencedConfig())
+	c.deadDevice = "fence"
+	c.runFor(2 * time.Minute)
+	c.deadDevice = ""
+	for _, want := range [][2]string{{"r0", "cannot be fenced"}, {"fence", "last proven able to fence"}} {
+		c.dc().handleEvent(step.Cleanup{Token: 1 << 41, Req: crmd.CleanupRequest{Resource: want[0], FailuresOnly: true}})
+		c.runFor(10 * time.Second)
+		c.wantReadiness(want[1])
 	}
 }
 

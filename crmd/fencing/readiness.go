@@ -14,6 +14,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -148,9 +149,30 @@ func deviceReadiness(c *status.Cluster, d Device, target *status.Node) Readiness
 		if tried && p.Why == "" {
 			r = Readiness{Proven: time.Unix(p.At, 0), By: d.ID + " from " + n.Name}
 		}
+		if why, at := lastFailure(c, d, n); why != "" && r.Fault == "" && at >= p.At {
+			r = Readiness{Fault: why}
+		}
 		if r.rank() >= best.rank() {
 			best = r
 		}
 	}
 	return best
+}
+
+// lastFailure describes the latest failed start or monitor of a device on a node, and returns its Unix time. Such a
+// failure outdates an earlier check, for example after a change of the password. The description is "" if there is no
+// failure, or if the device has recovered and runs on some node.
+func lastFailure(c *status.Cluster, d Device, n *status.Node) (why string, at int64) {
+	for _, f := range c.Failed {
+		if f.Node != n || f.Rsc == nil || f.Rsc.XMLID() != d.ID || f.Task != "start" && f.Task != "monitor" {
+			continue
+		}
+		if len(f.Rsc.ActiveOn) > 0 && !f.Rsc.Is(status.Failed) {
+			return "", 0
+		}
+		if when, _ := value.Int(document.Get(f.XML, "last-rc-change")); when >= at {
+			why, at = strings.TrimSuffix(fmt.Sprintf("the %s of %s failed on %s: %s", f.Task, d.ID, n.Name, f.Reason), ": "), when
+		}
+	}
+	return why, at
 }

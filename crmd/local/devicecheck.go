@@ -27,6 +27,8 @@ const (
 	// devices. Each node adds its own offset of up to minCheckDelay. The offsets keep the nodes from checking at
 	// the same time, because many devices accept only one session at once.
 	minCheckDelay = time.Minute
+	// recheckSpread is the longest of the offsets for a check that an administrator is waiting for.
+	recheckSpread = 8 * time.Second
 	maxWhy        = 200
 )
 
@@ -36,22 +38,40 @@ type deviceChecker struct {
 	subject string            // the devices and targets of the last round
 	round   []step.CheckFence // the remaining checks; the first one is running
 	proofs  map[string]fencing.Proof
+	// requested is set if an administrator has asked for a round that has not started yet.
+	requested bool
 }
 
 // scheduleDeviceChecks sets the timer for the next round of fence device checks. When the timer
 // expires, a round starts only if one is due or the devices have changed.
 func (l *Node) scheduleDeviceChecks() {
 	soon := min(l.Options.Duration("fencing-check-interval"), minCheckDelay)
-	at := l.Now.Mono + soon + soon*time.Duration(l.Cfg.Self*5%16)/16
+	delay, spread := soon, soon
+	if l.prover.requested && len(l.prover.round) == 0 {
+		delay, spread = 0, min(soon, recheckSpread)
+	}
+	at := l.Now.Mono + delay + spread*time.Duration(l.Cfg.Self*5%16)/16
 	if p := &l.prover; soon > 0 && l.Options.Bool("stonith-enabled") && (p.due == 0 || at < p.due) {
 		p.due = at
 		l.Emit(step.SetTimer{Name: timerProve, At: at})
 	}
 }
 
+// recheckDevices starts a round of checks within seconds, if the resource is a fence device. An administrator who has
+// repaired a device can thus see the result by cleaning up the device.
+func (l *Node) recheckDevices(resource string) {
+	if slices.ContainsFunc(l.Devices(l.name), func(d fencing.Device) bool { return d.ID == resource }) {
+		l.prover.requested = true
+		l.scheduleDeviceChecks()
+	}
+}
+
 func (l *Node) startDeviceChecks() {
 	p := &l.prover
 	p.due = 0
+	if p.requested && len(p.round) == 0 {
+		p.requested, p.next = false, 0
+	}
 	l.scheduleDeviceChecks()
 	if p.due == 0 || len(p.round) > 0 || l.joined == 0 {
 		return
@@ -113,6 +133,8 @@ func (l *Node) checkNext() {
 	}
 	if len(p.round) > 0 {
 		l.Emit(p.round[0])
+	} else if p.requested {
+		l.scheduleDeviceChecks()
 	}
 }
 

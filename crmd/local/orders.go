@@ -96,6 +96,9 @@ func (l *Node) OnForget(f *wire.Forget) {
 	if m == nil {
 		return
 	}
+	if f.Remote == "" {
+		l.recheckDevices(f.Resource)
+	}
 	var list []string
 	for rsc, failed := range m.resourcesWithHistory() {
 		base, _, _ := strings.Cut(rsc, ":")
