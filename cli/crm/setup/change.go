@@ -78,9 +78,10 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 		stop = append(stop, c.checkVacatedStep(via, name))
 	}
 	drop, err := c.editConfStep(r, via, "remove "+name, func(f *ringconf.File) { f.RemoveNode(name) })
-	drop.what += c.watchdogNotice(ctx, via, f)
+	root, _ := c.readCIB(ctx, via) // needed only for the notices, which assume the worst without it
+	drop.what += c.twoNodeNotice(root, f)
 	forget := Step{
-		what:  "remove " + name + " from the CIB",
+		what:  "remove " + name + " from the CIB" + c.deviceNotice(root, name),
 		nodes: []string{via},
 		final: true,
 		do:    c.command("crm_node", "--force", "--remove", name),
@@ -171,7 +172,8 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 	}
 	if a.Host == "" {
 		f.SetArbiter(a)
-		write.what += c.watchdogNotice(ctx, via, f)
+		root, _ := c.readCIB(ctx, via) // needed only for the notice, which assumes the worst without it
+		write.what += c.twoNodeNotice(root, f)
 		return Plan{write}, nil
 	}
 	if err := c.command("systemctl", "cat", "corosync-qnetd")(ctx, a.Host); err != nil {

@@ -4,10 +4,13 @@
 package setup
 
 import (
-	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cli/crm/ringconf"
@@ -38,16 +41,67 @@ func isTieBreakerOfPair(f *ringconf.File, name string) bool {
 	}
 }
 
-// watchdogNotice returns a warning if the given corosync.conf would break the cluster's watchdog fencing, and ""
-// otherwise. Watchdog fencing stops working when two_node is enabled. Callers append the warning to the
-// description of the step that writes corosync.conf.
-func (c Cluster) watchdogNotice(ctx context.Context, via string, f *ringconf.File) string {
+// twoNodeNotice returns the end of the description of a step that writes f, if f sets two_node. It warns about the
+// effects on the fencing that a CIB configures. The CIB is nil if it could not be read.
+func (c Cluster) twoNodeNotice(root *etree.Element, f *ringconf.File) string {
 	if f.Value("quorum.two_node") != "1" {
 		return ""
 	}
-	// If the CIB cannot be read, assume that the cluster uses watchdog fencing, and return the warning.
-	if root, err := c.readCIB(ctx, via); err == nil && fencing.WatchdogWait(options.Read(root, c.Now)) == 0 {
+	notice := ", and set two_node so that one node alone keeps quorum"
+	if root == nil || fencing.WatchdogWait(options.Read(root, c.Now)) != 0 {
+		notice += " (WARNING: this sets two_node, so watchdog fencing stops working; add a quorum device or a fence device)"
+	}
+	if root == nil || c.hasFenceRace(root, f.Names()) {
+		notice += " (WARNING: after a network split, both nodes fence each other at once; " +
+			"set pcmk_delay_base=10s on the device that fences the node that should survive)"
+	}
+	return notice
+}
+
+// hasFenceRace reports whether two nodes would use their fence devices against each other without a head start for either.
+func (c Cluster) hasFenceRace(root *etree.Element, pair []string) bool {
+	set := options.Read(root, c.Now)
+	if !set.Bool("stonith-enabled") || set.Duration("priority-fencing-delay") > 0 {
+		return false
+	}
+	devices := fencing.Registered(root, c.Now, "")
+	var delays []time.Duration
+	for _, target := range pair {
+		levels := fencing.Levels(root, devices, target)
+		if len(levels) == 0 {
+			return false
+		}
+		i := slices.IndexFunc(levels[0], func(d fencing.Device) bool {
+			can, _ := d.Targets(target)
+			return can && d.Agent != fencing.WatchdogAgent
+		})
+		if i < 0 {
+			return false
+		}
+		least, most := levels[0][i].Options.Delay("reboot", target)
+		if least != most {
+			return false // a random delay
+		}
+		delays = append(delays, least)
+	}
+	return len(slices.Compact(delays)) == 1
+}
+
+// deviceNotice returns the end of the description of a node's removal. It names the fence devices that serve only that
+// node. They are not deleted, because the node or its replacement often comes back. The CIB is nil if it could not be read.
+func (c Cluster) deviceNotice(root *etree.Element, node string) string {
+	if root == nil {
 		return ""
 	}
-	return " (WARNING: this sets two_node, so watchdog fencing stops working; add a quorum device or a fence device)"
+	var ids []string
+	for _, d := range fencing.Registered(root, c.Now, "") {
+		if hosts := d.Options.Hosts(); len(hosts) == 1 && strings.EqualFold(hosts[0], node) {
+			ids = append(ids, d.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (its fence devices stay; unless %s will come back, run: crm -w resource stop %[2]s; crm configure delete %[2]s)",
+		node, strings.Join(ids, " "))
 }
