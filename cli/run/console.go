@@ -6,6 +6,7 @@ package run
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"os/exec"
 	"path/filepath"
 
@@ -36,6 +37,9 @@ func consoleTool(ctx context.Context, tool *cli.IO, args []string) int {
 			}
 			if _, ran := errors.AsType[*exec.ExitError](err); ran {
 				return exit.Silent(exit.Error)
+			} else if errors.Is(err, fs.ErrNotExist) {
+				return exit.Errorf(exit.NotInstalled, "quorate console: the web console is not installed on this machine; "+
+					"install the package quorate-console (%s is missing)", filepath.Join(libexec, "consoled"))
 			} else if err != nil {
 				return exit.Errorf(exit.NotInstalled, "quorate console: %w", err)
 			}
