@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/admin/words"
+
+	"github.com/quorate/quorate/internal/limitedfile"
 )
 
 const (
@@ -136,7 +138,7 @@ func (x *historyState) saveSession(ctx context.Context, sh *shell, dir string) e
 
 func (x *historyState) loadSession(dir string) error {
 	file := filepath.Join(dir, sessionSettingsFile)
-	text, err := os.ReadFile(file)
+	text, err := limitedfile.Read(file)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,6 @@ import (
 
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/grammar"
-	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/timeline"
@@ -194,7 +193,7 @@ func (r historyView) textAt(ctx context.Context, name string, wantStatus bool) (
 	conf := config.New(root, nil)
 	list := slices.Clone(conf.Objects())
 	config.Sort(list)
-	return conf.Text(list, grammar.Style{Hide: secret.Named}), nil
+	return conf.Text(list, grammar.Style{Hide: r.sh.isHidden}), nil
 }
 
 func (r historyView) show(ctx context.Context, args []string) error {

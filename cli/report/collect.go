@@ -65,7 +65,7 @@ func collect(ctx context.Context, sys *cli.IO, req request, now time.Time, to io
 	if !c.quick {
 		c.addStatus(ctx, live)
 	}
-	c.addChanges()
+	c.addChanges(live)
 	c.addFiles(ctx, live)
 	c.addJournal(ctx)
 	return errors.Join(c.err, c.to.Close())

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/history"
 	"github.com/quorate/quorate/cib/operation"
@@ -46,8 +48,9 @@ func (c *collector) addJournal(ctx context.Context) {
 }
 
 // addChanges writes changes.log, which lists the configuration changes in the report's time range.
-// Its lines look like journal lines, so that the two files can be merged.
-func (c *collector) addChanges() {
+// Its lines look like journal lines, so that the two files can be merged. The current CIB, which may be nil, supplies
+// the names of the nodes.
+func (c *collector) addChanges(live *etree.Element) {
 	var lines []string
 	for ch, err := range disk.Changes(c.io.Paths.CIBDir()) {
 		if err != nil {
@@ -60,7 +63,7 @@ func (c *collector) addChanges() {
 			continue
 		}
 		_, version := history.Versions(ch)
-		what := strings.Join(history.Words(ch), "; ")
+		what := strings.Join(history.Describe(ch, live), "; ")
 		lines = append(lines, fmt.Sprintf("%s %s cib: configuration %s by %s with %s: %s\n",
 			at.Format(time.RFC3339), cmp.Or(by.Node, "-"), version, cmp.Or(by.User, "-"), cmp.Or(by.Tool, "-"), what))
 	}
