@@ -205,3 +205,14 @@ func TestEachProblemInTheCIBGivesOneFinding(t *testing.T) {
 		t.Run(name, func(t *testing.T) { expect(t, tt.observe(t), tt.want...) })
 	}
 }
+
+func TestPartitionWithoutQuorumLeadsWithTheCauseAndDoesNotCallServicesDown(t *testing.T) {
+	o := scenario{history1: op("monitor", 7, ""), state2: `in_ccm="false" crmd="offline" join="down" expected="down"`}.observe(t)
+	document.Set(o.CIB, "have-quorum", "0")
+	o.Machines = healthyMachines()[:1]
+	o.Machines[0].Ring.View.Quorate = false
+	disconnect(o.Machines[0], 2, 0, 1)
+	disconnect(o.Machines[0], 3, 0, 1)
+	expect(t, o, "CRITICAL node-offline node2 and node3 .*5405", "CRITICAL no-quorum",
+		"CRITICAL service-down web .*may be running on the absent nodes", "WARNING no-fencing")
+}

@@ -112,7 +112,10 @@ func (c *checker) diagnose(ring *machine.Ring, l messaging.Link) diagnosis {
 	case fault != "":
 		return diagnosis{"packets arrive, but are rejected (" + fault + ")", journal, false}
 	case l.Connected:
-		return diagnosis{"the link works, but the ring has not admitted the node", journal, true}
+		return diagnosis{
+			fmt.Sprintf("packets arrive from there, but not all packets seem to get back; check that no firewall blocks UDP port %d", port),
+			"quorate check", true,
+		}
 	case answers:
 		return diagnosis{
 			fmt.Sprintf("TCP gets through but UDP port %d does not, so a firewall on one of the nodes probably blocks that port", port),
@@ -157,6 +160,10 @@ func (c *checker) checkLinks() {
 	}
 }
 
+func (c *checker) isQuorate() bool {
+	return !slices.ContainsFunc(c.findings, func(f Finding) bool { return f.Code == NoQuorum })
+}
+
 // reportAbsences reports the nodes that are not members, with one finding for each cause.
 func (c *checker) reportAbsences() {
 	var absent groups[absence]
@@ -168,11 +175,15 @@ func (c *checker) reportAbsences() {
 		if a.isUnclean {
 			severity, code, text = Critical, NodeUnclean, subject(nodes, "is", "are")+" lost and not fenced yet"
 		}
+		if !c.isQuorate() {
+			severity = Critical // monitoring systems show only the first line, which must give the cause
+		}
 		if a.cause == "" {
 			c.add(severity, code, nodes, "%s", text).next("crm history node", nodes[0])
 			continue
 		}
-		if f := c.add(severity, code, nodes, "%s: %s", text, a.cause).next(a.command); a.isRemote {
+		// If several nodes are absent for the same reason, the fault is probably on the observer's side.
+		if f := c.add(severity, code, nodes, "%s: %s", text, a.cause).next(a.command); a.isRemote && len(nodes) == 1 {
 			f.On = nodes[0]
 		}
 	}

@@ -69,15 +69,25 @@ func nodeNames(nodes []*status.Node) []string {
 // checkOutages reports the services that should run and do not.
 func (c *checker) checkOutages(e *explain.Explainer, cluster *status.Cluster) {
 	var down groups[explain.Diagnosis]
+	var stranded []string
 	for _, top := range cluster.Resources {
 		d, err := e.Diagnose(top.ID)
 		if err != nil || top.Is(status.Removed) || d.Condition != explain.Down && d.Condition != explain.Starting {
 			continue
 		}
-		down.add(d, top.ID)
+		if !c.isQuorate() && cluster.Options.NoQuorum != status.NoQuorumIgnore {
+			stranded = append(stranded, top.ID)
+		} else {
+			down.add(d, top.ID)
+		}
 		for _, r := range primitives(top) {
 			c.explained[r.XMLID()] = true
 		}
+	}
+	if len(stranded) > 0 {
+		// An administrator who believed that these services are down might start a second copy.
+		c.add(Critical, ServiceDown, stranded, "%s cannot run in this partition, but may be running on the absent nodes; "+
+			"do not start anything by hand", list(stranded))
 	}
 	for d, ids := range down.all {
 		state := " down"

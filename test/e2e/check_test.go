@@ -59,11 +59,13 @@ func TestCheckFindsTheCauseOfEachBreakage(t *testing.T) {
 	c.awaitCheck(node1, 2, `CRITICAL \[service-down\] .*web`, `WARNING \[standby\]`, `WARNING \[leftover-ban\]`)
 	repair(node1, "crm resource clear web; crm -w node online node1; crm -w resource move web node1; crm resource clear web")
 
-	const agent = "/usr/lib/ocf/resource.d/heartbeat/Dummy"
-	c.run(node3, "mv", agent, "/root/Dummy")
-	c.run(node1, "crm", "configure", "primitive", "extra", "ocf:heartbeat:Dummy", "op", "monitor", "interval=5s")
-	c.awaitCheck(node1, 1, `WARNING \[agent-missing\] extra cannot run on node3.*ocf:heartbeat:Dummy`)
-	repair(node3, "mv /root/Dummy "+agent+"; crm resource refresh extra")
+	// The agent disappears after its probe, so the CIB shows nothing.
+	const agent = "/usr/lib/ocf/resource.d/lab/Extra"
+	c.onAllNodes("cp /usr/lib/ocf/resource.d/heartbeat/Dummy " + agent)
+	repair(node1, "printf 'primitive extra ocf:lab:Extra op monitor interval=5s\\nlocation near extra 100: node1\\n' | crm -w configure")
+	c.run(node3, "mv", agent, "/root/Extra")
+	c.awaitCheck(node1, 1, `WARNING \[agent-missing\] extra cannot run on node3.*ocf:lab:Extra`)
+	repair(node3, "mv /root/Extra "+agent)
 
 	c.run(node3, "sh", "-c", "mount -t tmpfs -o size=1m full /var/lib/pacemaker/pengine; cat /dev/zero >/var/lib/pacemaker/pengine/x; true")
 	c.awaitCheck(node1, 2, `CRITICAL \[disk\] node3: .*/var/lib/pacemaker/pengine is 100% full`)
@@ -73,9 +75,10 @@ func TestCheckFindsTheCauseOfEachBreakage(t *testing.T) {
 	c.awaitCheck(node1, 2, `CRITICAL \[daemon\] node3: .*: pengined\. Next, on node3: systemctl status quorate-pengined`)
 	repair(node3, "systemctl start quorate-pengined")
 
+	const noQuorum, stranded = `CRITICAL \[no-quorum\]`, `CRITICAL \[service-down\] web and extra .*may be running on the absent nodes`
 	c.run(node3, "nft", "add table inet check; add chain inet check in { type filter hook input priority 0; }; add rule inet check in udp dport 5405 drop")
-	c.awaitCheck(node1, 1, `WARNING \[node-offline\] node3 .*UDP port 5405.*firewall`)
-	c.awaitCheck(node3, 2, `CRITICAL \[no-quorum\]`, `(?s:.*)WARNING \[node-offline\] node1 and node2 .*UDP port 5405.*firewall`)
+	c.awaitCheck(node1, 1, `WARNING \[node-offline\] node3 .*firewall blocks UDP port 5405`)
+	c.awaitCheck(node3, 2, `CRITICAL \[node-offline\] node1 and node2 .*UDP port 5405.*firewall`, noQuorum, stranded)
 	repair(node3, "nft delete table inet check")
 
 	c.stop(node3)
@@ -84,7 +87,7 @@ func TestCheckFindsTheCauseOfEachBreakage(t *testing.T) {
 	c.run(node3, "sh", "-ec", "cp /etc/corosync/authkey /root/key; corosync-keygen")
 	c.start(node3)
 	c.awaitCheck(node1, 1, `WARNING \[node-offline\] node3 .*authkey`)
-	c.awaitCheck(node3, 2, `CRITICAL \[no-quorum\]`, `(?s:.*)WARNING \[node-offline\] node1 and node2 .*authkey`)
+	c.awaitCheck(node3, 2, `CRITICAL \[node-offline\] node1 and node2 .*authkey`, noQuorum, stranded)
 }
 
 func TestCheckFindsAWrongFencePassword(t *testing.T) {

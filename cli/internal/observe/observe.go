@@ -71,8 +71,13 @@ func Cluster(ctx context.Context, io *cli.IO) health.Observation {
 	if isNode && os.Geteuid() == 0 {
 		o.Stat = os.Stat
 	}
-	if cibErr != nil {
-		o.CIB = nil
+	switch {
+	case cibErr == nil:
+	case cibsource.File(io) != "":
+		o.Unchecked = append(o.Unchecked, fmt.Sprintf("the CIB file %s cannot be read: %v", cibsource.File(io), cibErr))
+	case cibsource.Code(cibErr) == exit.Disconnect:
+		o.Unchecked = append(o.Unchecked, "the services were not checked, because cibd is not running on this machine")
+	default:
 		o.Unchecked = append(o.Unchecked, "the services were not checked: "+cibsource.Words(cibErr))
 	}
 	if othersErr != nil && len(o.Machines[0].Silent) == 0 {
