@@ -24,8 +24,8 @@ import (
 
 // Options configures the crm shell. It gives the shell access to the other tools in the quorate program.
 type Options struct {
-	// Find returns one of the program's tools by name. The shell implements most commands
-	// by running another tool, so that the command and the tool give the same results.
+	// Find returns one of the program's tools by name. The shell uses it only to pass the user's own words to
+	// "quorate cib log". It may be nil.
 	Find func(name string) (cli.Tool, bool)
 }
 
