@@ -8,13 +8,13 @@ import (
 	"context"
 	"errors"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/admin/node"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
@@ -27,6 +27,7 @@ import (
 	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/settings"
+	"github.com/quorate/quorate/internal/sensitive"
 	"github.com/quorate/quorate/internal/value"
 )
 
@@ -39,7 +40,7 @@ type attrFlags struct {
 	quiet, utilization, all                                       bool
 	list, wait                                                    string
 	verbose                                                       int
-	changed                                                       func(string) bool
+	hasFallback                                                   bool // --default was given
 	args                                                          []string
 }
 
@@ -50,8 +51,10 @@ func crmAttribute(ctx context.Context, io *cli.IO, args []string) int {
 	f := attrFlags{args: io.CommandLine("crm_attribute", args)}
 	cmd := &cobra.Command{Use: "crm_attribute", Short: "query and update Pacemaker cluster options and node attributes"}
 	f.declare(cmd.Flags())
-	f.changed = func(name string) bool { return cmd.Flags().Changed(name) }
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), io) }
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		f.hasFallback = cmd.Flags().Changed("default")
+		return f.run(cmd.Context(), io)
+	}
 	output.ToFile(cmd, io)
 	formats.Add(cmd, io, args)
 	return cli.Execute(ctx, io, cmd, args)
@@ -154,8 +157,9 @@ func (f *attrFlags) listOptions(io *cli.IO, as output.Format) error {
 	return errors.Join(res.Write(io.Stdout), withoutMessage(err))
 }
 
-func (f *attrFlags) isUpdate() bool { return f.verb == "update" }
-func (f *attrFlags) isDelete() bool { return f.verb == "delete" }
+func (f *attrFlags) isUpdate() bool   { return f.verb == "update" && !f.keepsValue() }
+func (f *attrFlags) keepsValue() bool { return f.verb == "update" && f.update == sensitive.Mask }
+func (f *attrFlags) isDelete() bool   { return f.verb == "delete" }
 
 func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResult) error {
 	if err := f.resolve(io); err != nil {
@@ -183,6 +187,8 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 		return err
 	}
 	switch {
+	case f.keepsValue():
+		return f.keepValue(ctx, store, root, place)
 	case f.isDelete():
 		return f.delete(ctx, io, store, root, place)
 	case f.isUpdate():
@@ -224,7 +230,7 @@ func (f *attrFlags) resolve(io *cli.IO) error {
 		switch {
 		case f.isDelete():
 			return exit.Errorf(exit.Usage, "crm_attribute: Error: must specify attribute name or pattern to delete")
-		case f.isUpdate():
+		case f.verb == "update":
 			return exit.Errorf(exit.Usage, "crm_attribute: Error: must specify attribute name or pattern to update")
 		}
 	}
@@ -273,20 +279,16 @@ func (f *attrFlags) place(ctx context.Context, io *cli.IO, root *etree.Element) 
 	return p, nil
 }
 
-// match returns the nvpair elements whose names match --name or --pattern. It searches only the given
-// part of the CIB, such as one node's attributes.
-func (f *attrFlags) match(root *etree.Element, place attrs.Place) ([]*etree.Element, error) {
+// attribute returns the attributes that --name or --pattern selects in the given part of the CIB.
+func (f *attrFlags) attribute(place attrs.Place) (node.Attribute, error) {
 	if f.pattern == "" {
-		return attrs.Find(root, place), nil
+		return node.Attribute{Place: place}, nil
 	}
 	re, err := regexp.Compile(f.pattern)
 	if err != nil {
-		return nil, exit.Errorf(exit.Usage, "crm_attribute: pattern: %w", err)
+		return node.Attribute{}, exit.Errorf(exit.Usage, "crm_attribute: pattern: %w", err)
 	}
-	place.Name = ""
-	return slices.DeleteFunc(attrs.Find(root, place), func(nv *etree.Element) bool {
-		return !re.MatchString(document.Get(nv, "name"))
-	}), nil
+	return node.Attribute{Place: place, Pattern: re}, nil
 }
 
 // sectionOf returns the CIB section, such as "nodes", in which an attribute is stored.
@@ -298,17 +300,17 @@ func sectionOf(place attrs.Place) string {
 }
 
 func (f *attrFlags) read(root *etree.Element, place attrs.Place, found *[]queryResult) error {
-	pairs, err := f.match(root, place)
+	a, err := f.attribute(place)
 	if err != nil {
 		return err
 	}
-	for _, nv := range pairs {
+	for _, nv := range a.Find(root) {
 		*found = append(*found, queryResult{sectionOf(place), document.ID(nv), document.Get(nv, "name"), document.Get(nv, "value")})
 	}
 	switch {
 	case len(*found) > 0:
 		return nil
-	case f.changed("default"):
+	case f.hasFallback:
 		*found = append(*found, queryResult{sectionOf(place), f.id, f.name, f.fallback})
 		return nil
 	}
@@ -338,34 +340,42 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 	if f.isTransient(place) {
 		return f.updateError(io, place, store.SetAttr(ctx, f.attrUpdate(io, place)))
 	}
-	pairs, err := f.match(root, place)
+	a, err := f.attribute(place)
 	if err != nil {
 		return err
 	}
-	if len(pairs) == 0 && f.name == "" && f.pattern == "" {
-		return exit.Errorf(exit.Usage, "crm_attribute: Error: no attribute has the ID %s; specify a name to create one", f.id)
+	writes, err := a.Update(root, f.update)
+	if err != nil {
+		return f.refusalError(err)
 	}
-	places := []attrs.Place{place}
-	if f.pattern != "" {
-		if len(pairs) == 0 {
-			return f.confirm(ctx, store)
-		}
-		places = nil
-		for _, nv := range pairs {
-			one := place
-			one.ID, one.Name = document.ID(nv), document.Get(nv, "name")
-			places = append(places, one)
-		}
-	} else if err := f.checkUnambiguous(dropRuleBasedPairs(pairs)); err != nil {
-		return err
+	if len(writes) == 0 {
+		return f.confirm(ctx, store)
 	}
-	for _, p := range places {
-		_, err := store.Do(ctx, f.updateRequest(root, p))
-		if err := f.reportUpdate(io, root, p, err); err != nil {
+	for _, w := range writes {
+		if err := f.reportUpdate(io, root, w.Place, send(ctx, store, w)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func send(ctx context.Context, store cib.Store, w node.Write) error {
+	w.Request.Client = "crm_attribute"
+	_, err := store.Do(ctx, w.Request)
+	return err
+}
+
+// keepValue handles an update to the mask that is shown in place of a secret. It fails if there is no value to keep.
+func (f *attrFlags) keepValue(ctx context.Context, store cib.Store, root *etree.Element, place attrs.Place) error {
+	a, err := f.attribute(place)
+	if err != nil {
+		return err
+	}
+	if len(a.Find(root)) == 0 {
+		return exit.Errorf(exit.Usage, `crm_attribute: %s=%s means "keep the current value", but there is none; enter the real value`,
+			cmp.Or(f.name, f.pattern, f.id), f.update)
+	}
+	return f.confirm(ctx, store)
 }
 
 // updateIfCurrent tries to update an existing permanent attribute without calling
@@ -380,12 +390,16 @@ func (f *attrFlags) updateIfCurrent(ctx context.Context, io *cli.IO, store cib.S
 		return false, nil
 	}
 	root, place, ok := f.fetchPartialCIB(ctx, io, store)
-	if !ok || f.checkUnambiguous(dropRuleBasedPairs(attrs.Find(root, place))) != nil {
+	if !ok {
 		return false, nil
 	}
-	req := f.updateRequest(root, place)
-	req.Op, req.Base = cib.OpModifyIfCurrent, new(operation.VersionOf(root))
-	if _, err = store.Do(ctx, req); cib.OutcomeOf(err) == cib.OutcomeRefused {
+	writes, refusal := node.Attribute{Place: place}.Update(root, f.update)
+	if refusal != nil {
+		return false, nil //nolint:nilerr // the refusal may be due to an outdated copy of the CIB
+	}
+	w := writes[0]
+	w.Request.Op, w.Request.Base = cib.OpModifyIfCurrent, new(operation.VersionOf(root))
+	if err = send(ctx, store, w); cib.OutcomeOf(err) == cib.OutcomeRefused {
 		return false, nil
 	}
 	if err = f.reportUpdate(io, root, place, err); err == nil {
@@ -394,15 +408,7 @@ func (f *attrFlags) updateIfCurrent(ctx context.Context, io *cli.IO, store cib.S
 	return true, err
 }
 
-// updateRequest returns the write that gives one attribute its new value.
-func (f *attrFlags) updateRequest(root *etree.Element, place attrs.Place) cib.Request {
-	section, data := place.Update(root, f.update)
-	return cib.Request{
-		Op: cib.OpModify, Section: section, CanCreate: place.NeedsCreate(root), Data: document.Compact(data), Client: "crm_attribute",
-	}
-}
-
-// reportUpdate handles the result of a write that [attrFlags.updateRequest] created. If the write failed,
+// reportUpdate handles the result of a write that updates an attribute. If the write failed,
 // reportUpdate returns the error in the tool's usual wording. If the write succeeded, it warns about any other
 // setting that overrides the new value.
 func (f *attrFlags) reportUpdate(io *cli.IO, root *etree.Element, place attrs.Place, err error) error {
@@ -434,20 +440,17 @@ func (f *attrFlags) updateError(io *cli.IO, place attrs.Place, err error) error 
 	return operationError("crm_attribute", err)
 }
 
-// dropRuleBasedPairs filters out the nvpair elements whose attribute set has a rule. Updating such
-// an element would be wrong, because the new value would apply only while the rule is true.
-func dropRuleBasedPairs(pairs []*etree.Element) []*etree.Element {
-	return slices.DeleteFunc(slices.Clone(pairs), func(nv *etree.Element) bool { return !attrs.Always(nv.Parent()) })
-}
-
-// checkUnambiguous returns an error if several name-value pairs match and the user did not select one with
-// --id or --set-name.
-func (f *attrFlags) checkUnambiguous(pairs []*etree.Element) error {
-	if len(pairs) < 2 || f.set != "" || f.id != "" {
-		return nil
+// refusalError converts the refusal of an update or a deletion into the tool's message and exit code.
+func (f *attrFlags) refusalError(err error) error {
+	if errors.Is(err, node.ErrNoName) {
+		return exit.Errorf(exit.Usage, "crm_attribute: Error: no attribute has the ID %s; specify a name to create one", f.id)
+	}
+	ambiguous, ok := errors.AsType[*node.AmbiguousError](err)
+	if !ok {
+		return err
 	}
 	var b strings.Builder
-	for _, nv := range pairs {
+	for _, nv := range ambiguous.Matches {
 		b.WriteString("\n  Value: " + document.Get(nv, "value") + " \t(id=" + document.ID(nv) + ")")
 	}
 	return exit.Errorf(exit.Multiple, "crm_attribute: Please choose from one of the matches below and supply the 'id' with --attr-id\n"+
@@ -468,23 +471,8 @@ func (f *attrFlags) warn(io *cli.IO, name string) {
 	}
 }
 
-// configuredName returns the name under which the attribute is stored in the CIB. This is normally the requested
-// name. If the attribute is a cluster option that is set only under a synonym, the result is the synonym.
-func configuredName(root *etree.Element, place attrs.Place) string {
-	if place.Scope != attrs.ScopeCrmConfig || len(attrs.Find(root, place)) > 0 {
-		return place.Name
-	}
-	for set := range document.Children(document.Section(root, "crm_config"), "cluster_property_set") {
-		if other := options.Synonym(set, place.Name); other != nil {
-			return document.Get(other, "name")
-		}
-	}
-	return place.Name
-}
-
 func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, root *etree.Element, place attrs.Place) error {
-	place.Name = configuredName(root, place)
-	pairs, err := f.match(root, place)
+	a, err := f.attribute(place)
 	if err != nil {
 		return err
 	}
@@ -493,34 +481,22 @@ func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, roo
 			return operationError("crm_attribute", err)
 		}
 		if cibsource.File(io) != "" { // print the deletions only for a CIB file; a live cluster deletes asynchronously
-			f.printDeleted(io, pairs)
+			f.printDeleted(io, a.Find(root))
 		}
 		return nil
 	}
-	remove := func(p attrs.Place, known ...*etree.Element) error {
-		req := p.Deletion()
-		req.Client = "crm_attribute"
-		if _, err := store.Do(ctx, req); err != nil {
-			return operationError("crm_attribute", err)
-		}
-		f.printDeleted(io, known)
-		return nil
+	writes, err := a.Delete(root)
+	if err != nil {
+		return f.refusalError(err)
 	}
-	if f.pattern == "" {
-		if err := f.checkUnambiguous(pairs); err != nil {
-			return err
-		}
-		// Always send the deletion, because an outdated local copy may lack the attribute.
-		return remove(place, pairs...)
-	}
-	if len(pairs) == 0 {
+	if len(writes) == 0 {
 		return f.confirm(ctx, store)
 	}
-	for _, nv := range pairs {
-		place.ID, place.Name = document.ID(nv), document.Get(nv, "name")
-		if err := remove(place, nv); err != nil {
-			return err
+	for _, w := range writes {
+		if err := send(ctx, store, w); err != nil {
+			return operationError("crm_attribute", err)
 		}
+		f.printDeleted(io, w.Deleted)
 	}
 	return nil
 }

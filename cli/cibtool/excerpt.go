@@ -10,6 +10,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/node"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
@@ -74,5 +75,5 @@ func (f *attrFlags) fetchPartialCIB(ctx context.Context, io *cli.IO, store cib.S
 	}
 	// A new value may need a new attribute set, and choosing a unique ID for the set
 	// requires the whole CIB.
-	return root, place, !sets || len(dropRuleBasedPairs(attrs.Find(root, place))) > 0
+	return root, place, !sets || len(node.Attribute{Place: place}.Unconditional(root)) > 0
 }

@@ -4,25 +4,17 @@
 package cibtool
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"regexp"
-	"strconv"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/attrs"
-	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/admin/node"
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/argv"
-	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/internal/value"
 )
 
@@ -74,52 +66,42 @@ func crmStandby(ctx context.Context, io *cli.IO, args []string) int {
 	cli.AddVerb(fs, &f.verb, &f.update, "update", "v", true, "Update the value of standby mode (on/off)")
 	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "How long the setting lasts: reboot, forever")
 	fs.StringVarP(&f.id, "id", "i", "", "(Advanced) XML ID used to identify the standby attribute")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		base := []string{"--name", "standby", "--node", f.target(cmd.Context(), io)}
-		if f.id != "" {
-			base = append(base, "--id", f.id)
-		}
-		return f.standby(cmd.Context(), io, base)
-	}
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return f.standby(cmd.Context(), io) }
 	return executeWrapper(ctx, io, cmd, args)
 }
 
-func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string) error {
-	run := func(sys *cli.IO, more ...string) error {
-		args := append(append([]string{}, base...), more...)
-		if code := crmAttribute(ctx, sys, args); code != 0 {
-			return exit.Errorf(exit.Code(code), "")
-		}
-		return nil
+// attribute returns the crm_attribute command that corresponds to a wrapper's options.
+func (f *nodeFlags) attribute(ctx context.Context, io *cli.IO) attrFlags {
+	a := newAttrFlags(cmp.Or(f.verb, "query"))
+	a.node, a.id, a.update, a.quiet = f.target(ctx, io), f.id, f.update, f.quiet
+	return a
+}
+
+func (f *nodeFlags) standby(ctx context.Context, io *cli.IO) error {
+	a := f.attribute(ctx, io)
+	a.name = string(node.Standby)
+	run := func(lifetime node.Lifetime) error {
+		a.scope = string(lifetime)
+		return a.run(ctx, io)
 	}
-	lifetime := f.lifetime
-	if lifetime == "" {
-		lifetime = "forever"
-	}
-	switch f.verb {
-	case "update":
-		return run(io, "--update", f.update, "--lifetime", lifetime)
-	case "delete":
-		if err := run(io, "--delete", "--lifetime", lifetime); err != nil || f.lifetime != "" {
+	switch {
+	case f.lifetime != "":
+		return run(node.Lifetime(f.lifetime))
+	case f.verb == "update":
+		return run(node.Forever)
+	case f.verb == "delete":
+		if err := run(node.Forever); err != nil {
 			return err
 		}
 		// Delete the transient value too, or the node would stay in standby.
-		return run(io, "--delete", "--lifetime", "reboot")
-	}
-	quiet := []string{"--query"}
-	if f.quiet {
-		quiet = append(quiet, "--quiet")
-	}
-	if f.lifetime != "" {
-		return run(io, append(quiet, "--lifetime", f.lifetime)...)
+		return run(node.Reboot)
 	}
 	// Report the permanent value if there is one, and the transient value otherwise.
-	mute := *io
-	mute.Stderr = &bytes.Buffer{}
-	if err := run(&mute, append(quiet, "--lifetime", "forever")...); exit.Of(err) != exit.NoSuch {
-		return err
+	if err := run(node.Forever); exit.Of(err) != exit.NoSuch {
+		return withoutMessage(err)
 	}
-	return run(io, append(quiet, "--lifetime", "reboot", "--default", "off")...)
+	a.fallback, a.hasFallback = "off", true
+	return run(node.Reboot)
 }
 
 func (f *nodeFlags) target(ctx context.Context, io *cli.IO) string {
@@ -148,25 +130,9 @@ func crmMaster(ctx context.Context, io *cli.IO, args []string) int {
 			return exit.Errorf(exit.Error, "This program should normally only be invoked from inside an OCF resource agent.\n"+
 				"To do so here, use --resource or set OCF_RESOURCE_INSTANCE.")
 		}
-		more := []string{"--promotion=" + rsc, "--node", f.target(cmd.Context(), io), "--lifetime", f.lifetime}
-		if f.id != "" {
-			more = append(more, "--id", f.id)
-		}
-		switch f.verb {
-		case "update":
-			more = append(more, "--update", f.update)
-		case "delete":
-			more = append(more, "--delete")
-		default:
-			more = append(more, "--query")
-			if f.quiet {
-				more = append(more, "--quiet")
-			}
-		}
-		if code := crmAttribute(cmd.Context(), io, more); code != 0 {
-			return exit.Errorf(exit.Code(code), "")
-		}
-		return nil
+		a := f.attribute(cmd.Context(), io)
+		a.promotion, a.scope = rsc, f.lifetime
+		return a.run(cmd.Context(), io)
 	}
 	return executeWrapper(ctx, io, cmd, args)
 }
@@ -183,13 +149,15 @@ func crmFailcount(ctx context.Context, io *cli.IO, args []string) int {
 		if f.resource == "" {
 			return exit.Errorf(exit.Usage, "error: resource name required")
 		}
-		if _, ok := value.Duration(f.interval); !ok && f.interval != "" {
+		interval, ok := value.Duration(f.interval)
+		if !ok && f.interval != "" {
 			return exit.Errorf(exit.Usage, "error: interval %q is not a duration such as 10s", f.interval)
 		}
+		count := resource.FailCount{Resource: f.resource, Node: f.target(cmd.Context(), io), Operation: f.operation, Interval: interval}
 		if f.verb == "delete" {
-			return f.clearFailures(cmd.Context(), io)
+			return ClearFailCount(cmd.Context(), io, count)
 		}
-		return f.count(cmd.Context(), io)
+		return showFailCount(cmd.Context(), io, count, f.quiet)
 	}
 	return executeWrapper(ctx, io, cmd, args)
 }
@@ -214,95 +182,4 @@ func (f *nodeFlags) declareDeprecatedFailcountOptions(fs *pflag.FlagSet, io *cli
 	for _, name := range []string{"update", "id", "lifetime"} {
 		_ = fs.MarkHidden(name)
 	}
-}
-
-// matches reports whether the named fail count attribute belongs to the requested resource and
-// operation.
-func (f *nodeFlags) matches(name string) bool {
-	rest, ok := strings.CutPrefix(name, "fail-count-"+f.resource)
-	if !ok || (rest != "" && rest[0] != '#') {
-		return false
-	}
-	return f.operation == "" || rest == f.operationSuffix()
-}
-
-// operationSuffix returns the end of the names of the attributes that belong to the requested operation. The interval
-// is 0 unless --interval is given.
-func (f *nodeFlags) operationSuffix() string {
-	return "#" + f.operation + "_" + strconv.FormatInt(f.parsedInterval().Milliseconds(), 10)
-}
-
-// parsedInterval returns the --interval option as a duration. The option has already been
-// validated.
-func (f *nodeFlags) parsedInterval() time.Duration {
-	d, _ := value.Duration(f.interval)
-	return d
-}
-
-func (f *nodeFlags) count(ctx context.Context, io *cli.IO) error {
-	store, err := cibsource.Open(io)
-	if err != nil {
-		return operationError("crm_failcount", err)
-	}
-	defer func() { _ = store.Close() }()
-	root, err := cibsource.Read(ctx, store)
-	if err != nil {
-		return operationError("crm_failcount", err)
-	}
-	node := f.target(ctx, io)
-	id := attrs.NodeID(root, node)
-	if id == "" {
-		return exit.Errorf(exit.NoSuch, "crm_failcount: Could not map name=%s to a UUID", node)
-	}
-	total := 0
-	for _, nv := range attrs.Find(root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: id}) {
-		if n, err := operation.Number(document.Get(nv, "value")); err == nil && f.matches(document.Get(nv, "name")) {
-			total = operation.Sum(total, n)
-		}
-	}
-	if f.quiet {
-		io.Printf("%s\n", operation.ScoreText(total))
-		return nil
-	}
-	name := f.resource
-	if f.operation != "" {
-		name += f.operationSuffix()
-	}
-	io.Printf("scope=status  name=fail-count-%s value=%s\n", name, operation.ScoreText(total))
-	return nil
-}
-
-func (f *nodeFlags) clearFailures(ctx context.Context, io *cli.IO) error {
-	node := f.target(ctx, io)
-	if cibsource.File(io) != "" {
-		store, err := cibsource.Open(io)
-		if err != nil {
-			return operationError("crm_failcount", err)
-		}
-		defer func() { _ = store.Close() }()
-		of := "(#.*)?"
-		if f.operation != "" {
-			of = regexp.QuoteMeta(f.operationSuffix())
-		}
-		pattern := "^(fail-count|last-failure)-" + regexp.QuoteMeta(f.resource) + of + "$"
-		if err := store.SetAttr(ctx, cib.AttrUpdate{Node: node, Name: pattern, Pattern: true, Delete: true}); err != nil {
-			return operationError("crm_failcount", err)
-		}
-		io.Printf("Cleaned up %s on %s\n", f.resource, node)
-		return nil
-	}
-	ctl, err := cibsource.Controller(io)
-	if err != nil {
-		return exit.Errorf(exit.Disconnect, "error: Could not connect to controller: Connection refused")
-	}
-	defer func() { _ = ctl.Close() }()
-	req := crmd.CleanupRequest{Resource: f.resource, Node: node, Operation: f.operation, Interval: f.parsedInterval(), FailuresOnly: true}
-	if err := ctl.Cleanup(ctx, req); err != nil {
-		if cibsource.Code(err) == exit.Disconnect {
-			return exit.Errorf(exit.Disconnect, "error: Could not connect to controller: Connection refused")
-		}
-		return operationError("crm_failcount", err)
-	}
-	io.Printf("Cleaned up %s on %s\n", f.resource, node)
-	return nil
 }

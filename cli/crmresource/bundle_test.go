@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/admin/resource"
+	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -30,15 +32,26 @@ func withBundle(t *testing.T) fixture {
 	return b
 }
 
-func (b fixture) invocationFor(rsc, node string) *invocation {
+func (b fixture) target(rsc, node string) resource.Target {
 	b.t.Helper()
 	c, err := status.Unpack(b.root(), status.Settings{Now: time.Now()})
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	k := &invocation{o: new(options), c: c, n: c.FindNode(node)}
-	k.r = k.find(rsc)
-	return k
+	return resource.Target{CIB: b.root(), Cluster: c, Name: rsc, Resource: resource.Find(c, rsc), Node: c.FindNode(node)}
+}
+
+// restartAsIfRunning restarts a resource that the loaded CIB may show as stopped.
+func (k *invocation) restartAsIfRunning(c crmd.Controller, id, node string) error {
+	k.o.resource, k.r, k.n = id, resource.Find(k.c, id), k.c.FindNode(node)
+	if !k.r.Active(false) {
+		resource.Primitives(k.r)[0].ActiveOn = k.c.Nodes[:1]
+	}
+	plan, err := k.target().Restart()
+	if err != nil {
+		return k.toolError(err)
+	}
+	return k.runRestart(k.ctx, c, plan)
 }
 
 func TestMetaAttributeIsSetOnPrimitiveInsideBundle(t *testing.T) {
@@ -50,31 +63,29 @@ func TestMetaAttributeIsSetOnPrimitiveInsideBundle(t *testing.T) {
 }
 
 func TestCleanupCoversEveryBundleReplica(t *testing.T) {
-	k := withBundle(t).invocationFor("inner", "")
-	top := k.r.Top(false)
-	if name := cleanupName(top); name != "inner" {
-		t.Errorf("the controller is asked about %s", name)
+	target := withBundle(t).target("inner", "")
+	target.Cluster.FindNode("box-0").Online, target.Cluster.FindNode("box-1").Online = true, true
+	req, lines := target.Cleanup(resource.CleanupOptions{})
+	if req.Resource != "inner" {
+		t.Errorf("the controller is asked about %s", req.Resource)
 	}
-	k.c.FindNode("box-0").Online, k.c.FindNode("box-1").Online = true, true
-	if got := k.cleanupMessages(top); !slices.Equal(got, []string{"Cleaned up inner:0 on box-0", "Cleaned up inner:1 on box-1"}) {
-		t.Error(got)
+	if !slices.Equal(lines, []string{"Cleaned up inner:0 on box-0", "Cleaned up inner:1 on box-1"}) {
+		t.Error(lines)
 	}
 }
 
 func TestRestartOfBundledPrimitiveRestartsBundle(t *testing.T) {
 	b := withBundle(t)
 	for _, row := range [][3]string{
-		{"inner", "", "box everywhere"},
-		{"box", "alpha", "box on alpha"},
+		{"inner", "", `<bundle id="box">`},
+		{"box", "alpha", `rsc="box" node="alpha"`},
 		{"box", "beta", "is not running on beta"},
 		{"box-podman-0", "", "is a part of the bundle box"},
 	} {
-		r, n, err := b.invocationFor(row[0], row[1]).restartTarget()
+		plan, err := b.target(row[0], row[1]).Restart()
 		got := fmt.Sprint(err)
-		if n != nil {
-			got = r.ID + " on " + n.Name
-		} else if r != nil {
-			got = r.ID + " everywhere"
+		if err == nil {
+			got = string(plan.Stop[0].Write.Data)
 		}
 		if !strings.Contains(got, row[2]) {
 			t.Errorf("%q: %s", row, got)

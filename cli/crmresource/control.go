@@ -4,13 +4,13 @@
 package crmresource
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
@@ -59,21 +59,21 @@ func (k *invocation) withController(f func(crmd.Controller) error) error {
 
 // cleanup clears failures or, for --refresh, the whole operation history.
 func (k *invocation) cleanup() error {
-	req := crmd.CleanupRequest{Node: k.o.node, Operation: k.o.operation, FailuresOnly: k.o.verb == "cleanup"}
-	var err error
-	if req.Interval, err = parseDuration("--interval", k.o.interval); err != nil {
+	interval, err := parseDuration("--interval", k.o.interval)
+	if err != nil {
 		return err
 	}
-	var names []string
-	if k.r != nil {
-		top := k.r
-		if !k.o.force {
-			top = k.r.Top(false)
-		}
-		req.Resource = cleanupName(top)
-		names = k.cleanupMessages(top)
-	}
-	err = k.withController(func(c crmd.Controller) error {
+	return k.runCleanup(resource.CleanupOptions{
+		Refresh:   k.o.verb == "refresh",
+		Exact:     k.o.force,
+		Operation: k.o.operation,
+		Interval:  interval,
+	})
+}
+
+func (k *invocation) runCleanup(o resource.CleanupOptions) error {
+	req, lines := k.target().Cleanup(o)
+	err := k.withController(func(c crmd.Controller) error {
 		ctx, cancel := context.WithTimeout(k.ctx, cleanupTimeout)
 		defer cancel()
 		return c.Cleanup(ctx, req)
@@ -81,60 +81,10 @@ func (k *invocation) cleanup() error {
 	if err != nil || k.o.quiet {
 		return err
 	}
-	if k.r == nil {
-		where := "all nodes"
-		if k.n != nil {
-			where = k.n.Name
-		}
-		k.io.Printf("Cleaned up all resources on %s\n", where)
-		return nil
-	}
-	for _, line := range names {
+	for _, line := range lines {
 		k.io.Printf("%s\n", line)
 	}
 	return nil
-}
-
-// cleanupName returns the resource name to use in a cleanup request. The controller accepts only names that appear
-// in the configuration. The scheduler creates an implicit clone inside a bundle, and that clone is not in the
-// configuration. For such a clone, cleanupName returns the name of the bundle's primitive.
-func cleanupName(r *status.Resource) string {
-	if isImplicitClone(r) && len(r.Children) > 0 {
-		return r.Children[0].XMLID()
-	}
-	return r.ID
-}
-
-// isImplicitClone reports whether r is the clone that the scheduler creates to hold the instances of a
-// bundle's primitive.
-func isImplicitClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
-
-// canHaveHistoryOn reports whether primitive p can have operation history on node n. Bundles restrict where a primitive
-// can run. The cluster treats each container of a bundle as a separate node. An instance of a bundle's primitive can
-// run only on the node for its own container. No other primitive can run on a container's node.
-func canHaveHistoryOn(p *status.Resource, n *status.Node) bool {
-	if n.Connection == nil || n.Connection.Parent == nil || n.Connection.Parent.Bundle == nil {
-		return !isImplicitClone(p.Top(false))
-	}
-	return slices.ContainsFunc(n.Connection.Parent.Bundle.Replicas,
-		func(rep *status.BundleReplica) bool { return rep.Node == n && rep.Child == p })
-}
-
-// cleanupMessages returns the lines to print after a cleanup of r. There is one line, such as "Cleaned up web on
-// node1", for each affected primitive and node. An offline node gets a line only if the command names that node,
-// because the controller otherwise skips offline nodes.
-func (k *invocation) cleanupMessages(r *status.Resource) []string {
-	var out []string
-	for _, p := range primitivesOf(r) {
-		for _, n := range k.c.Nodes {
-			isTarget := n == k.n || k.n == nil && n.Online
-			isOtherInstance := r.Variant == status.Clone && !isImplicitClone(r) && !slices.Contains(p.ActiveOn, n)
-			if isTarget && canHaveHistoryOn(p, n) && !isOtherInstance {
-				out = append(out, fmt.Sprintf("Cleaned up %s on %s", p.ID, n.Name))
-			}
-		}
-	}
-	return out
 }
 
 // injectFailure implements --fail, which makes the cluster treat the resource as failed.
@@ -156,11 +106,12 @@ func (k *invocation) wait() error {
 	if err != nil {
 		return err
 	}
-	if limit == 0 {
-		limit = waitDefault
-	}
+	return k.waitUpTo(limit)
+}
+
+func (k *invocation) waitUpTo(limit time.Duration) error {
 	return k.withController(func(c crmd.Controller) error {
-		ctx, cancel := context.WithTimeout(k.ctx, limit)
+		ctx, cancel := context.WithTimeout(k.ctx, cmp.Or(limit, waitDefault))
 		defer cancel()
 		return k.awaitIdle(ctx, c, nil)
 	})

@@ -117,6 +117,14 @@ func (k *invocation) runAgentAction() error {
 	if err != nil {
 		return err
 	}
+	if a.Timeout, err = parseDuration("--timeout", k.o.timeout); err != nil {
+		return err
+	}
+	return k.runPrepared(a)
+}
+
+// runPrepared runs the action that the command selects, with the agent, parameters and timeout of the given call.
+func (k *invocation) runPrepared(a agentCall) error {
 	a.operation = k.o.verb
 	switch a.Action = strings.TrimPrefix(k.o.verb, "force-"); a.Action {
 	case "check":
@@ -135,7 +143,7 @@ func (k *invocation) runAgentAction() error {
 		}
 	}
 	maps.Copy(a.Params, k.o.overrides)
-	err = k.runAgent(a)
+	err := k.runAgent(a)
 	if a.rsc != "" && (a.Action == "start" || a.Action == "promote") {
 		k.probeIfUnmanaged(a.rsc) // Even a failed action may have left the service running.
 	}
@@ -176,9 +184,6 @@ func (k *invocation) runAgent(a agentCall) error {
 	c, err := classes.Local(k.io.Paths).Class(a.class)
 	if err != nil {
 		return exit.Errorf(exit.NotInstalled, "crm_resource: %w", err)
-	}
-	if a.Timeout, err = parseDuration("--timeout", k.o.timeout); err != nil {
-		return err
 	}
 	if a.Timeout == 0 {
 		a.Timeout = forceTimeout

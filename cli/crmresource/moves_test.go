@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/exit"
 )
@@ -84,4 +86,17 @@ func TestOperationWithoutKeyIsListedByID(t *testing.T) {
 	if got := newRunningFixture(t).must("-r db -o"); !strings.Contains(got, "db_last_0 (node=alpha") {
 		t.Errorf("operations: %q", got)
 	}
+}
+
+// locationNode returns the name of the node in the constraint of a move or ban.
+func locationNode(loc *etree.Element) string {
+	if node := document.Get(loc, "node"); node != "" {
+		return node
+	}
+	for e := range document.All(loc, "expression") {
+		if document.Get(e, "attribute") == "#uname" {
+			return document.Get(e, "value")
+		}
+	}
+	return ""
 }

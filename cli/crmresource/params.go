@@ -6,20 +6,15 @@ package crmresource
 import (
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// setTag returns the XML tag of the attribute sets that the options select.
-func (k *invocation) setTag() string {
-	switch {
-	case k.o.meta:
-		return "meta_attributes"
-	case k.o.utilization:
-		return "utilization"
-	}
-	return "instance_attributes"
+// attribute returns the attribute that the options select.
+func (o *options) attribute() resource.Attribute {
+	return resource.Attribute{Kind: o.attributeKind, Name: o.arg, Set: o.set, ID: o.id, Exact: o.force, Dependents: o.recursive}
 }
 
 // getParameter shows the effective value of one parameter or attribute.
@@ -27,17 +22,7 @@ func (k *invocation) getParameter() error {
 	if k.o.element {
 		return k.getProperty()
 	}
-	var values map[string]string
-	switch {
-	case k.o.meta:
-		values = k.r.Meta
-	case k.o.utilization:
-		values = k.r.Utilization
-	default:
-		values = k.c.Params(k.r, k.n)
-	}
-	v, ok := values[k.o.arg]
-	return k.showValue(v, ok)
+	return k.showValue(k.target().Value(k.o.attribute()))
 }
 
 // getProperty prints an XML attribute of the resource's element, such as its class or type.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/statusview"
@@ -99,25 +100,13 @@ func (k *invocation) printForCTS(r *status.Resource) {
 func (k *invocation) primitives() func(func(*status.Resource) bool) {
 	return func(yield func(*status.Resource) bool) {
 		for _, r := range k.c.Resources {
-			for _, p := range primitivesOf(r) {
+			for _, p := range resource.Primitives(r) {
 				if !yield(p) {
 					return
 				}
 			}
 		}
 	}
-}
-
-// primitivesOf lists the primitives in a resource, or the resource itself if it is a primitive.
-func primitivesOf(r *status.Resource) []*status.Resource {
-	if r.Variant == status.Primitive {
-		return []*status.Resource{r}
-	}
-	var out []*status.Resource
-	for _, c := range r.Children {
-		out = append(out, primitivesOf(c)...)
-	}
-	return out
 }
 
 // listOperations prints the operation history. For --list-operations, it omits the operations that ran before a
@@ -180,7 +169,7 @@ func (k *invocation) showOperation(list *etree.Element, r *status.Resource, n *s
 func (k *invocation) queryXML() error {
 	e := k.r.XML
 	if k.o.verb == "query-xml-raw" {
-		if raw := k.configXML(k.r); raw != nil {
+		if raw := resource.Definition(k.root, k.r); raw != nil {
 			e = raw
 		}
 	}
@@ -192,21 +181,10 @@ func (k *invocation) queryXML() error {
 		return nil
 	}
 	v := k.view(statusview.Options{})
-	for _, p := range primitivesOf(k.r) {
+	for _, p := range resource.Primitives(k.r) {
 		k.io.Printf("%s\n", v.PrimitiveText(p))
 	}
 	k.io.Printf("Resource XML:\n%s", document.Format(e))
-	return nil
-}
-
-// configXML returns a resource's element in the configuration, without template expansion.
-func (k *invocation) configXML(r *status.Resource) *etree.Element {
-	resources := document.Section(k.root, "resources")
-	for _, tag := range []string{"primitive", "group", "clone", "master", "bundle"} {
-		if e := document.ByID(resources, tag, r.XMLID()); e != nil {
-			return e
-		}
-	}
 	return nil
 }
 
@@ -217,7 +195,7 @@ func (k *invocation) locate() error {
 		role string
 	}
 	var places []place // last instance first, as in Pacemaker's crm_resource
-	for _, p := range slices.Backward(k.allInstances()) {
+	for _, p := range slices.Backward(k.target().Instances()) {
 		for _, n := range slices.Backward(p.Nodes(false)) {
 			role := ""
 			if p.State(true) == status.RolePromoted {
@@ -255,24 +233,5 @@ func (k *invocation) locate() error {
 	return nil
 }
 
-// allInstances returns the instances of the resource that --resource names. If the resource is a clone or a
-// clone's child, the result has one entry for each instance of the clone. If --resource names a single instance,
-// or a resource that is not cloned, the result contains only that resource.
-func (k *invocation) allInstances() []*status.Resource {
-	top := k.r.Top(false)
-	if top.Variant != status.Clone || k.o.resource == k.r.ID && k.r != top && strings.Contains(k.r.ID, ":") {
-		return []*status.Resource{k.r}
-	}
-	if top == k.r {
-		return top.Children
-	}
-	var out []*status.Resource
-	for _, c := range top.Children {
-		if f := c.Find(k.r.XMLID(), status.MatchBasename); f != nil {
-			out = append(out, f)
-		} else if f := c.Find(k.r.XMLID(), status.MatchAnonBasename); f != nil {
-			out = append(out, f)
-		}
-	}
-	return out
-}
+// primitivesOf lists the primitives in a resource, or the resource itself if it is a primitive.
+func primitivesOf(r *status.Resource) []*status.Resource { return resource.Primitives(r) }

@@ -5,10 +5,12 @@ package crmresource
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os"
 	"testing"
 
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
@@ -41,8 +43,8 @@ func (busyController) Status(context.Context) (crmd.Status, error) { return crmd
 
 func TestInterruptedRestartDoesNotLeaveResourceStopped(t *testing.T) {
 	for name, restart := range map[string]func(k *invocation) error{
-		"everywhere":  func(k *invocation) error { return k.restartAll(k.ctx, busyController{}, k.find("box")) },
-		"on one node": func(k *invocation) error { return k.restartOn(k.ctx, busyController{}, "box", "alpha") },
+		"everywhere":  func(k *invocation) error { return k.restartAsIfRunning(busyController{}, "box", "") },
+		"on one node": func(k *invocation) error { return k.restartAsIfRunning(busyController{}, "box", "alpha") },
 	} {
 		b := withBundle(t)
 		ctx, interrupt := context.WithCancel(t.Context())
@@ -95,7 +97,8 @@ func TestRestartIsRefusedIfItIncludesAnUnmanagedCloneInstance(t *testing.T) {
 		t.Fatal(err)
 	}
 	for node, refused := range map[string]bool{"": true, "beta": true, "alpha": false} {
-		if _, _, err := b.invocationFor("web-clone", node).restartTarget(); (exit.Of(err) == exit.Unsatisfied) != refused {
+		_, err := b.target("web-clone", node).Restart()
+		if refusal, ok := errors.AsType[*resource.Error](err); (ok && refusal.Reason == resource.NotManaged) != refused {
 			t.Errorf("on node %q: %v", node, err)
 		}
 	}

@@ -42,6 +42,6 @@ func TestRestartOfGroupOverridesTargetRoleOfMember(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Ignore the error. The fake controller deliberately fails while the tool waits for the resource to stop.
-	_ = k.restartAll(k.ctx, failingController{meanwhile: func() { wantRoles("STOPPED Stopped STOPPED") }}, k.find("pair"))
+	_ = k.restartAsIfRunning(failingController{meanwhile: func() { wantRoles("STOPPED Stopped STOPPED") }}, "pair", "")
 	wantRoles("Started Stopped")
 }

@@ -32,7 +32,7 @@ func TestRestartIsRefusedWhileResourceIsStopping(t *testing.T) {
 		if err := k.load(); err != nil {
 			t.Fatal(err)
 		}
-		if err := k.restartAll(k.ctx, failingController{meanwhile: func() {}}, k.find("db")); exit.Of(err) != exit.Unsatisfied {
+		if err := k.restartAsIfRunning(failingController{meanwhile: func() {}}, "db", ""); exit.Of(err) != exit.Unsatisfied {
 			t.Errorf("%s: the restart was not refused: %v", role, err)
 		}
 		if got := document.Get(document.ByID(b.root(), "nvpair", "p"), "value"); got != role {

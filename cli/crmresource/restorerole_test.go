@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/crmd"
@@ -59,15 +60,17 @@ func TestRestartPreservesConfiguredTargetRole(t *testing.T) {
 			if err := k.load(); err != nil {
 				t.Fatal(err)
 			}
-			err := k.restartAll(k.ctx, failingController{meanwhile: func() {
+			err := k.restartAsIfRunning(failingController{meanwhile: func() {
 				other := &invocation{o: new(options), ctx: k.ctx, io: k.io, store: k.store}
 				if tc.meanwhile == "" || other.load() != nil {
 					return
 				}
-				if err := other.setRole(other.find("db"), tc.meanwhile); err != nil {
+				other.r = resource.Find(other.c, "db")
+				role := resource.Attribute{Kind: resource.Meta, Name: "target-role"}
+				if err := other.apply(other.target().Set(role, tc.meanwhile)); err != nil {
 					t.Error(err)
 				}
-			}}, k.find("db"))
+			}}, "db", "")
 			if !errors.Is(err, context.Canceled) {
 				t.Fatalf("the restart did not wait for the stop: %v", err)
 			}

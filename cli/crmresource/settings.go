@@ -4,6 +4,7 @@
 package crmresource
 
 import (
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/settings"
 )
@@ -26,7 +27,7 @@ func (k *invocation) listOptions() error {
 
 // warn prints a warning if a meta attribute that was just set will not have the expected effect.
 func (k *invocation) warn() {
-	if !k.o.meta {
+	if k.o.attributeKind != resource.Meta {
 		return
 	}
 	if text := settings.Doubt(k.o.arg, k.o.value, settings.OfResource...); text != "" {

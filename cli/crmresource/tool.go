@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
@@ -76,7 +77,8 @@ type options struct {
 	resource, node, typ, value        string
 	as                                string
 	kind                              string // the last of the options --meta, --utilization and --element
-	meta, utilization, element        bool
+	attributeKind                     resource.Kind
+	element                           bool
 	file                              string
 	quiet, force, recursive, promoted bool
 	expired, all                      bool
@@ -253,7 +255,8 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	if _, err := output.ParseFormat(o.as, output.Text, output.XML); err != nil {
 		return exit.Errorf(exit.Error, "crm_resource: %v", err)
 	}
-	o.meta, o.utilization, o.element = o.kind == "meta", o.kind == "utilization", o.kind == "element"
+	o.attributeKind = map[string]resource.Kind{"meta": resource.Meta, "utilization": resource.Utilization}[o.kind]
+	o.element = o.kind == "element"
 	if o.expired && o.verb != "clear" {
 		return exit.Errorf(exit.Usage, "crm_resource: --expired requires --clear or -U")
 	}
@@ -326,7 +329,7 @@ func (k *invocation) do(v verb) error {
 		return err
 	}
 	if k.o.resource != "" {
-		if k.r = k.find(k.o.resource); k.r == nil && v.anyInstance {
+		if k.r = resource.Find(k.c, k.o.resource); k.r == nil && v.anyInstance {
 			k.r = k.c.FindResource(k.o.resource, status.MatchBasename)
 		}
 		if k.r == nil {
@@ -380,15 +383,6 @@ func (k *invocation) runAndConfirm(v verb) error {
 
 func notFound(format, what string) error {
 	return exit.Errorf(exit.NoSuch, "crm_resource: "+format+"\nError performing operation: %s", what, exit.NoSuch)
-}
-
-// find looks up a resource by ID. If the ID names a cloned resource and has no instance number, find returns the
-// first instance of that resource.
-func (k *invocation) find(id string) *status.Resource {
-	if r := k.c.FindResource(id, status.MatchExact); r != nil {
-		return r
-	}
-	return k.c.FindResource(id, status.MatchAnonBasename)
 }
 
 // loadFor reads the CIB for a command.

@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/node"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/internal/value"
@@ -21,26 +22,26 @@ import (
 )
 
 // setNodeMode turns standby or maintenance mode of a node on or off.
-func (b *builder) setNodeMode(n *view.Node, name, v string) error {
-	e := explain.Edit{Kind: explain.SetNodeAttr, Node: n.Name, Name: name, Value: v}
+func (b *builder) setNodeMode(n *view.Node, mode node.Mode, on bool) error {
+	s := node.Switch{Mode: mode, On: on}
+	e := explain.Edit{Kind: explain.SetNodeAttr, Node: n.Name, Name: string(mode), Value: s.Value()}
 	b.Title = view.Label(e)
 	b.requireWritable("nodes")
 	b.Commands = append(b.Commands, e.Command())
-	err := b.addEditStep(Write, func(c *config.Config) error { c.SetNodeAttribute(n.Name, name, v); return nil })
-	// Also remove any transient value, because it would override the permanent one.
-	e.Value, e.Lifetime = "", "reboot"
-	if err == nil && e.Apply(b.simulated) {
+	err := b.addEditStep(Write, func(c *config.Config) error { s.Configure(c, n.Name); return nil })
+	for _, e := range s.Transient(b.simulated, n.Name) {
+		e.Apply(b.simulated)
 		b.Commands = append(b.Commands, e.Command())
-		return b.addStep(Step{Kind: Status, Edit: e})
+		err = cmp.Or(err, b.addStep(Step{Kind: Status, Edit: e}))
 	}
 	return err
 }
 
-func (b *builder) maintenance(verb, v string) error {
+func (b *builder) maintenance(verb string, on bool) error {
 	if b.q.Has("node") {
-		return onNode(func(b *builder, n *view.Node) error { return b.setNodeMode(n, "maintenance", v) })(b)
+		return onNode(func(b *builder, n *view.Node) error { return b.setNodeMode(n, node.Maintenance, on) })(b)
 	}
-	err := b.applyEdits(explain.Edit{Kind: explain.SetOption, Name: "maintenance-mode", Value: v})
+	err := b.applyEdits(explain.Edit{Kind: explain.SetOption, Name: "maintenance-mode", Value: strconv.FormatBool(on)})
 	b.Title = verb + " maintenance"
 	return err
 }
@@ -54,9 +55,9 @@ func (b *builder) planRollingUpdateStep(n *view.Node) error {
 	case !n.Online:
 		return fmt.Errorf("%s is not back online yet", n.Name)
 	case i < 0:
-		return b.setNodeMode(n, "standby", "off")
+		return b.setNodeMode(n, node.Standby, false)
 	}
-	err := cmp.Or(b.setNodeMode(n, "standby", "off"), b.setNodeMode(rest[i], "standby", "on"))
+	err := cmp.Or(b.setNodeMode(n, node.Standby, false), b.setNodeMode(rest[i], node.Standby, true))
 	b.Title = fmt.Sprintf("Take %s out of standby, then put %s in standby", n.Name, rest[i].Name)
 	return err
 }
@@ -96,7 +97,7 @@ func (b *builder) planFencingTest(n *view.Node) (err error) {
 		return errors.New(off)
 	}
 	if !n.Standby {
-		err = b.setNodeMode(n, "standby", "on")
+		err = b.setNodeMode(n, node.Standby, true)
 	}
 	drained, errDraw := view.Draw(b.simulated, b.Now)
 	if err := cmp.Or(err, errDraw); err != nil {

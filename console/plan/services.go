@@ -13,41 +13,52 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/admin/config"
-	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/merge"
-	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/console/form"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/explain"
 )
 
-func setMeta(id, name, v string) func(*config.Config) error {
-	return func(c *config.Config) error {
-		list, err := c.Resources([]string{id})
-		for _, e := range list {
-			c.SetMeta(e, name, v, func(string, string) bool { return true })
-		}
-		return err
-	}
-}
-
-func (b *builder) meta(s *view.Service, verb, name, v string) error {
+func (b *builder) setMode(s *view.Service, verb string, m resource.Mode) error {
 	b.Title = verb + " " + s.ID
 	b.requireWritable("resources")
 	b.command("crm", "resource", strings.ToLower(verb), s.ID)
-	return b.addEditStep(Write, setMeta(s.ID, name, v))
+	return b.addEditStep(Write, func(c *config.Config) error { return resource.SetMode(c, []string{s.ID}, m, resource.ModeOptions{}) })
+}
+
+// target returns a service and an optional node as the target of an operation. The operation sees the simulated
+// status, but its writes apply to the configuration as it is stored, which may have an older schema.
+func (b *builder) target(s *view.Service, node string) (resource.Target, error) {
+	t, err := resource.Select(b.simulated, s.ID, node, b.Now)
+	t.CIB = b.conf
+	return t, err
+}
+
+// addChangeStep adds a step that makes all writes of an operation at once.
+func (b *builder) addChangeStep(kind Kind, change resource.Change) error {
+	next, err := change.Apply(b.conf)
+	if err != nil {
+		return err
+	}
+	return b.addWriteStep(kind, next)
 }
 
 func (b *builder) restart(s *view.Service) error {
 	b.Title = "Restart " + s.ID
 	b.requireWritable("resources")
 	b.command("crm", "resource", "restart", s.ID)
-	if len(s.On) == 0 || s.Unmanaged {
-		return fmt.Errorf("%s cannot be restarted, because it is not running or is unmanaged", s.ID)
+	t, err := b.target(s, "")
+	if err != nil {
+		return err
 	}
-	return cmp.Or(b.addEditStep(Borrow, setMeta(s.ID, "target-role", attrs.StoppedForRestart)), b.addWriteStep(Return, b.first))
+	restart, err := t.Restart()
+	if err != nil {
+		return err
+	}
+	return cmp.Or(b.addChangeStep(Borrow, restart.Stop), b.addWriteStep(Return, b.first))
 }
 
 func (b *builder) cleanup(s *view.Service) error {
@@ -97,25 +108,29 @@ func (b *builder) chooseTargetNode(s *view.Service) (string, error) {
 	return b.addChoice("node", "Node", append(likely, rest...)...)
 }
 
-// setLocation returns a change that sets a location constraint. For a promotable service the constraint
-// applies to the promoted role.
-func setLocation(id string, s *view.Service, node, score string) func(*config.Config) error {
-	return func(c *config.Config) error {
-		old := document.ByID(document.Section(c.Root(), "constraints"), "rsc_location", id)
-		if owner := document.Get(old, "rsc"); owner != "" && owner != s.ID {
-			return fmt.Errorf("the constraint %s belongs to the resource %s: rename or remove that constraint first", id, owner)
-		}
-		explain.Edit{Kind: explain.RemoveConstraint, ID: id}.Apply(c.Root())
-		e := document.Add(document.Section(c.Root(), "constraints"),
-			"rsc_location", "id", id, "rsc", s.ID, "node", node, "score", score)
-		if s.Promotable {
-			document.Set(e, "role", "Promoted")
-			if len(schema.Validate(c.Root(), nil)) > 0 {
-				document.Set(e, "role", "Master") // the role's name before schema 3.7
-			}
-		}
-		return nil
+// moveChange returns the change that moves a service to a node. For a promotable service, it moves the promoted role.
+// The change keeps an earlier ban from the node, because the console never removes a constraint as a side effect.
+func (b *builder) moveChange(s *view.Service, node string) (resource.Change, error) {
+	t, err := b.target(s, node)
+	if err != nil {
+		return nil, err
 	}
+	return t.Move(resource.MoveOptions{Promoted: s.Promotable, AllowCurrent: true, KeepOthers: true})
+}
+
+// addPreference adds a location constraint with a moderate score. For a promotable service, the constraint applies to
+// the promoted role.
+func addPreference(c *config.Config, s *view.Service, node string) error {
+	id, constraints := s.ID+"-preferred-node", document.Section(c.Root(), "constraints")
+	if owner := document.Get(document.ByID(constraints, "rsc_location", id), "rsc"); owner != "" && owner != s.ID {
+		return fmt.Errorf("the constraint %s belongs to the resource %s: rename or remove that constraint first", id, owner)
+	}
+	explain.Edit{Kind: explain.RemoveConstraint, ID: id}.Apply(c.Root())
+	e := document.Add(constraints, "rsc_location", "id", id, "rsc", s.ID, "node", node, "score", "100")
+	if s.Promotable {
+		document.Set(e, "role", resource.PromotedRole(c.Root()))
+	}
+	return nil
 }
 
 const (
@@ -138,11 +153,15 @@ func (b *builder) move(s *view.Service) error {
 	b.requireWritable("constraints")
 	b.command(slices.Concat([]string{"crm_resource", "--move", "--resource", s.ID, "--node", node},
 		map[bool][]string{true: {"--promoted"}}[s.Promotable])...)
-	pin, kind := "cli-prefer-"+s.ID, Borrow
+	change, err := b.moveChange(s, node)
+	if err != nil {
+		return err
+	}
+	pin, kind := document.ID(change.Written()[0]), Borrow
 	if then == keepPreference {
 		kind, b.Timer = Write, defaultRollbackTimeout
 	}
-	if err := b.addEditStep(kind, setLocation(pin, s, node, "INFINITY")); err != nil {
+	if err := b.addChangeStep(kind, change); err != nil {
 		return err
 	}
 	if !b.servesOn(s, node) {
@@ -163,7 +182,11 @@ func (b *builder) move(s *view.Service) error {
 			Name:     "resource-stickiness",
 			Value:    "100",
 		}.Command())
-		return cmp.Or(setMeta(s.ID, "resource-stickiness", "100")(c), c.Delete(pin))
+		found, err := c.Resources([]string{s.ID})
+		for _, e := range found {
+			c.SetMeta(e, "resource-stickiness", "100", func(string, string) bool { return true })
+		}
+		return cmp.Or(err, c.Delete(pin))
 	})
 	if err != nil {
 		return err
@@ -205,7 +228,7 @@ func (b *builder) preferNode(s *view.Service) error {
 			}
 		}
 		if best == nil {
-			return setLocation(s.ID+"-preferred-node", s, node, "100")(c)
+			return addPreference(c, s, node)
 		}
 		document.Set(best, "node", node)
 		return nil

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/node"
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/trial"
@@ -30,22 +32,22 @@ const defaultRollbackTimeout = 5 * time.Minute
 
 func verbs() map[string]func(*builder) error {
 	return map[string]func(*builder) error{
-		"start":       onService(func(b *builder, s *view.Service) error { return b.meta(s, "Start", "target-role", "Started") }),
-		"stop":        onService(func(b *builder, s *view.Service) error { return b.meta(s, "Stop", "target-role", "Stopped") }),
-		"manage":      onService(func(b *builder, s *view.Service) error { return b.meta(s, "Manage", "is-managed", "true") }),
-		"unmanage":    onService(func(b *builder, s *view.Service) error { return b.meta(s, "Unmanage", "is-managed", "false") }),
+		"start":       onService(func(b *builder, s *view.Service) error { return b.setMode(s, "Start", resource.Started) }),
+		"stop":        onService(func(b *builder, s *view.Service) error { return b.setMode(s, "Stop", resource.Stopped) }),
+		"manage":      onService(func(b *builder, s *view.Service) error { return b.setMode(s, "Manage", resource.Managed) }),
+		"unmanage":    onService(func(b *builder, s *view.Service) error { return b.setMode(s, "Unmanage", resource.Unmanaged) }),
 		"restart":     onService((*builder).restart),
 		"move":        onService((*builder).move),
 		"prefer":      onService((*builder).preferNode),
 		"cleanup":     onService((*builder).cleanup),
-		"standby":     onNode(func(b *builder, n *view.Node) error { return b.setNodeMode(n, "standby", "on") }),
-		"online":      onNode(func(b *builder, n *view.Node) error { return b.setNodeMode(n, "standby", "off") }),
+		"standby":     onNode(func(b *builder, n *view.Node) error { return b.setNodeMode(n, node.Standby, true) }),
+		"online":      onNode(func(b *builder, n *view.Node) error { return b.setNodeMode(n, node.Standby, false) }),
 		"next":        onNode((*builder).planRollingUpdateStep),
 		"fence":       onNode((*builder).fence),
 		"confirm":     onNode((*builder).confirmOff),
 		"drill":       onNode((*builder).planFencingTest),
-		"maintenance": func(b *builder) error { return b.maintenance("Begin", "true") },
-		"ready":       func(b *builder) error { return b.maintenance("End", "false") },
+		"maintenance": func(b *builder) error { return b.maintenance("Begin", true) },
+		"ready":       func(b *builder) error { return b.maintenance("End", false) },
 		"grant": func(b *builder) error {
 			return b.applyEdits(explain.Edit{Kind: explain.GrantTicket, ID: b.q.Get("id")})
 		},
@@ -165,15 +167,6 @@ func (b *builder) form() error {
 	if !f.Creates || f.Section == "constraints" {
 		b.Timer = defaultRollbackTimeout
 	}
-	for e := range document.All(next, "primitive") {
-		agent := strings.Replace(document.Get(e, "class")+":"+document.Get(e, "provider")+":"+document.Get(e, "type"), "::", ":", 1)
-		if b.Scene.Service(document.ID(e)) != nil || agent == ":" {
-			continue
-		}
-		if _, err := b.Describe(agent); err != nil {
-			b.warn(agent + " is not installed on " + b.Scene.Self + ". " + document.ID(e) + " cannot start on nodes that lack the agent.")
-		}
-	}
 	return b.addWriteStep(Write, next)
 }
 
@@ -191,7 +184,7 @@ func (b *builder) remove() error {
 	if s := b.Scene.Service(id); s != nil {
 		ids, b.Confirm = append(view.IDs(s.Members), id), id
 		if len(s.On) > 0 {
-			if err := b.meta(s, "Stop", "target-role", "Stopped"); err != nil {
+			if err := b.setMode(s, "Stop", resource.Stopped); err != nil {
 				return err
 			}
 		}

@@ -1,0 +1,221 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package resource
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// These prefixes start the IDs of the location constraints that a move and a ban create.
+const (
+	preferPrefix = "cli-prefer-"
+	banPrefix    = "cli-ban-"
+)
+
+// MoveOptions holds the options of [Target.Move] and [Target.Ban].
+type MoveOptions struct {
+	Until    time.Time // when the constraints expire; if it is zero, they last until they are cleared
+	Promoted bool      // the constraints apply only to the promoted role
+
+	// The remaining options apply only to a move to a given node.
+
+	BanSource    bool // also ban the resource from the node that it leaves
+	AllowCurrent bool // accept a destination on which the resource already runs
+	KeepOthers   bool // do not remove an earlier ban from the destination, or a preference with an outdated ID
+}
+
+// Move makes the resource prefer the target's node. If the target has no node, Move bans the resource from its
+// current node.
+func (t Target) Move(o MoveOptions) (Change, error) {
+	if t.Node == nil {
+		return t.Ban(o)
+	}
+	if err := t.checkNotInstance(); err != nil {
+		return nil, err
+	}
+	var change Change
+	if o.Promoted && !t.isPromotable() { // a preference for the promoted role would have no effect
+		change.reportf("Ignoring --promoted option: %s is not promotable", t.Name)
+		o.Promoted = false
+	}
+	places := t.currentNodes(o.Promoted)
+	there := len(places) == 1 && places[0] == t.Node
+	switch {
+	case len(places) > 1 && t.Resource.Top(false).Variant != status.Clone && t.Resource.Bundle == nil:
+		return change, t.notMoved(ActiveTwice, places)
+	case there && !o.AllowCurrent:
+		state := "running"
+		if slices.ContainsFunc(t.Instances(), isPromoted) {
+			state = "promoted"
+		}
+		return change, refuse(AlreadyThere, t.Node.Name, "%s is already %s on %s", t.Name, state, t.Node.Name)
+	}
+	id := t.Resource.XMLID()
+	if err := t.checkConstraintID(preferPrefix + id); err != nil {
+		return change, err
+	}
+	// Lift any ban from the destination. Do not remove the existing preference; it is overwritten in a single write.
+	// The scheduler runs after each write, so it could move the resource to the wrong node if the preference were
+	// briefly missing.
+	for loc := range t.locations() {
+		isStale := t.isPreference(loc) && document.ID(loc) != preferPrefix+id
+		if !o.KeepOthers && (isStale || t.isBan(loc)) {
+			change = append(change, Step{Write: deletion(loc)})
+		}
+	}
+	ids := ruleIDs{"cli-prefer-rule-" + id, "cli-prefer-expr-" + id, "cli-prefer-lifetime-end-" + id}
+	change = append(change, t.location(preferPrefix+id, "INFINITY", ids, o)...)
+	if !o.BanSource || there || len(places) != 1 {
+		return change, nil
+	}
+	t.Node = places[0]
+	ban, err := t.Ban(o)
+	if err != nil {
+		return nil, err
+	}
+	return append(change, ban...), nil
+}
+
+// Ban keeps the resource off the target's node, or off its current node if the target has no node.
+func (t Target) Ban(o MoveOptions) (Change, error) {
+	if err := t.checkNotInstance(); err != nil {
+		return nil, err
+	}
+	if t.Node == nil {
+		places := t.currentNodes(o.Promoted)
+		if len(places) != 1 {
+			return nil, t.notMoved(NoSource, places)
+		}
+		t.Node = places[0]
+	}
+	id := t.banID(t.Node.Name)
+	if err := t.checkConstraintID(id); err != nil {
+		return nil, err
+	}
+	change := t.location(id, "-INFINITY", ruleIDs{id + "-rule", id + "-expr", id + "-lifetime"}, o)
+	what := "running"
+	if o.Promoted {
+		what = "being promoted"
+	}
+	change.reportf("WARNING: Creating rsc_location constraint '%[1]s' with a score of -INFINITY for resource %[2]s on %[3]s.\n"+
+		"\tThis will prevent %[2]s from %[4]s on %[3]s until the constraint is removed using the clear option "+
+		"or by editing the CIB with an appropriate tool.\n"+
+		"\tThis will be the case even if %[3]s is the last node in the cluster",
+		id, t.Resource.XMLID(), t.Node.Name, what)
+	return change, nil
+}
+
+// checkNotInstance returns an error if the user named a single instance of a clone. All instances share one
+// definition, so a constraint cannot refer to one of them.
+func (t Target) checkNotInstance() error {
+	if r := t.Resource; r != nil && r.Parent != nil && r.Parent.Variant == status.Clone && strings.Contains(t.Name, ":") {
+		return refuse(Unsuitable, t.Name, "%s is one instance of the clone %s; specify the clone instead", t.Name, r.Parent.ID)
+	}
+	return nil
+}
+
+// isPromotable reports whether the resource is a promotable clone or part of one.
+func (t Target) isPromotable() bool {
+	return slices.ContainsFunc(Primitives(t.Resource.Top(true)), func(p *status.Resource) bool {
+		return p.Top(false).Is(status.Promotable)
+	})
+}
+
+func isPromoted(r *status.Resource) bool { return r.State(true) == status.RolePromoted }
+
+// currentNodes returns the nodes that count as the resource's current location for a move or ban. If the resource
+// is promoted, these are the nodes of its promoted instances. Otherwise they are the nodes on which the resource
+// is active.
+func (t Target) currentNodes(onlyPromoted bool) []*status.Node {
+	var active, promoted []*status.Node
+	for _, p := range t.Instances() {
+		active = append(active, p.Nodes(false)...)
+		if isPromoted(p) {
+			promoted = append(promoted, p.Nodes(false)...)
+		}
+	}
+	if len(promoted) > 0 || onlyPromoted && t.isPromotable() {
+		return promoted
+	}
+	slices.SortFunc(active, func(a, b *status.Node) int { return strings.Compare(a.Name, b.Name) })
+	return slices.Compact(active)
+}
+
+func (t Target) notMoved(reason Reason, places []*status.Node) error {
+	return refuse(reason, t.Name, "Resource '%s' not moved: active in %d locations.\n"+
+		"To prevent '%[1]s' from running on a specific location, specify a node.", t.Name, len(places))
+}
+
+// ruleIDs holds the XML IDs for the rule that gives a constraint its lifetime. The rule has two expressions: one
+// matches the node, and the other sets the end time.
+type ruleIDs struct{ rule, node, end string }
+
+// endLayout is the format of the time at which a constraint expires.
+const endLayout = "2006-01-02 15:04:05Z"
+
+// location returns the steps that write the location constraint of a move or a ban.
+func (t Target) location(id, score string, ids ruleIDs, o MoveOptions) Change {
+	var change Change
+	subject := t.Resource.XMLID()
+	if top := t.Resource.Top(false); isImplicitClone(top) && !top.Parent.Bundle.HasNode(t.Node) {
+		change = append(change, Step{Warning: fmt.Sprintf("%s runs inside the containers of %s: "+
+			"to move the containers, specify the bundle instead", subject, top.Parent.ID)})
+	}
+	role := "Started"
+	if o.Promoted {
+		role = PromotedRole(t.CIB)
+	}
+	loc := document.New("rsc_location", "id", id, "rsc", subject, "role", role)
+	if o.Until.IsZero() {
+		document.Set(loc, "node", t.Node.Name)
+		document.Set(loc, "score", score)
+	} else {
+		end := o.Until.UTC().Format(endLayout)
+		change.reportf("Migration will take effect until: %s", end)
+		rule := document.Add(loc, "rule", "id", ids.rule, "score", score, "boolean-op", "and")
+		if o.Promoted {
+			// Set the role on the rule. If a constraint has a rule, the scheduler ignores the constraint's own role
+			// attribute.
+			document.Set(rule, "role", role)
+		}
+		document.Add(rule, "expression", "id", ids.node, "attribute", "#uname", "operation", "eq", "value", t.Node.Name, "type", "string")
+		document.Add(rule, "date_expression", "id", ids.end, "operation", "lt", "end", end)
+	}
+	req := &cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(loc), CanCreate: true}
+	if document.ByID(document.Section(t.CIB, "constraints"), "rsc_location", id) != nil {
+		req.Op = cib.OpReplace // replace the old constraint, because OpModify cannot add or remove its rule
+	}
+	return append(change, Step{Write: req, Element: loc})
+}
+
+// PromotedRole returns the name that a CIB's schema has for the promoted role. The name changed in schema 3.7.
+func PromotedRole(root *etree.Element) string {
+	var major, minor int
+	_, err := fmt.Sscanf(document.Get(root, "validate-with"), "pacemaker-%d.%d", &major, &minor)
+	if err == nil && (major < 3 || major == 3 && minor < 7) {
+		return "Master"
+	}
+	return "Promoted"
+}
+
+// checkConstraintID returns an error if the given ID belongs to another resource's location
+// constraint. Writing a new constraint with that ID would overwrite the other resource's
+// constraint.
+func (t Target) checkConstraintID(id string) error {
+	loc := document.ByID(document.Section(t.CIB, "constraints"), "rsc_location", id)
+	if loc == nil || !t.isForAnotherResource(loc) {
+		return nil
+	}
+	return refuse(IDTaken, t.Name, "the constraint %s belongs to the resource %s: change the constraint's ID with "+
+		"crm configure rename, or remove it with crm_resource --clear --resource %[2]s", id, document.Get(loc, "rsc"))
+}
