@@ -216,6 +216,6 @@ func (t Target) checkConstraintID(id string) error {
 	if loc == nil || !t.isForAnotherResource(loc) {
 		return nil
 	}
-	return refuse(IDTaken, t.Name, "the constraint %s belongs to the resource %s: change the constraint's ID with "+
-		"crm configure rename, or remove it with crm_resource --clear --resource %[2]s", id, document.Get(loc, "rsc"))
+	owner := document.Get(loc, "rsc")
+	return refuse(IDTaken, owner, "the constraint %s belongs to the resource %s: rename or remove that constraint first", id, owner)
 }

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/remote"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 // Options holds the entry points of the tools that cibsecret depends on.
@@ -43,8 +45,12 @@ type invocation struct {
 	key     secret.Key
 }
 
+func newInvocation(o Options, io *cli.IO) *invocation {
+	return &invocation{Options: o, io: io, store: secret.Folder(io.Paths.Abs("/var/lib/pacemaker/lrm/secrets"))}
+}
+
 func run(ctx context.Context, o Options, io *cli.IO, args []string) int {
-	c := &invocation{Options: o, io: io, store: secret.Folder(io.Paths.Abs("/var/lib/pacemaker/lrm/secrets"))}
+	c := newInvocation(o, io)
 	cmd := &cobra.Command{
 		Use:   "cibsecret {set|get|check|stash|unstash|delete|sync} [RESOURCE PARAMETER [VALUE]]",
 		Short: "manage sensitive information in Pacemaker CIB",
@@ -79,28 +85,67 @@ func (c *invocation) run(ctx context.Context, args []string) error {
 	if verb == "sync" {
 		return c.sync(ctx)
 	}
-	c.key = secret.Key{Resource: args[0], Param: args[1]}
-	if c.noCIB && (verb == "stash" || verb == "unstash") {
-		return exit.Errorf(exit.Usage, "ERROR: no access to Pacemaker, %s not supported", verb)
+	r := Request{Action: Action(verb), Resource: args[0], Parameter: args[1]}
+	if len(args) > 2 {
+		r.Value = &args[2]
+	}
+	return c.do(ctx, r)
+}
+
+// An Action is something that [Do] can do with a secret.
+type Action string
+
+// These are the actions.
+const (
+	Set     Action = "set"     // store a value as a secret
+	Get     Action = "get"     // print a secret
+	Check   Action = "check"   // verify a secret's checksum
+	Stash   Action = "stash"   // move a value from the configuration into a secret
+	Unstash Action = "unstash" // move a secret back into the configuration
+	Delete  Action = "delete"  // delete a secret and its parameter
+)
+
+// A Request is an action on one secret.
+type Request struct {
+	Action              Action
+	Resource, Parameter string
+	Value               *string // the value for [Set]; if it is nil, the value is read from standard input
+}
+
+// Do acts on a secret as cibsecret does. It is meant for other front ends, such as the crm shell.
+func Do(ctx context.Context, io *cli.IO, o Options, r Request) error {
+	c := newInvocation(o, io)
+	c.shell.Command = remote.Default
+	return c.do(ctx, r)
+}
+
+func (c *invocation) do(ctx context.Context, r Request) error {
+	if !slices.Contains([]Action{Set, Get, Check, Stash, Unstash, Delete}, r.Action) || r.Value != nil && r.Action != Set {
+		return exit.Errorf(exit.Usage, "cibsecret: invalid command or arguments: %s; see cibsecret --help", r.Action)
+	}
+	c.key = secret.Key{Resource: r.Resource, Param: r.Parameter}
+	if c.noCIB && (r.Action == Stash || r.Action == Unstash) {
+		return exit.Errorf(exit.Usage, "ERROR: no access to Pacemaker, %s not supported", r.Action)
 	}
 	if err := c.checkResourceExists(ctx); err != nil {
 		return err
 	}
-	if verb == "get" || verb == "check" {
-		return c.get(ctx, verb == "get")
+	if r.Action == Get || r.Action == Check {
+		return c.get(ctx, r.Action == Get)
 	}
 	if err := c.protectLiveSecret(); err != nil {
 		return err
 	}
-	switch verb {
-	case "set":
-		return c.set(ctx, args[2:])
-	case "stash":
+	switch r.Action {
+	case Set:
+		return c.set(ctx, r.Value)
+	case Stash:
 		return c.stash(ctx)
-	case "unstash":
+	case Unstash:
 		return c.unstash(ctx)
+	default:
+		return c.removeSecret(ctx, "-d", c.key.Param)
 	}
-	return c.removeSecret(ctx, "-d", c.key.Param)
 }
 
 // protectLiveSecret returns an error if the user tries to change an existing secret while working on a shadow copy. A
@@ -174,10 +219,10 @@ func (c *invocation) configure(ctx context.Context, args ...string) error {
 	return nil
 }
 
-func (c *invocation) set(ctx context.Context, given []string) error {
+func (c *invocation) set(ctx context.Context, given *string) error {
 	var value string
-	if len(given) == 1 {
-		value = given[0]
+	if given != nil {
+		value = *given
 	} else {
 		c.io.Printf("Enter value: ")
 		line, err := bufio.NewReader(c.io.Stdin).ReadString('\n')
@@ -185,6 +230,13 @@ func (c *invocation) set(ctx context.Context, given []string) error {
 			return exit.Errorf(exit.NoInput, "cibsecret: cannot read the value: %w", err)
 		}
 		value = strings.TrimRight(line, "\r\n")
+	}
+	if value == sensitive.Mask { // the mask keeps the current value
+		var err error
+		if value, err = c.store.Get(c.key); err != nil {
+			return exit.Errorf(exit.Usage, `ERROR: %s=%s means "keep the current value", but there is none; enter the real value`,
+				c.key.Param, sensitive.Mask)
+		}
 	}
 	if err := c.awaitLatestCIB(ctx); err != nil {
 		return err

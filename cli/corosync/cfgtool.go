@@ -68,6 +68,12 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 		io.Printf("%s", cfgtoolUsage)
 		return exitOK
 	}
+	return runCfgtoolAction(ctx, io, action, arg, only, brief)
+}
+
+// runCfgtoolAction runs the action with the given option letter. The arguments only and brief apply to the status of
+// the links.
+func runCfgtoolAction(ctx context.Context, io *cli.IO, action, arg, only string, brief bool) int {
 	// For a reload (-R) or a node kill (-k), print a progress message before contacting the
 	// daemon.
 	switch action {

@@ -97,9 +97,13 @@ func runCmapctl(ctx context.Context, tool *cli.IO, args []string) int {
 		tool.Errorf("Expected key after options\n")
 		return exitError
 	}
-	bus, _, err := dial(ctx, tool)
+	return c.connectAndRun(ctx, operands)
+}
+
+func (c *cmapctl) connectAndRun(ctx context.Context, operands []string) int {
+	bus, _, err := dial(ctx, c.io)
 	if err != nil {
-		tool.Errorf("Failed to initialize the cmap API. Error CS_ERR_LIBRARY\n")
+		c.io.Errorf("Failed to initialize the cmap API. Error CS_ERR_LIBRARY\n")
 		return exitError
 	}
 	defer func() { _ = bus.Close() }()

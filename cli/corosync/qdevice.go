@@ -56,6 +56,11 @@ func runQdeviceTool(ctx context.Context, io *cli.IO, args []string) int {
 			"corosync-cfgtool -R\n")
 		return exitError
 	}
+	return printDevice(ctx, io, verbose)
+}
+
+// printDevice prints the status of this node's quorum device.
+func printDevice(ctx context.Context, io *cli.IO, verbose bool) int {
 	bus, status, err := dial(ctx, io)
 	if err != nil {
 		io.Errorf("%s: Can't connect to QDevice socket (is QDevice running?): %s\n", io.Tool, strerror(err))

@@ -60,8 +60,11 @@ type quorumtool struct {
 	node         uint32
 }
 
+// newQuorumtool returns a run of the tool that shows the status.
+func newQuorumtool(io *cli.IO) *quorumtool { return &quorumtool{io: io, mode: "s", order: "a"} }
+
 func runQuorumtool(ctx context.Context, io *cli.IO, args []string) int {
-	q := &quorumtool{io: io, mode: "s", order: "a"}
+	q := newQuorumtool(io)
 	opts, _, err := getopt("corosync-quorumtool", args, "aVhspmlHie:v:n:o:fW:", nil)
 	if err != nil {
 		io.Errorf("%s\n", err)
@@ -73,9 +76,13 @@ func runQuorumtool(ctx context.Context, io *cli.IO, args []string) int {
 			return code
 		}
 	}
-	bus, status, err := dial(ctx, io)
+	return q.connectAndRun(ctx)
+}
+
+func (q *quorumtool) connectAndRun(ctx context.Context) int {
+	bus, status, err := dial(ctx, q.io)
 	if err != nil {
-		io.Errorf("Cannot initialize CMAP service\n")
+		q.io.Errorf("Cannot initialize CMAP service\n")
 		return exitError
 	}
 	defer func() { _ = bus.Close() }()

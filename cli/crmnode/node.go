@@ -115,6 +115,13 @@ func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 	})
 }
 
+// Remove removes a stopped node from the cluster as crm_node does. It is meant for other front ends, such as the crm
+// shell.
+func Remove(ctx context.Context, io *cli.IO, name string) error {
+	o := nodeOptions{verb: "remove", arg: name, force: true}
+	return o.run(ctx, io)
+}
+
 // removeNode asks the local controller to remove a node from the cluster, and then deletes the node's entry from
 // the CIB configuration.
 //

@@ -83,7 +83,9 @@ func (k *invocation) toolError(err error) error {
 	case resource.ActiveTwice:
 		code, format = exit.Multiple, "crm_resource: %s\nError performing operation: %s"
 	case resource.IDTaken:
-		code = exit.Exists
+		problem, _, _ := strings.Cut(err.Error(), ": ")
+		return exit.Errorf(exit.Exists, "crm_resource: %s: change the constraint's ID with crm configure rename, "+
+			"or remove it with crm_resource --clear --resource %s", problem, refusal.Object)
 	case resource.MetaExists:
 		if problem, advice, _ := strings.Cut(err.Error(), "\n"); !k.o.quiet {
 			k.reportProblem("WARNING: %s", problem)

@@ -35,9 +35,13 @@ type invocation struct {
 	schema            string
 }
 
+func newInvocation(io *cli.IO, args []string) *invocation {
+	return &invocation{io: io, real: cibsource.Real(io), active: io.Env("CIB_shadow"), out: output.NewReport("crm_shadow", args)}
+}
+
 // Run is the entry point of crm_shadow.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
-	c := &invocation{io: io, real: cibsource.Real(io), active: io.Env("CIB_shadow"), out: output.NewReport("crm_shadow", args)}
+	c := newInvocation(io, args)
 	cmd := &cobra.Command{
 		Use: "crm_shadow", Short: "perform Pacemaker configuration changes in a sandbox", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, operands []string) error {

@@ -50,6 +50,37 @@ type call struct {
 // Run is the entry point of crm_report.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := &call{io: io, now: time.Now()}
+	return cli.Execute(ctx, io, c.command(), args)
+}
+
+// Defaults holds the values that [RunForShell] uses if the user gives no option for them.
+type Defaults struct {
+	Lookback time.Duration // the length of the period to collect
+	Dest     string        // the name of the archive, without its extension
+}
+
+// RunForShell runs crm_report with the words that a user has typed in the crm shell. It also accepts two options of
+// crmsh: -E adds a log file, and -X passes options to ssh. It prints any error, and returns the exit code.
+func RunForShell(ctx context.Context, io *cli.IO, d Defaults, words []string) int {
+	c := &call{io: io, now: time.Now()}
+	return cli.Execute(ctx, io, c.shellCommand(d), words)
+}
+
+func (c *call) shellCommand(d Defaults) *cobra.Command {
+	cmd := c.command()
+	c.from, c.dest = c.now.Add(-d.Lookback).Format(time.RFC3339), d.Dest
+	cmd.Flags().FuncP("extra-log", "E", "An additional log `file` to collect; may be repeated", func(file string) error {
+		c.logs = append(c.logs, file)
+		return nil
+	})
+	cmd.Flags().FuncP("with-ssh-options", "X", "Additional `options` for ssh", func(options string) error {
+		c.rsh = remote.Default + " " + options
+		return nil
+	})
+	return cmd
+}
+
+func (c *call) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "crm_report [DEST]",
 		Short: "create an archive of everything needed when reporting cluster problems",
@@ -62,7 +93,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	c.flags(cmd)
-	return cli.Execute(ctx, io, cmd, args)
+	return cmd
 }
 
 func (c *call) flags(cmd *cobra.Command) {
