@@ -162,6 +162,9 @@ func (b *builder) form() error {
 	if err != nil {
 		return err
 	}
+	for _, w := range f.Warnings {
+		b.warn(w)
+	}
 	b.Title = strings.Replace(f.Title, "Edit", "Change", 1)
 	b.requireWritable(f.Section)
 	if !f.Creates || f.Section == "constraints" {
@@ -209,7 +212,7 @@ func (b *builder) undo() error {
 	if err != nil {
 		return err
 	}
-	next, conflicts := reverse.Apply(b.conf)
+	next, conflicts := reverse.Undo(b.conf)
 	var names []string
 	for _, c := range conflicts {
 		names = append(names, c.String())
