@@ -81,6 +81,19 @@ func TestManualListsExactlyTheJSONFields(t *testing.T) {
 	}
 }
 
+func TestIndexLinksEveryKind(t *testing.T) {
+	index, err := os.ReadFile(filepath.Join(manual, "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pages, _ := filepath.Glob(filepath.Join(manual, "*.md"))
+	for _, page := range pages {
+		if name := filepath.Base(page); name != "README.md" && !strings.Contains(string(index), "("+name+")") {
+			t.Errorf("docs/operations/json/README.md does not link to %s", name)
+		}
+	}
+}
+
 // checkType reports every part of a JSON value that does not have its documented type.
 func checkType(t *testing.T, types map[string]string, path, typ string, value any) {
 	t.Helper()
