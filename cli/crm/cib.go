@@ -19,7 +19,9 @@ import (
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/crmshadow"
 	"github.com/quorate/quorate/cli/exit"
 )
 
@@ -122,22 +124,19 @@ func (sh *shell) switchCIB(ctx context.Context, shadow string, follow func(conte
 	return nil
 }
 
-// runShadowTool runs crm_shadow in batch mode. The tool's output is shown only if the tool fails.
-func (sh *shell) runShadowTool(ctx context.Context, args ...string) error {
-	if output, err := sh.runToolQuietly(ctx, "crm_shadow", append([]string{"-b"}, args...)...); err != nil {
+// changeShadow creates, resets or deletes a shadow copy. The output of crm_shadow is shown only if that fails.
+func (sh *shell) changeShadow(ctx context.Context, o crmshadow.Options) error {
+	if output, err := sh.capture("crm_shadow", func(io *cli.IO) error { return crmshadow.Do(ctx, io, o) }); err != nil {
 		return errors.New(output)
 	}
 	return nil
 }
 
-func (sh *shell) createShadow(ctx context.Context, verb, name string, force bool) error {
-	switch {
-	case name == "live":
+func (sh *shell) createShadow(ctx context.Context, a crmshadow.Action, name string, force bool) error {
+	if name == "live" {
 		return wordErrorf(name, "the name live is reserved for the cluster; choose another name")
-	case force || sh.force:
-		return sh.runShadowTool(ctx, "--force", verb, name)
 	}
-	return sh.runShadowTool(ctx, verb, name)
+	return sh.changeShadow(ctx, crmshadow.Options{Action: a, Name: name, Force: force || sh.force})
 }
 
 // newShadow creates a shadow copy and switches to it. Pending changes are kept, so that they can be
@@ -146,15 +145,15 @@ func newShadow(ctx context.Context, sh *shell, args []string) error {
 	args, _ = takeWord(args, "withstatus")
 	args, force := takeWord(args, "force", "--force")
 	args, empty := takeWord(args, "empty")
-	name, verb := argument(args, 0), "--create"
+	name, action := argument(args, 0), crmshadow.Create
 	if name == "" {
 		name, force = scratchPrefix+strconv.Itoa(os.Getpid()), true
 		sh.scratch = cibsource.Shadow(sh.io, name)
 	}
 	if empty {
-		verb = "--create-empty"
+		action = crmshadow.CreateEmpty
 	}
-	if err := sh.createShadow(ctx, verb, name, force); err != nil {
+	if err := sh.createShadow(ctx, action, name, force); err != nil {
 		return err
 	}
 	sh.info("%s shadow CIB created", name)
@@ -174,7 +173,7 @@ func importShadow(ctx context.Context, sh *shell, args []string) error {
 		return fmt.Errorf("cib.import: %w", err)
 	}
 	name := cmp.Or(argument(args, 1), strings.TrimSuffix(filepath.Base(file), filepath.Ext(file)))
-	if err := sh.createShadow(ctx, "--create-empty", name, false); err != nil {
+	if err := sh.createShadow(ctx, crmshadow.CreateEmpty, name, false); err != nil {
 		return err
 	}
 	if err := writeFile(cibsource.Shadow(sh.io, name), string(document.Format(root))); err != nil {
@@ -241,18 +240,18 @@ func resetShadow(ctx context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(sh.runShadowTool(ctx, "--force", "--reset", name), sh.rebaseSession(ctx))
+	return errors.Join(sh.changeShadow(ctx, crmshadow.Options{Action: crmshadow.Reset, Name: name, Force: true}), sh.rebaseSession(ctx))
 }
 
 func deleteShadow(ctx context.Context, sh *shell, args []string) error {
 	if args[0] == sh.io.Env("CIB_shadow") {
 		return fmt.Errorf("cib.delete: %s is in use; run 'cib use live' first", args[0])
 	}
-	return sh.runShadowTool(ctx, "--force", "--delete", args[0])
+	return sh.changeShadow(ctx, crmshadow.Options{Action: crmshadow.Delete, Name: args[0], Force: true})
 }
 
 func diffShadow(ctx context.Context, sh *shell, _ []string) error {
-	err := sh.runTool(ctx, "crm_shadow", "--diff")
+	err := sh.call("crm_shadow", func(io *cli.IO) error { return crmshadow.Do(ctx, io, crmshadow.Options{Action: crmshadow.Diff}) })
 	if exit.Of(err) == exit.Error { // crm_shadow --diff exits with 1 if there are differences
 		return nil
 	}

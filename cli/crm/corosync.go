@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/corosync"
 	"github.com/quorate/quorate/cli/crm/ringconf"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/messaging/conf"
@@ -71,7 +73,7 @@ func corosyncLevel() *level {
 			short: "replace this node's corosync.conf with another node's copy",
 			run:   hostHandler((*hostCommand).pullRing),
 		},
-		{name: "reload", short: "reload corosync.conf on all nodes", run: toolHandler("corosync-cfgtool", "-R")},
+		{name: "reload", short: "reload corosync.conf on all nodes", run: reloadRing},
 		{
 			name:  "log",
 			short: "show the log of the messaging layer on this node",
@@ -103,7 +105,14 @@ func ringValue(ctx context.Context, sh *shell, args []string) error {
 	if strings.HasPrefix(key, "totem.") { // the effective totem values, including defaults, are under runtime.config
 		key = "runtime.config." + key
 	}
-	return sh.runTool(ctx, "corosync-cmapctl", "-g", key)
+	return sh.call("corosync-cmapctl", func(io *cli.IO) error { return corosync.ShowKey(ctx, io, key) })
+}
+
+func reloadRing(ctx context.Context, sh *shell, args []string) error {
+	if len(args) > 0 {
+		return wordErrorf(args[0], "corosync.reload: expected no arguments")
+	}
+	return sh.call("corosync-cfgtool", func(io *cli.IO) error { return corosync.Reload(ctx, io) })
 }
 
 // corosyncEditHandler returns a handler that edits corosync.conf. The command takes between minArgs and
@@ -207,11 +216,11 @@ func (e *hostCommand) pullRing(ctx context.Context, args []string) error {
 func (e *hostCommand) ringStatus(ctx context.Context, args []string) error {
 	switch strings.Join(args, " ") {
 	case "", "ring":
-		return e.sh.runTool(ctx, "corosync-cfgtool", "-s")
+		return e.sh.call("corosync-cfgtool", func(io *cli.IO) error { return corosync.ShowLinks(ctx, io) })
 	case "quorum":
-		return e.sh.runTool(ctx, "corosync-quorumtool", "-s")
+		return e.sh.call("corosync-quorumtool", func(io *cli.IO) error { return corosync.ShowQuorum(ctx, io) })
 	case "qdevice":
-		return e.sh.runTool(ctx, "corosync-qdevice-tool", "-s")
+		return e.sh.call("corosync-qdevice-tool", func(io *cli.IO) error { return corosync.ShowDevice(ctx, io) })
 	case "qnetd":
 		text, err := e.sh.readCorosyncConf()
 		f := ringconf.Edit(text)

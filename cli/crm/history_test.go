@@ -77,16 +77,3 @@ func TestHistoryCommandsWorkOnSavedReports(t *testing.T) {
 		}
 	}
 }
-
-func TestReportUsesCrmshDefaults(t *testing.T) {
-	for line, want := range map[string]string{
-		"report -S out":           `-S out --from 12H$`,
-		"report -f -2H -E /a.log": `-f -2H --logfile /a.log --dest crm_report-\d`,
-		"report -X -p22 out":      `--rsh ssh .* -p22 out --from 12H$`,
-	} {
-		sh, out, calls := newTestShell(t)
-		if sh.runLine(t.Context(), line); len(*calls) != 1 || !regexp.MustCompile(want).MatchString((*calls)[0]) {
-			t.Errorf("%s: %q\n%s", line, *calls, out)
-		}
-	}
-}

@@ -5,7 +5,9 @@ package crm
 
 import (
 	"context"
-	"slices"
+	"fmt"
+
+	"github.com/quorate/quorate/cli"
 )
 
 // topLevel returns the level at which the shell starts.
@@ -26,11 +28,18 @@ func topLevel() *level {
 	}, operatingLevels()...)}
 }
 
-// toolHandler returns a handler that runs another tool. The tool receives the fixed arguments
-// given here, followed by the arguments that the user typed.
-func toolHandler(tool string, first ...string) handler {
+// toolHandler returns a handler that passes the user's own words, unchanged, to a subcommand of another tool.
+func toolHandler(tool, subcommand string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		return sh.runTool(ctx, tool, append(slices.Clone(first), args...)...)
+		missing := fmt.Errorf("the tool %s is not included in this program", tool)
+		if sh.find == nil {
+			return missing
+		}
+		t, ok := sh.find(tool)
+		if !ok {
+			return missing
+		}
+		return sh.call(tool, func(io *cli.IO) error { return errorOfCode(t.Run(ctx, io, append([]string{subcommand}, args...))) })
 	}
 }
 

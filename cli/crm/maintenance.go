@@ -9,7 +9,9 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/cibtool"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -19,7 +21,7 @@ func maintenanceLevel() *level {
 			if len(args) > 0 {
 				return resourceMaintenance(ctx, sh, []string{args[0], on})
 			}
-			return sh.runToolAndWait(ctx, "crm_attribute", "-t", "crm_config", "-n", "maintenance-mode", "-v", on)
+			return sh.setAttribute(ctx, cibtool.Attribute{Scope: attrs.ScopeCrmConfig, Name: "maintenance-mode"}, on)
 		}
 	}
 	commands := withArgumentChecks([]command{

@@ -4,137 +4,144 @@
 package crm
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/preview"
+	"github.com/quorate/quorate/admin/resource"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/crm/forecast"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/internal/iso8601"
 	"github.com/quorate/quorate/pengine/status"
 )
 
 // moveResource returns the handler for the "move" or "ban" command. The command creates a location
 // constraint, which by default remains until the user clears it.
-func moveResource(verb string) handler {
+func moveResource(ban bool) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		id := args[0]
 		args, force := takeWord(args[1:], "force", "--force")
 		args, once := takeWord(args, "--once")
-		root, err := sh.loadLatestCIB(ctx)
+		t, err := sh.selectResource(ctx, id)
 		if err != nil {
 			return err
 		}
-		c, err := status.Unpack(root, status.Settings{Now: time.Now(), LocationOnly: true, Sanitized: true})
-		if err != nil {
+		before := config.View(t.CIB)
+		if _, err := before.Resources([]string{id}); err != nil {
 			return err
 		}
-		node, lifetime, err := nodeAndLifetime(c, args, time.Now())
-		if err != nil {
+		o := resource.MoveOptions{BanSource: force || sh.force, AllowCurrent: force || sh.force}
+		if t.Node, o.Until, err = nodeAndLifetime(t.Cluster, args, time.Now()); err != nil {
 			return err
 		}
-		if _, err := config.View(c.Root).Resources([]string{id}); err != nil {
+		operation, done := t.Move, "Move constraint created for "+id+" away from its node"
+		switch {
+		case ban:
+			operation, done = t.Ban, "Ban constraint created for "+id
+		case t.Node != nil:
+			done = "Move constraint created for " + id + " to " + t.Node.Name
+		}
+		change, err := operation(o)
+		if refusal, ok := errors.AsType[*resource.Error](err); ok && refusal.Reason == resource.AlreadyThere {
+			return wordErrorf(refusal.Object, "%s, so there is nothing to move; to keep it there, add 'force'", refusal)
+		} else if err != nil {
+			return markRefusedWord(err)
+		}
+		if err := sh.previewAndApply(ctx, t, change); err != nil {
 			return err
 		}
-		call, where := []string{"-Q", "-r", id, "--" + verb}, "away from its node"
-		if force = force || sh.force; force {
-			call = append(call, "--force")
-		}
-		if node != "" {
-			call, where = append(call, "-N", node), "to "+node
-		}
-		if lifetime != "" {
-			call = append(call, "--lifetime", lifetime)
-		}
-		if err := sh.runTool(ctx, "crm_resource", call...); err != nil {
-			return err
-		}
-		var own []*etree.Element
+		sh.info("%s", done)
 		if once {
-			if own, err = sh.constraintsOfMove(ctx, move{verb, id, node, force}, config.View(c.Root)); err != nil {
-				return err
-			}
-		}
-		if verb == "ban" {
-			sh.info("Ban constraint created for %s", id)
-		} else {
-			sh.info("Move constraint created for %s %s", id, where)
-		}
-		if once {
-			return sh.endMove(ctx, id, own)
+			return sh.endMove(ctx, id, slices.DeleteFunc(change.Written(), func(e *etree.Element) bool {
+				// Keep a ban that existed before the command ran.
+				return strings.HasPrefix(document.ID(e), "cli-ban-") && before.Taken(document.ID(e))
+			}))
 		}
 		sh.info("Use `crm resource clear %s` to remove this constraint", id)
 		return sh.waitIfRequested(ctx)
 	}
 }
 
-// nodeAndLifetime parses an optional node and an optional lifetime, in either order. It returns the
-// lifetime as an ISO 8601 duration.
-func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lifetime string, err error) {
+// selectResource reads the latest CIB and looks up a resource in it.
+func (sh *shell) selectResource(ctx context.Context, id string) (resource.Target, error) {
+	root, err := sh.loadLatestCIB(ctx)
+	if err != nil {
+		return resource.Target{}, err
+	}
+	t, err := resource.Select(root, id, "", time.Now())
+	if err != nil {
+		// Prefer the configuration's error, because it suggests a similar ID.
+		_, missing := config.View(root).Resources([]string{id})
+		return t, cmp.Or(missing, markRefusedWord(err))
+	}
+	return t, nil
+}
+
+// previewAndApply applies a move or a ban, unless it would stop a service and the user declines.
+func (sh *shell) previewAndApply(ctx context.Context, t resource.Target, change resource.Change) error {
+	after, err := change.Apply(t.CIB)
+	if err != nil {
+		return err
+	}
+	guard := &outageGuard{sh: sh, warns: true}
+	if err := guard.check(t.CIB, after); err != nil {
+		return err
+	}
+	return sh.applyChange(ctx, change)
+}
+
+// applyChange sends the writes of an operation, and prints its warnings.
+func (sh *shell) applyChange(ctx context.Context, change resource.Change) error {
+	return sh.withCIB(func(store cib.Store) error {
+		written := false
+		for _, s := range change {
+			tagLines(sh.io.Stderr, "WARNING", s.Warning)
+			if s.Write == nil {
+				continue
+			}
+			s.Write.Client, written = "crm", true
+			if _, err := store.Do(ctx, *s.Write); err != nil {
+				return err
+			}
+		}
+		if written {
+			return nil
+		}
+		return cibsource.Confirm(ctx, store, "crm")
+	})
+}
+
+// nodeAndLifetime parses an optional node and an optional lifetime, in either order. It returns the time at which the
+// lifetime ends, or the zero time if there is no lifetime.
+func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node *status.Node, until time.Time, err error) {
 	for _, a := range args {
 		n, noNode := findNode(c, a)
-		_, noDuration := iso8601.ParseDuration(a)
+		lifetime, noDuration := iso8601.ParseDuration(a)
 		end, noTime := iso8601.ParseTime(a, time.Local, now)
 		switch {
-		case noNode == nil && node == "":
-			node = n.Name
+		case noNode == nil && node == nil:
+			node = n
 		case a == "forever":
 		case noDuration == nil:
-			lifetime = a
+			until = lifetime.AddTo(now.UTC())
 		case noTime == nil && end.After(now):
-			lifetime = fmt.Sprintf("PT%dS", end.Sub(now)/time.Second+1)
-		case node == "" && noTime != nil:
-			return "", "", noNode
+			until = end
+		case node == nil && noTime != nil:
+			return nil, time.Time{}, noNode
 		default:
-			return "", "", wordErrorf(a, "expected a lifetime such as PT5M or a time in the future, not %s", a)
+			return nil, time.Time{}, wordErrorf(a, "expected a lifetime such as PT5M or a time in the future, not %s", a)
 		}
 	}
-	return node, lifetime, nil
-}
-
-// A move holds the arguments of a "move" or "ban" command. The node is "" if the command names none.
-type move struct {
-	verb, resource, node string
-	force                bool
-}
-
-// The prefers method reports whether the command m writes a cli-prefer constraint with the given ID. Only a "move"
-// command with a destination node writes such a constraint.
-func (m move) prefers(id string) bool {
-	return m.verb == "move" && m.node != "" && id == "cli-prefer-"+m.resource
-}
-
-// mayBan reports whether the command m might write a cli-ban constraint with the given ID. If m is a "ban" command with
-// a node name, only the ID for that node matches. Two other commands ban the resource from its current node: a command
-// without a node name, and a forced "move". mayBan does not know the current node, so for these two commands it accepts
-// the ID of a ban on any node.
-func (m move) mayBan(id string) bool {
-	node, isBan := strings.CutPrefix(id, "cli-ban-"+m.resource+"-on-")
-	if m.verb == "ban" && m.node != "" {
-		return isBan && node == m.node
-	}
-	return isBan && (m.node == "" || m.force)
-}
-
-// constraintsOfMove returns the constraints that a "move" or "ban" command has just written. The last argument is
-// the configuration from before the command ran. A ban that already existed in that configuration is not included
-// in the result.
-func (sh *shell) constraintsOfMove(ctx context.Context, m move, before *config.Config) ([]*etree.Element, error) {
-	root, err := sh.loadCIB(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var own []*etree.Element
-	for _, o := range config.View(root).Objects() {
-		if m.prefers(o.ID) || m.mayBan(o.ID) && !before.Taken(o.ID) {
-			own = append(own, o.Element)
-		}
-	}
-	return own, nil
+	return node, until, nil
 }
 
 // endMove implements the --once option of a move. It waits for the move to finish, and then removes the constraints
@@ -154,8 +161,8 @@ func (sh *shell) endMove(ctx context.Context, id string, own []*etree.Element) e
 				}
 			}
 		}
-		f, err := forecast.Of(conf.Base(), conf.Root(), time.Now())
-		if f.Disturbs {
+		p, err := preview.Of(conf.Base(), conf.Root(), time.Now())
+		if p.Disturbs {
 			return fmt.Errorf("the location constraint was not removed, "+
 				"because removing it would make resources move again; raise resource-stickiness, "+
 				"then run 'crm resource clear %s'", id)
@@ -169,11 +176,20 @@ func (sh *shell) endMove(ctx context.Context, id string, own []*etree.Element) e
 }
 
 func clearResource(ctx context.Context, sh *shell, args []string) error {
-	call := []string{"-Q", "-r", args[0], "--clear"}
-	if len(args) > 1 {
-		call = append(call, "-N", args[1])
+	t, err := sh.selectResource(ctx, args[0])
+	if err != nil {
+		return err
 	}
-	if err := sh.runTool(ctx, "crm_resource", call...); err != nil {
+	if len(args) > 1 {
+		if t.Node, err = findNode(t.Cluster, args[1]); err != nil {
+			return err
+		}
+	}
+	change, err := t.Clear(resource.ClearOptions{})
+	if err != nil {
+		return markRefusedWord(err)
+	}
+	if err := sh.applyChange(ctx, change); err != nil {
 		return err
 	}
 	sh.info("Removed migration constraints for %s", args[0])

@@ -6,7 +6,7 @@ package crm
 import (
 	"bytes"
 	"io"
-	"slices"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
@@ -59,20 +59,36 @@ func TestTemporaryMoveKeepsConstraintsOfOtherClients(t *testing.T) {
 	}
 }
 
-// This test checks which constraints the --once option removes after each form of "move" and "ban". The option may
-// remove a constraint only if the command could have written that constraint.
+// This test checks which constraints remain after each form of "move" and "ban" with the --once option. The resource
+// is stopped, and it is already banned from the node alpha.
 func TestTemporaryMoveRemovesOnlyItsOwnConstraints(t *testing.T) {
-	prefer, banA, banB := "cli-prefer-web", "cli-ban-web-on-a", "cli-ban-web-on-b"
-	for m, want := range map[move][]string{
-		{"move", "web", "a", false}: {prefer},
-		{"move", "web", "a", true}:  {prefer, banA, banB},
-		{"move", "web", "", false}:  {banA, banB},
-		{"ban", "web", "a", true}:   {banA},
-		{"ban", "web", "", false}:   {banA, banB},
-	} {
-		got := slices.DeleteFunc([]string{prefer, banA, banB, "cli-ban-db-on-a"}, func(id string) bool { return !m.prefers(id) && !m.mayBan(id) })
-		if !slices.Equal(got, want) {
-			t.Errorf("%+v claims %q, want %q", m, got, want)
+	for _, line := range []string{"move web beta", "move web beta force", "move web beta PT1H", "ban web beta", "ban web alpha"} {
+		d := newFixture(t)
+		d.runSecondShell("", "-F", "configure", "primitive", "web", "ocf:test:svc", "meta", "target-role=Stopped")
+		d.runSecondShell("", "resource", "ban", "web", "alpha")
+		d.runSecondShell("", strings.Fields("resource "+line+" --once")...)
+		if got := d.locations(); got != "cli-ban-web-on-alpha" || strings.Contains(d.out.String(), "ERROR") {
+			t.Errorf("after %q the constraints are %q:\n%s", line, got, &d.out)
 		}
+	}
+}
+
+// locations returns the IDs of the location constraints.
+func (d *fixture) locations() string {
+	root, err := readDocument(d.io.Env("CIB_file"))
+	d.must(err)
+	var ids []string
+	for location := range document.All(root, "rsc_location") {
+		ids = append(ids, document.ID(location))
+	}
+	return strings.Join(ids, " ")
+}
+
+func TestMoveToCurrentNodeSaysSo(t *testing.T) {
+	d := newFixture(t)
+	d.step("given", "primitive web ocf:test:svc port=1")
+	d.runSecondShell("", "resource", "move", "web", "alpha")
+	if got := d.out.String(); !strings.Contains(got, "ERROR: web is already running on alpha") || d.locations() != "" {
+		t.Errorf("constraints %q, output:\n%s", d.locations(), got)
 	}
 }

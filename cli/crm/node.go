@@ -15,12 +15,22 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/node"
+	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/cibtool"
 	"github.com/quorate/quorate/cli/crm/setup"
+	"github.com/quorate/quorate/cli/crmnode"
+	"github.com/quorate/quorate/cli/crmresource"
+	"github.com/quorate/quorate/cli/stonith"
 	"github.com/quorate/quorate/internal/nearest"
+	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/internal/sensitive"
+	"github.com/quorate/quorate/pengine/explain"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -31,36 +41,31 @@ func nodeLevel() *level {
 			name:  "status",
 			usage: "[NODE]",
 			short: "show nodes and the resources running on them",
-			run: func(ctx context.Context, sh *shell, args []string) error {
-				if len(args) > 0 {
-					return showStatus(ctx, sh, []string{"bynode", "--node", args[0]})
-				}
-				return showStatus(ctx, sh, []string{"bynode"})
-			},
+			run:   showNodeStatus,
 		},
 		{
 			name:  "standby",
 			usage: "[NODE…|--all] [reboot|forever]",
 			short: "put nodes into standby, so that no resources run on them",
-			run:   nodeModeHandler("standby", "standby", "on"),
+			run:   nodeModeHandler("standby", node.Standby, true),
 		},
 		{
 			name:  "online",
 			usage: "[NODE…|--all] [reboot|forever]",
 			short: "take nodes out of standby",
-			run:   nodeModeHandler("online", "standby", "off"),
+			run:   nodeModeHandler("online", node.Standby, false),
 		},
 		{
 			name:  "maintenance",
 			usage: "[NODE…|--all]",
 			short: "stop managing the resources on nodes",
-			run:   nodeModeHandler("maintenance", "maintenance", "true"),
+			run:   nodeModeHandler("maintenance", node.Maintenance, true),
 		},
 		{
 			name:  "ready",
 			usage: "[NODE…|--all]",
 			short: "take nodes out of maintenance mode",
-			run:   nodeModeHandler("ready", "maintenance", "off"),
+			run:   nodeModeHandler("ready", node.Maintenance, false),
 		},
 		{name: "fence", usage: "NODE", short: "fence a node", run: fenceNode},
 		{name: "clearstate", usage: "[NODE]", short: "confirm that a lost node is down, or clear the failures on " +
@@ -76,19 +81,19 @@ func nodeLevel() *level {
 			name:  "attribute",
 			usage: "NODE " + valueUsage,
 			short: "show, set or delete a permanent node attribute",
-			run:   nodeAttributeHandler("-t", "nodes"),
+			run:   nodeAttributeHandler(attrs.ScopeNodes),
 		},
 		{
 			name:  "status-attr",
 			usage: "NODE " + valueUsage,
 			short: "show, set or delete a node attribute that lasts until the node leaves",
-			run:   nodeAttributeHandler("-t", "status"),
+			run:   nodeAttributeHandler(attrs.ScopeStatus),
 		},
 		{
 			name:  "utilization",
 			usage: "NODE " + valueUsage,
 			short: "show, set or delete a node's capacity",
-			run:   nodeAttributeHandler("-z"),
+			run:   nodeAttributeHandler(attrs.ScopeUtilization),
 		},
 		{name: "server", usage: "[NODE…]", short: "show the host names of nodes", run: nodeServers},
 	})}
@@ -166,35 +171,26 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// nodeModeHandler returns a handler that sets a node attribute, such as standby, on one or more nodes. The handler
-// writes the permanent values of all the nodes in a single CIB change. With separate changes, putting node1 and
-// node2 in standby could move a resource from node1 to node2 just before node2 enters standby.
-//
-// If the user turns the attribute off and gives no lifetime, the handler clears both the permanent and
-// the transient value.
-func nodeModeHandler(verb, name, val string) handler {
+// nodeModeHandler returns a handler that turns a mode, such as standby, on or off for one or more nodes.
+func nodeModeHandler(verb string, mode node.Mode, on bool) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
+		s := node.Switch{Mode: mode, On: on}
 		args, reboot := takeWord(args, "reboot")
 		args, forever := takeWord(args, "forever")
-		var c *status.Cluster
-		var nodes []string
-		var err error
-		if !reboot {
-			c, nodes, err = sh.setPermanent(ctx, args, name, val)
-		} else if c, err = sh.loadCluster(ctx, false); err == nil {
-			nodes, err = sh.resolveNodes(ctx, c, args)
+		switch {
+		case reboot:
+			s.Lifetime = node.Reboot
+		case forever:
+			s.Lifetime = node.Forever
 		}
+		nodes, transient, err := sh.configureNodes(ctx, s, args)
 		if err != nil {
 			return err
 		}
 		for _, n := range nodes {
-			// Update the node's transient value of the attribute. If the user gave the lifetime "reboot", set the
-			// transient value. Otherwise delete it, because it would override the new permanent value. There is one
-			// exception: a command that turns the attribute off with the lifetime "forever" leaves the transient value
-			// alone.
-			transient := attrs.Find(c.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: string(c.FindNode(n).ID), Name: name})
-			if reboot || len(transient) > 0 && (!forever || val != "off") {
-				if err := sh.setTransient(ctx, cib.AttrUpdate{Node: n, Name: name, Value: val, Delete: !reboot}); err != nil {
+			if i := slices.IndexFunc(transient, func(e explain.Edit) bool { return e.Node == n }); i >= 0 {
+				e := transient[i]
+				if err := sh.setTransient(ctx, cib.AttrUpdate{Node: n, Name: e.Name, Value: s.Value(), Delete: e.Value == ""}); err != nil {
 					return cibsource.Failed(verb+" "+n, err)
 				}
 			}
@@ -204,21 +200,36 @@ func nodeModeHandler(verb, name, val string) handler {
 	}
 }
 
-// setPermanent sets a permanent attribute on the nodes that the user named in args. It returns the unpacked cluster and
-// the node names. It looks up the nodes in the same copy of the CIB that it changes. An earlier copy might still list a
-// node that has since been removed.
-func (sh *shell) setPermanent(ctx context.Context, args []string, name, val string) (c *status.Cluster, nodes []string, err error) {
-	err = sh.updateConfiguration(ctx, func(conf *config.Config) (err error) {
-		if c, err = unpackCluster(conf.Root(), false); err != nil {
+// configureNodes previews a switch and commits its permanent part. It returns the nodes that args names, and the edits
+// of their transient attributes. It looks up the nodes in the same copy of the CIB that it changes, because an earlier
+// copy might still list a node that has since been removed.
+func (sh *shell) configureNodes(ctx context.Context, s node.Switch, args []string) (nodes []string, transient []explain.Edit, err error) {
+	guard := &outageGuard{sh: sh, warns: s.On && s.Mode == node.Standby}
+	prepare := func(conf *config.Config) error {
+		c, err := unpackCluster(conf.Root(), false)
+		if err != nil {
 			return err
 		}
-		nodes, err = sh.resolveNodes(ctx, c, args)
-		for _, n := range nodes {
-			conf.SetNodeAttribute(n, name, val)
+		if nodes, err = sh.resolveNodes(ctx, c, args); err != nil {
+			return err
 		}
-		return err
-	})
-	return c, nodes, err
+		s.Configure(conf, nodes...)
+		transient = s.Transient(conf.Root(), nodes...)
+		after := document.Clone(conf.Root())
+		for _, e := range transient {
+			e.Apply(after)
+		}
+		return guard.check(conf.Base(), after)
+	}
+	if s.Lifetime != node.Reboot {
+		err = sh.updateWithOwnPreview(ctx, prepare)
+		return nodes, transient, err
+	}
+	root, err := sh.loadCIB(ctx)
+	if err == nil {
+		err = prepare(config.New(root, nil))
+	}
+	return nodes, transient, err
 }
 
 func (sh *shell) setTransient(ctx context.Context, up cib.AttrUpdate) error {
@@ -251,14 +262,18 @@ func showNodes(ctx context.Context, sh *shell, args []string) error {
 		if !n.Online {
 			kind += "(offline)"
 		}
-		sh.io.Printf("%s(%s): %s\n", n.Name, n.ID, kind)
+		sh.io.Printf("%s(%s): %s\n", quote.Line(n.Name), quote.Line(string(n.ID)), kind)
 		e := document.ChildWith(document.Section(c.Root, "nodes"), "node", "uname", n.Name)
 		if e == nil {
 			continue
 		}
 		for set := range document.Children(e, "instance_attributes") {
 			for nv := range document.Children(set, "nvpair") {
-				sh.io.Printf("\t%s=%s\n", document.Get(nv, "name"), document.Get(nv, "value"))
+				name, value := document.Get(nv, "name"), document.Get(nv, "value")
+				if sh.isHidden(name) {
+					value = sensitive.Masked(value)
+				}
+				sh.io.Printf("\t%s=%s\n", quote.Line(name), quote.Line(value))
 			}
 		}
 	}
@@ -271,11 +286,20 @@ func fenceNode(ctx context.Context, sh *shell, args []string) error {
 	if (sh.ask != nil || sh.deny) && !sh.confirm(question, args[0]) {
 		return fmt.Errorf("node.fence: %s was not fenced", args[0])
 	}
-	action := "--reboot" // the default; fencing must work even if the CIB cannot be read
+	return sh.fence(ctx, sh.fencingAction(ctx), args[0])
+}
+
+// fencingAction returns the action that the cluster is configured to use. It returns the default if the CIB cannot be
+// read, because fencing must work even then.
+func (sh *shell) fencingAction(ctx context.Context) stonith.Action {
 	if c, err := sh.loadCluster(ctx, false); err == nil && !strings.EqualFold(c.Options.FencingAction, "reboot") {
-		action = "--fence"
+		return stonith.Off
 	}
-	return sh.runToolAndWait(ctx, "stonith_admin", action, args[0])
+	return stonith.Reboot
+}
+
+func (sh *shell) fence(ctx context.Context, a stonith.Action, name string) error {
+	return sh.callAndWait(ctx, "stonith_admin", func(io *cli.IO) error { return stonith.Fence(ctx, io, a, name) })
 }
 
 func clearState(ctx context.Context, sh *shell, args []string) error {
@@ -291,15 +315,17 @@ func clearState(ctx context.Context, sh *shell, args []string) error {
 	}
 	n := c.FindNode(args[0])
 	question := "This tells the cluster that %s is down. If it is not, data may be lost. Is it down"
-	call := []string{"stonith_admin", "--confirm", n.Name}
-	if n.Online && !n.Unclean {
+	isUp := n.Online && !n.Unclean
+	if isUp {
 		question = "%s is online. Do you want to clear the failures of its resources"
-		call = []string{"crm_resource", "--cleanup", "-N", n.Name}
 	}
 	if !sh.confirm(question, n.Name) {
 		return errors.New("node.clearstate: nothing was done; use 'crm -F' to skip the confirmation")
 	}
-	return sh.runToolAndWait(ctx, call[0], call[1:]...)
+	if isUp {
+		return sh.cleanup(ctx, crmresource.Selection{Node: n.Name}, resource.CleanupOptions{})
+	}
+	return sh.fence(ctx, stonith.Confirm, n.Name)
 }
 
 func deleteNode(ctx context.Context, sh *shell, args []string) error {
@@ -315,23 +341,25 @@ func deleteNode(ctx context.Context, sh *shell, args []string) error {
 		!sh.confirm("%s has not been fenced. If it still runs resources, data may be lost. Is it down", n.Name):
 		return fmt.Errorf("node %s has not been fenced and may still run resources; make sure that it is off, then use 'crm -F'", n.Name)
 	}
-	return sh.runTool(ctx, "crm_node", "--force", "-R", args[0])
+	return sh.call("crm_node", func(io *cli.IO) error { return crmnode.Remove(ctx, io, args[0]) })
 }
 
 // nodeAttributeHandler returns a handler that shows, sets or deletes one attribute of a node.
-func nodeAttributeHandler(flags ...string) handler {
+func nodeAttributeHandler(scope attrs.Scope) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		call := append(slices.Clone(flags), "-N", args[0], "-n", args[2])
+		a := cibtool.Attribute{Scope: scope, Node: args[0], Name: args[2]}
 		switch args[1] {
 		case "show":
-			return sh.runTool(ctx, "crm_attribute", append(call, "-G")...)
+			return sh.call("crm_attribute", func(io *cli.IO) error { return cibtool.ShowAttribute(ctx, io, a) })
 		case "delete":
-			call = append(call, "-D")
-		default:
-			call = append(call, "-v", args[3])
+			return sh.callAndWait(ctx, "crm_attribute", func(io *cli.IO) error { return cibtool.DeleteAttribute(ctx, io, a) })
 		}
-		return sh.runToolAndWait(ctx, "crm_attribute", call...)
+		return sh.setAttribute(ctx, a, args[3])
 	}
+}
+
+func (sh *shell) setAttribute(ctx context.Context, a cibtool.Attribute, value string) error {
+	return sh.callAndWait(ctx, "crm_attribute", func(io *cli.IO) error { return cibtool.SetAttribute(ctx, io, a, value) })
 }
 
 func nodeServers(ctx context.Context, sh *shell, args []string) error {

@@ -12,6 +12,8 @@ import (
 
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/crmresource"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -200,13 +202,14 @@ func advisedAttributes(op metadata.Action) []string {
 }
 
 func raValidate(ctx context.Context, sh *shell, args []string) error {
-	a := sh.resolveAgent(ctx, args[0])
-	call := []string{"--validate", "--class", a.Class, "--agent", a.Type}
-	if a.Provider != "" {
-		call = append(call, "--provider", a.Provider)
-	}
+	a, params := sh.resolveAgent(ctx, args[0]), map[string]string{}
 	for _, p := range args[1:] {
-		call = append(call, "--option", p)
+		name, v, ok := strings.Cut(p, "=")
+		if !ok || name == "" {
+			return wordErrorf(p, "ra.validate: expected NAME=VALUE, not %s", p)
+		}
+		params[name] = v
 	}
-	return sh.runTool(ctx, "crm_resource", call...)
+	agent := crmresource.Agent{Class: a.Class, Provider: a.Provider, Type: a.Type}
+	return sh.call("crm_resource", func(io *cli.IO) error { return crmresource.Validate(ctx, io, agent, params) })
 }

@@ -6,15 +6,22 @@ package crm
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/admin/config"
+	"github.com/quorate/quorate/admin/preview"
+	"github.com/quorate/quorate/admin/resource"
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/crm/forecast"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsecret"
+	"github.com/quorate/quorate/cli/cibtool"
+	"github.com/quorate/quorate/cli/crmresource"
+	"github.com/quorate/quorate/cli/simulate"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -42,27 +49,27 @@ func resourceControlCommands() []command {
 			run:     resourceStatus,
 		},
 		{name: "show", usage: "[RESOURCE…]", short: "list all resources, or show the XML of the named ones", run: resourceShow},
-		{name: "start", usage: "RESOURCE…", short: "start resources", run: setMeta("target-role", "Started")},
-		{name: "stop", usage: "RESOURCE…", short: "stop resources", run: setMeta("target-role", "Stopped")},
-		{name: "restart", usage: "RESOURCE…", short: "stop resources and start them again", run: eachResource("--restart")},
+		{name: "start", usage: "RESOURCE…", short: "start resources", run: modeHandler(resource.Started)},
+		{name: "stop", usage: "RESOURCE…", short: "stop resources", run: modeHandler(resource.Stopped)},
+		{name: "restart", usage: "RESOURCE…", short: "stop resources and start them again", run: eachResource(crmresource.Restart)},
 		{
 			name:  "promote",
 			usage: "RESOURCE",
 			short: "allow instances of a promotable clone to be promoted",
-			run:   setMeta("target-role", "Promoted"),
+			run:   modeHandler(resource.Promoted),
 		},
 		{
 			name:  "demote",
 			usage: "RESOURCE",
 			short: "demote all instances of a promotable clone",
-			run:   setMeta("target-role", "Unpromoted"),
+			run:   modeHandler(resource.Unpromoted),
 		},
-		{name: "manage", usage: "RESOURCE…", short: "let the cluster manage resources again", run: setMeta("is-managed", "true")},
+		{name: "manage", usage: "RESOURCE…", short: "let the cluster manage resources again", run: modeHandler(resource.Managed)},
 		{
 			name:  "unmanage",
 			usage: "RESOURCE…",
 			short: "make resources unmanaged, so that the cluster neither starts nor stops them",
-			run:   setMeta("is-managed", "false"),
+			run:   modeHandler(resource.Unmanaged),
 		},
 		{
 			name:  "maintenance",
@@ -75,13 +82,13 @@ func resourceControlCommands() []command {
 			aliases: []string{"migrate"},
 			usage:   "RESOURCE [NODE] [LIFETIME] [force|--once]…",
 			short:   "move a resource to a node, or away from its current node",
-			run:     moveResource("move"),
+			run:     moveResource(false),
 		},
 		{
 			name:  "ban",
 			usage: "RESOURCE [NODE] [LIFETIME] [force]",
 			short: "prevent a resource from running on a node",
-			run:   moveResource("ban"),
+			run:   moveResource(true),
 		},
 		{
 			name:    "clear",
@@ -94,14 +101,14 @@ func resourceControlCommands() []command {
 			name:  "cleanup",
 			usage: "[RESOURCE] [NODE] [force]",
 			short: "clear the failures of resources, and probe the resources again",
-			run:   cleanResource("--cleanup"),
+			run:   cleanResource(resource.CleanupOptions{}),
 		},
 		{
 			name:    "refresh",
 			aliases: []string{"reprobe"},
 			usage:   "[RESOURCE] [NODE] [force]",
 			short:   "clear the operation history of resources, and probe the resources again",
-			run:     cleanResource("--refresh"),
+			run:     cleanResource(resource.CleanupOptions{Refresh: true}),
 		},
 	}
 }
@@ -109,17 +116,17 @@ func resourceControlCommands() []command {
 // resourceDetailCommands returns the commands that inspect a resource or change its attributes.
 func resourceDetailCommands() []command {
 	return []command{
-		{name: "locate", usage: "RESOURCE…", short: "show where resources run", run: eachResource("--locate")},
+		{name: "locate", usage: "RESOURCE…", short: "show where resources run", run: reportOnEach(crmresource.Location)},
 		{
 			name:  "why",
 			usage: "[RESOURCE [NODE]]",
 			short: "explain a resource's placement, and what would change it",
 			run:   whyResource,
 		},
-		{name: "constraints", usage: "RESOURCE", short: "show what a resource depends on", run: eachResource("-a")},
+		{name: "constraints", usage: "RESOURCE", short: "show what a resource depends on", run: reportOnEach(crmresource.Constraints)},
 		{name: "operations", usage: "[RESOURCE] [NODE]", short: "show operations and their results", run: resourceOperations},
 		{name: "scores", short: "show the scores of all resources", run: func(ctx context.Context, sh *shell, _ []string) error {
-			return sh.runTool(ctx, "crm_simulate", "-sUL")
+			return sh.showScores(ctx, simulate.ScoreOptions{Utilization: true})
 		}},
 		{
 			name:  "failcount",
@@ -131,19 +138,19 @@ func resourceDetailCommands() []command {
 			name:  "param",
 			usage: "RESOURCE " + valueUsage,
 			short: "show, set or delete a parameter of a resource",
-			run:   resourceValueHandler(),
+			run:   resourceValueHandler(resource.Parameter),
 		},
 		{
 			name:  "meta",
 			usage: "RESOURCE " + valueUsage,
 			short: "show, set or delete a meta attribute of a resource",
-			run:   resourceValueHandler("--meta"),
+			run:   resourceValueHandler(resource.Meta),
 		},
 		{
 			name:  "utilization",
 			usage: "RESOURCE " + valueUsage,
 			short: "show, set or delete the capacity that a resource needs",
-			run:   resourceValueHandler("--utilization"),
+			run:   resourceValueHandler(resource.Utilization),
 		},
 		{
 			name:  "trace",
@@ -163,28 +170,38 @@ func resourceDetailCommands() []command {
 
 func resourceStatus(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
-		return sh.runTool(ctx, "crm_resource", "--list")
+		return sh.showReport(ctx, crmresource.List, crmresource.Selection{})
 	}
-	return eachResource("--locate")(ctx, sh, args)
+	return reportOnEach(crmresource.Location)(ctx, sh, args)
 }
 
 func resourceShow(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
-		return sh.runTool(ctx, "crm_resource", "--list")
+		return sh.showReport(ctx, crmresource.List, crmresource.Selection{})
 	}
-	return eachResource("--query-xml")(ctx, sh, args)
+	return reportOnEach(crmresource.Definition)(ctx, sh, args)
 }
 
-// eachResource returns a handler that runs crm_resource once for each resource that the user names. The arguments
-// of eachResource are appended to every crm_resource command line.
-func eachResource(tail ...string) handler {
+func (sh *shell) showReport(ctx context.Context, r crmresource.Report, s crmresource.Selection) error {
+	return sh.call("crm_resource", func(io *cli.IO) error { return crmresource.Show(ctx, io, r, s) })
+}
+
+// reportOnEach returns a handler that prints a report for each resource that the user names.
+func reportOnEach(r crmresource.Report) handler {
+	return eachResource(func(ctx context.Context, io *cli.IO, s crmresource.Selection) error {
+		return crmresource.Show(ctx, io, r, s)
+	})
+}
+
+// eachResource returns a handler that calls a function of crm_resource for each resource that the user names.
+func eachResource(f func(context.Context, *cli.IO, crmresource.Selection) error) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		ids, err := sh.expandTags(ctx, args)
 		if err != nil {
 			return err
 		}
 		for _, id := range ids {
-			if err := sh.runTool(ctx, "crm_resource", append([]string{"-r", id}, tail...)...); err != nil {
+			if err := sh.call("crm_resource", func(io *cli.IO) error { return f(ctx, io, crmresource.Selection{Resource: id}) }); err != nil {
 				return err
 			}
 		}
@@ -216,49 +233,47 @@ func (sh *shell) expandTags(ctx context.Context, ids []string) ([]string, error)
 	return out, nil
 }
 
-// setMeta returns a handler that sets a meta attribute on several resources in one change.
-func setMeta(name, val string) handler {
+// modeHandler returns a handler that puts several resources into a mode in one change.
+func modeHandler(m resource.Mode) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		if err := sh.writeMeta(ctx, args, name, val); err != nil {
+		if err := sh.setMode(ctx, args, m); err != nil {
 			return err
 		}
-		if val == "Started" {
+		if m == resource.Started {
 			return sh.awaitAndExplain(ctx, args)
 		}
 		return sh.waitIfRequested(ctx)
 	}
 }
 
-func (sh *shell) writeMeta(ctx context.Context, ids []string, name, val string) error {
-	overrule := func(id, has string) bool {
+func (sh *shell) setMode(ctx context.Context, ids []string, m resource.Mode) error {
+	o := resource.ModeOptions{Overrule: func(member, name, value string) bool {
 		how := sh.prefs.Get("manage-children")
 		return how == "always" || how == "ask" &&
-			(!sh.interactive || sh.confirm("%s has its own setting %s=%s. Remove it", id, name, has))
+			(!sh.interactive || sh.confirm("%s has its own setting %s=%s. Remove it", member, name, value))
+	}}
+	change := func(conf *config.Config) error { return markRefusedWord(resource.SetMode(conf, ids, m, o)) }
+	if m != resource.Stopped {
+		return sh.updateConfiguration(ctx, change)
 	}
-	return sh.updateConfiguration(ctx, func(conf *config.Config) error {
-		found, err := conf.Resources(ids)
-		for _, e := range found {
-			if above := e.Parent(); above.Tag == "clone" || above.Tag == "master" {
-				// The resource is the child of a clone. Set the attribute on the clone instead, because users
-				// think of a clone and its child as one resource.
-				e = above
-			}
-			if (val == "Promoted" || val == "Unpromoted") && !promotable(conf.Base(), document.ID(e)) {
-				return wordErrorf(document.ID(e), "%s is not a promotable resource", document.ID(e))
-			}
-			conf.SetMeta(e, name, val, overrule)
+	guard := &outageGuard{sh: sh}
+	return sh.updateWithOwnPreview(ctx, func(conf *config.Config) error {
+		if err := change(conf); err != nil {
+			return err
 		}
-		return err
+		if err := guard.accept(conf, ids); err != nil {
+			return err
+		}
+		return guard.check(conf.Base(), conf.Root())
 	})
 }
 
-func promotable(root *etree.Element, id string) bool {
-	c, err := status.Unpack(root, status.Settings{Now: time.Now(), LocationOnly: true})
-	if err != nil {
-		return false
+// markRefusedWord converts the refusal of an operation into an error that points at the offending word of the command.
+func markRefusedWord(err error) error {
+	if refusal, ok := errors.AsType[*resource.Error](err); ok {
+		return wordErrorf(refusal.Object, "%s", refusal)
 	}
-	r := c.FindResource(id, status.MatchBasename)
-	return r != nil && (r.Bundle != nil || r.Top(false).Is(status.Promotable))
+	return err
 }
 
 func resourceMaintenance(ctx context.Context, sh *shell, args []string) error {
@@ -266,42 +281,43 @@ func resourceMaintenance(ctx context.Context, sh *shell, args []string) error {
 	if !ok {
 		return wordErrorf(args[1], "resource.maintenance: expected on or off, not %s", args[1])
 	}
-	return setMeta("maintenance", strconv.FormatBool(on))(ctx, sh, args[:1])
+	mode := resource.OutOfMaintenance
+	if on {
+		mode = resource.InMaintenance
+	}
+	return modeHandler(mode)(ctx, sh, args[:1])
 }
 
-func cleanResource(verb string) handler {
+func cleanResource(base resource.CleanupOptions) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		call := []string{verb}
-		for _, a := range args {
-			switch {
-			case a == "force":
-				call = append(call, "--force")
-			case !slices.Contains(call, "-r"):
-				call = append(call, "-r", a)
-			default:
-				call = append(call, "-N", a)
-			}
-		}
-		return sh.runToolAndWait(ctx, "crm_resource", call...)
+		o := base
+		args, o.Exact = takeWord(args, "force")
+		return sh.cleanup(ctx, selectionOf(args), o)
 	}
+}
+
+// selectionOf parses an optional resource that is followed by an optional node.
+func selectionOf(args []string) crmresource.Selection {
+	return crmresource.Selection{Resource: argument(args, 0), Node: argument(args, 1)}
+}
+
+func (sh *shell) cleanup(ctx context.Context, s crmresource.Selection, o resource.CleanupOptions) error {
+	return sh.callAndWait(ctx, "crm_resource", func(io *cli.IO) error { return crmresource.Cleanup(ctx, io, s, o) })
 }
 
 func whyResource(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
-		return sh.runTool(ctx, "crm_resource", "--why")
+		return sh.showReport(ctx, crmresource.Reasons, crmresource.Selection{})
 	}
 	c, err := sh.loadCluster(ctx, true)
 	if err != nil {
 		return err
 	}
-	call := []string{"-r", firstStoppedMember(c, args[0]), "--explain"}
-	if len(args) > 1 {
-		call = append(call, "-N", args[1])
-	}
-	if err := sh.runTool(ctx, "crm_resource", call...); err != nil {
+	s := crmresource.Selection{Resource: firstStoppedMember(c, args[0]), Node: argument(args, 1)}
+	if err := sh.showReport(ctx, crmresource.Explanation, s); err != nil {
 		return err
 	}
-	sh.io.Printf("%s", forecast.ExitReasons(c, args[0]))
+	sh.io.Printf("%s", preview.ExitReasons(c, args[0]))
 	return nil
 }
 
@@ -318,27 +334,24 @@ func firstStoppedMember(c *status.Cluster, id string) string {
 }
 
 func resourceOperations(ctx context.Context, sh *shell, args []string) error {
-	call := []string{"-O"}
-	for i, a := range args {
-		call = append(call, []string{"-r", "-N"}[min(i, 1)], a)
-	}
-	return sh.runTool(ctx, "crm_resource", call...)
+	return sh.showReport(ctx, crmresource.Operations, selectionOf(args))
 }
 
 func failCount(ctx context.Context, sh *shell, args []string) error {
-	call := []string{"-r", args[0], "-N", args[2]}
+	f := resource.FailCount{Resource: args[0], Node: args[2]}
 	if args[1] == "show" {
-		return sh.runTool(ctx, "crm_failcount", append(call, "--query")...)
+		return sh.call("crm_failcount", func(io *cli.IO) error { return cibtool.ShowFailCount(ctx, io, f) })
 	}
 	count, ok := value.Score(cmp.Or(argument(args, 3), "0"))
 	if !ok || count < 0 {
 		return wordErrorf(args[3], "resource.failcount: expected a number or INFINITY, not %s", args[3])
 	}
 	if count == 0 {
-		for i, a := range args[min(4, len(args)):] {
-			call = append(call, []string{"-n", "-I"}[i], a)
+		f.Operation = argument(args, 4)
+		if f.Interval, ok = value.Duration(cmp.Or(argument(args, 5), "0")); !ok {
+			return wordErrorf(args[5], "resource.failcount: expected an interval such as 10s, not %s", args[5])
 		}
-		return sh.runToolAndWait(ctx, "crm_failcount", append(call, "--delete")...)
+		return sh.callAndWait(ctx, "crm_failcount", func(io *cli.IO) error { return cibtool.ClearFailCount(ctx, io, f) })
 	}
 	c, err := sh.loadCluster(ctx, false)
 	if err != nil {
@@ -352,7 +365,7 @@ func failCount(ctx context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return err
 	}
-	return sh.runToolAndWait(ctx, "crm_attribute", "-t", "status", "-N", args[2], "-n", "fail-count-"+args[0]+"#"+op, "-v", args[3])
+	return sh.setAttribute(ctx, cibtool.Attribute{Scope: attrs.ScopeStatus, Node: f.Node, Name: f.Attribute() + "#" + op}, args[3])
 }
 
 // findPrimitive finds a primitive, or the first of its instances.
@@ -366,27 +379,29 @@ func findPrimitive(c *status.Cluster, id string) (*status.Resource, error) {
 	return nil, wordErrorf(id, "%s is not a primitive; specify one of its primitives", id)
 }
 
-// resourceValueHandler returns a handler that shows, sets or deletes one parameter or attribute of
-// a resource. The flags, such as --meta, are passed to crm_resource.
-func resourceValueHandler(flags ...string) handler {
+// resourceValueHandler returns a handler that shows, sets or deletes one attribute of a resource.
+func resourceValueHandler(kind resource.Kind) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		call := append([]string{"-r", args[0]}, flags...)
+		id, a := args[0], resource.Attribute{Kind: kind, Name: args[2]}
 		switch args[1] {
 		case "show":
-			return sh.runTool(ctx, "crm_resource", append(call, "--get-parameter", args[2])...)
+			return sh.call("crm_resource", func(io *cli.IO) error { return crmresource.ShowAttribute(ctx, io, id, a) })
 		case "delete":
-			return sh.runToolAndWait(ctx, "crm_resource", append(call, "--delete-parameter", args[2])...)
+			return sh.callAndWait(ctx, "crm_resource", func(io *cli.IO) error { return crmresource.DeleteAttribute(ctx, io, id, a) })
 		}
-		return sh.runToolAndWait(ctx, "crm_resource", append(call, "--set-parameter", args[2], "-v", args[3])...)
+		return sh.callAndWait(ctx, "crm_resource", func(io *cli.IO) error { return crmresource.SetAttribute(ctx, io, id, a, args[3]) })
 	}
 }
 
 func resourceSecret(ctx context.Context, sh *shell, args []string) error {
-	verb := map[string]string{"show": "get"}[args[1]]
-	if verb == "" {
-		verb = args[1]
+	r := cibsecret.Request{Action: cibsecret.Action(args[1]), Resource: args[0], Parameter: args[2]}
+	if args[1] == "show" {
+		r.Action = cibsecret.Get
 	}
-	return sh.runTool(ctx, "cibsecret", append([]string{verb, args[0], args[2]}, args[3:]...)...)
+	if len(args) > 3 {
+		r.Value = &args[3]
+	}
+	return sh.call("cibsecret", func(io *cli.IO) error { return cibsecret.Do(ctx, io, cibsecret.Options{Resource: crmresource.Run}, r) })
 }
 
 // filterActive filters a list of resource IDs, keeping those that the CIB shows as active. A group
@@ -437,7 +452,7 @@ func activeOn(c *status.Cluster, id string) []string {
 
 // stopBeforeDelete stops a resource that is to be deleted, and waits until it has stopped.
 func (sh *shell) stopBeforeDelete(ctx context.Context, id string) error {
-	if err := sh.writeMeta(ctx, []string{id}, "target-role", "Stopped"); err != nil {
+	if err := sh.setMode(ctx, []string{id}, resource.Stopped); err != nil {
 		return err
 	}
 	if err := sh.waitUntilIdle(ctx); err != nil {

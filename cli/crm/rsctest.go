@@ -20,7 +20,9 @@ import (
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/crmresource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/remote"
 	"github.com/quorate/quorate/internal/value"
@@ -62,11 +64,11 @@ func (b *agentRunner) run(ctx context.Context, node, id, action string) (code in
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout+sshAllowance)
 	defer cancel()
+	if node == b.here {
+		return b.runHere(ctx, id, action, timeout)
+	}
 	verb := cmp.Or(map[string]string{"monitor": "--force-check", "validate-all": "--validate"}[action], "--force-"+action)
 	args := []string{"-r", id, verb, "-V", "--timeout", formatDuration(timeout)}
-	if node == b.here {
-		return b.runHere(ctx, args)
-	}
 	// Send the document on standard input, so that no parameter appears in the process list.
 	var out strings.Builder
 	err := remote.Shell{}.Run(ctx, node, bytes.NewReader(document.Compact(b.root)), &out,
@@ -81,15 +83,15 @@ func (b *agentRunner) run(ctx context.Context, node, id, action string) (code in
 	return code, out.String() + err.Error() + "\n"
 }
 
-func (b *agentRunner) runHere(ctx context.Context, args []string) (code int, output string) {
+func (b *agentRunner) runHere(ctx context.Context, id, action string, timeout time.Duration) (code int, output string) {
 	file, err := writeTemp("crm-*.xml", string(document.Compact(b.root)))
 	if err != nil {
 		return int(exit.Error), err.Error()
 	}
 	defer func() { _ = os.Remove(file) }()
-	onFile := &shell{io: cibsource.Real(b.sh.io), find: b.sh.find}
+	onFile := &shell{io: cibsource.Real(b.sh.io)}
 	onFile.setEnv("CIB_file", file)
-	output, err = onFile.runToolQuietly(ctx, "crm_resource", args...)
+	output, err = onFile.capture("crm_resource", func(io *cli.IO) error { return crmresource.RunAction(ctx, io, id, action, timeout) })
 	return int(exit.Of(err)), output
 }
 

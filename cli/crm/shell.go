@@ -15,11 +15,12 @@ import (
 
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/grammar"
-	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/prefs"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/output"
+	"github.com/quorate/quorate/internal/quote"
 )
 
 // A handler runs a command with its arguments.
@@ -90,7 +91,7 @@ func (sh *shell) warn(format string, args ...any) {
 // tagLines writes text with a tag at the start of every line, so that scripts can filter the lines.
 func tagLines(w io.Writer, tag, text string) {
 	for line := range strings.Lines(text) {
-		fmt.Fprintf(w, "%s: %s\n", tag, strings.TrimRight(line, "\n"))
+		fmt.Fprintf(w, "%s: %s\n", tag, quote.Line(strings.TrimRight(line, "\n")))
 	}
 }
 
@@ -278,36 +279,39 @@ func (sh *shell) reportError(err error) {
 	}
 }
 
-// runTool runs another tool in-process. The tool prints its own output and errors.
-func (sh *shell) runTool(ctx context.Context, name string, args ...string) error {
-	t, ok := sh.find(name)
-	if !ok {
-		return fmt.Errorf("the tool %s is not included in this program", name)
-	}
+// call calls a typed function of another tool's package. The function prints the tool's output. If it returns an
+// error, call prints the error in the tool's own form, and returns an error that carries only the exit code.
+func (sh *shell) call(tool string, f func(*cli.IO) error) error {
 	if sh.prefs.Get("debug") == "yes" {
-		sh.io.Errorf(".EXT %s %s\n", name, words.Join(args))
+		sh.io.Errorf(".EXT %s\n", tool)
 	}
-	if code := t.Run(ctx, ioForTool(sh.io, name), args); code != 0 {
-		return exit.Silent(exit.Code(code))
-	}
-	return nil
+	io := ioForTool(sh.io, tool)
+	return errorOfCode(cli.Report(io, f(io)))
 }
 
-// runToolAndWait runs a tool that changes the cluster. If the shell's "wait" option is set, it then
-// waits until the cluster is idle.
-func (sh *shell) runToolAndWait(ctx context.Context, name string, args ...string) error {
-	if err := sh.runTool(ctx, name, args...); err != nil {
+// errorOfCode converts the exit code of a tool that has printed its own message.
+func errorOfCode(code int) error {
+	if code == 0 {
+		return nil
+	}
+	return exit.Silent(exit.Code(code))
+}
+
+// callAndWait is like [shell.call], for a function that changes the cluster. If the shell's "wait" option is set, it
+// then waits until the cluster is idle.
+func (sh *shell) callAndWait(ctx context.Context, tool string, f func(*cli.IO) error) error {
+	if err := sh.call(tool, f); err != nil {
 		return err
 	}
 	return sh.waitIfRequested(ctx)
 }
 
-// runToolQuietly runs a tool and returns the tool's output instead of printing it.
-func (sh *shell) runToolQuietly(ctx context.Context, name string, args ...string) (string, error) {
+// capture is like [shell.call], but it returns the tool's output and error message instead of printing them.
+func (sh *shell) capture(tool string, f func(*cli.IO) error) (string, error) {
 	var output strings.Builder
-	quiet := &shell{io: ioForTool(sh.io, name), find: sh.find}
-	quiet.io.Stdout, quiet.io.Stderr = &output, &output
-	err := quiet.runTool(ctx, name, args...)
+	io := ioForTool(sh.io, tool)
+	io.Stdout, io.Stderr = &output, &output
+	err := errorOfCode(cli.Report(io, f(io)))
 	return output.String(), err
 }
 

@@ -8,12 +8,19 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/corosync"
+	"github.com/quorate/quorate/cli/crmmon"
+	"github.com/quorate/quorate/cli/quick"
+	"github.com/quorate/quorate/cli/simulate"
 )
 
 const document1 = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0"><configuration>
@@ -22,8 +29,7 @@ const document1 = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" 
 </configuration><status/></cib>`
 
 // newTestShell returns a shell whose CIB is a temporary file. It also returns a buffer that receives the shell's
-// output, and a list of tool calls. The shell does not really run other tools, such as crm_resource. Instead, it
-// appends each tool's command line to that list.
+// output, and a list of tool calls. The list records the command lines that the shell passes on unchanged.
 func newTestShell(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "cib.xml")
@@ -34,6 +40,7 @@ func newTestShell(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) 
 	io := &cli.IO{Stdin: strings.NewReader(""), Stdout: out, Stderr: out, Tool: "crm", Env: func(name string) string {
 		return map[string]string{"CIB_file": file}[name]
 	}}
+	io.Paths.Root = filepath.Dir(file) // so that the shell cannot reach the daemons of this machine
 	find := func(name string) (cli.Tool, bool) {
 		return cli.Tool{Run: func(_ context.Context, _ *cli.IO, args []string) int {
 			*calls = append(*calls, name+" "+strings.Join(args, " "))
@@ -90,23 +97,71 @@ func TestTabCompletionOffersExpectedWords(t *testing.T) {
 	}
 }
 
-func TestCommandsRunEquivalentTools(t *testing.T) {
-	for line, want := range map[string]string{
-		"resource move web alpha PT5M":      "crm_resource -Q -r web --move -N alpha --lifetime PT5M",
-		"resource failcount web show alpha": "crm_failcount -r web -N alpha --query",
-		"node attribute alpha set rack a":   "crm_attribute -t nodes -N alpha -n rack -v a",
-		"site ticket grant north":           "crm_ticket -t north --grant --force",
-		"maintenance on":                    "crm_attribute -t crm_config -n maintenance-mode -v true",
-		"corosync status quorum":            "corosync-quorumtool -s",
-		"cib new trial":                     "crm_shadow -b --create trial",
-		"corosync get totem.token":          "corosync-cmapctl -g runtime.config.totem.token",
-		"report -f 10:00 /tmp/out":          "crm_report -f 10:00 /tmp/out",
-		"rsc why web alpha":                 "crm_resource -r web --explain -N alpha",
+// This test checks that a shell command has the same output and effect as the corresponding command of a classic tool.
+// No daemon is running, so the commands that need one must fail in the same way.
+func TestCommandsMatchEquivalentTools(t *testing.T) {
+	tools := slices.Concat(quick.Tools(), corosync.Tools(), crmmon.Tools(), simulate.Tools())
+	for line, equivalent := range map[string]string{
+		"resource list":                            "crm_resource --list",
+		"resource locate web":                      "crm_resource -r web --locate",
+		"resource show web":                        "crm_resource -r web --query-xml",
+		"resource constraints web":                 "crm_resource -r web -a",
+		"resource operations web alpha":            "crm_resource -O -r web -N alpha",
+		"resource why":                             "crm_resource --why",
+		"rsc why web beta":                         "crm_resource -r web --explain -N beta",
+		"resource move web beta":                   "crm_resource -Q -r web --move -N beta",
+		"resource move web beta force":             "crm_resource -Q -r web --move -N beta --force",
+		"resource ban web":                         "crm_resource -Q -r web --ban",
+		"resource clear web beta":                  "crm_resource -Q -r web --clear -N beta",
+		"resource restart web":                     "crm_resource -r web --restart",
+		"resource cleanup web alpha":               "crm_resource --cleanup -r web -N alpha",
+		"resource param web show port":             "crm_resource -r web -g port",
+		"resource param web delete port":           "crm_resource -r web -d port",
+		"resource meta web set priority 2":         "crm_resource -r web --meta -p priority -v 2",
+		"resource utilization web set cpu 2":       "crm_resource -r web -z -p cpu -v 2",
+		"resource secret web show port":            "cibsecret get web port",
+		"resource scores":                          "crm_simulate -sUL",
+		"resource failcount web show alpha":        "crm_failcount -r web -N alpha --query",
+		"resource failcount web delete alpha":      "crm_failcount -r web -N alpha --delete",
+		"resource failcount web set alpha 2 start": "crm_attribute -t status -N alpha -n fail-count-web#start_0 -v 2",
+		"ra validate ocf:test:svc port=1":          "crm_resource --validate --class ocf --provider test --agent svc --option port=1",
+		"node standby beta":                        "crm_standby -N beta -v on",
+		"node attribute alpha set rack a":          "crm_attribute -t nodes -N alpha -n rack -v a",
+		"node status-attr alpha set rack a":        "crm_attribute -t status -N alpha -n rack -v a",
+		"node utilization alpha set cpu 2":         "crm_attribute -z -N alpha -n cpu -v 2",
+		"node fence alpha":                         "stonith_admin --reboot alpha",
+		"node delete gamma":                        "crm_node --force -R gamma",
+		"site ticket standby north":                "crm_ticket -t north --standby",
+		"site ticket revoke north":                 "crm_ticket -t north --revoke --force",
+		"maintenance on":                           "crm_attribute -t crm_config -n maintenance-mode -v true",
+		"corosync status quorum":                   "corosync-quorumtool -s",
+		"corosync reload":                          "corosync-cfgtool -R",
+		"corosync get totem.token":                 "corosync-cmapctl -g runtime.config.totem.token",
+		"cib diff":                                 "crm_shadow --diff",
+		"status noheaders bynode failcounts -A":    "crm_mon -1 -D -n -f -A",
+		"status noheaders ops brief":               "crm_mon -1 -D -o -b",
+		"verify":                                   "crm_verify -LV",
 	} {
-		sh, out, calls := newTestShell(t)
-		sh.runLine(t.Context(), line)
-		if sh.failed || len(*calls) != 1 || (*calls)[0] != want {
-			t.Errorf("%s: %q, want %s\n%s", line, *calls, want, out)
+		d := newFixture(t)
+		d.step("given", "primitive web ocf:test:svc port=1\nlocation cli-ban-web-on-beta web -inf: beta")
+		file := d.io.Env("CIB_file")
+		start, err := os.ReadFile(file)
+		d.must(err)
+		result := func(run func()) string {
+			d.must(writeFile(file, string(start)))
+			d.out.Reset()
+			run()
+			after, err := os.ReadFile(file)
+			d.must(err)
+			// Ignore the shell's own messages.
+			return regexp.MustCompile(`(?m)^(INFO: .*|WARNING: These .*|exit code .*|)\n`).ReplaceAllString(d.out.String(), "") + string(after)
+		}
+		words := strings.Fields(equivalent)
+		tool := tools[slices.IndexFunc(tools, func(t cli.Tool) bool { return t.Name == words[0] })]
+		want := result(func() { tool.Run(t.Context(), ioForTool(d.io, tool.Name), words[1:]) })
+		got := result(func() { d.runSecondShell("", strings.Fields(line)...) })
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("%q differs from %q (-tool +shell):\n%s", line, equivalent, diff)
 		}
 	}
 }

@@ -5,6 +5,9 @@ package crm
 
 import (
 	"context"
+
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/crmticket"
 )
 
 func siteLevel() *level {
@@ -22,11 +25,16 @@ func siteLevel() *level {
 	}
 }
 
-var ticketFlags = map[string][]string{
-	"grant": {"--grant", "--force"}, "revoke": {"--revoke", "--force"}, "standby": {"--standby"}, "activate": {"--activate"},
-	"show": {"--info"}, "time": {"--get-attr", "last-granted"}, "delete": {"--cleanup"},
+var ticketActions = map[string]crmticket.Action{
+	"grant":    crmticket.Grant,
+	"revoke":   crmticket.Revoke,
+	"standby":  crmticket.Standby,
+	"activate": crmticket.Activate,
+	"show":     crmticket.Show,
+	"time":     crmticket.ShowLastGranted,
+	"delete":   crmticket.Delete,
 }
 
 func ticket(ctx context.Context, sh *shell, args []string) error {
-	return sh.runToolAndWait(ctx, "crm_ticket", append([]string{"-t", args[1]}, ticketFlags[args[0]]...)...)
+	return sh.callAndWait(ctx, "crm_ticket", func(io *cli.IO) error { return crmticket.Do(ctx, io, ticketActions[args[0]], args[1]) })
 }

@@ -13,39 +13,69 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/cibtool"
+	"github.com/quorate/quorate/cli/crmmon"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/simulate"
+	"github.com/quorate/quorate/cli/statusview"
 )
 
-// statusFlags maps the arguments of crm status to crm_mon options.
-var statusFlags = map[string][]string{
-	"full": {"-r", "-n", "-c", "-o", "-t", "-f"}, "bynode": {"-n"}, "inactive": {"-r"}, "ops": {"-o"}, "timing": {"-t"},
-	"failcounts": {"-f"}, "verbose": {"-V"}, "quiet": {"-Q"}, "simple": {"-s"}, "xml": {"--as-xml"}, "noheaders": {"-D"},
-	"detail": {"-R"}, "brief": {"-b"}, "tickets": {"-c"}, "html": {"--output-as=html"},
+// statusWords maps each argument of crm status to its effect.
+var statusWords = map[string]func(*crmmon.ShowOptions){
+	"full": func(o *crmmon.ShowOptions) {
+		o.View.Inactive, o.View.ByNode, o.View.Timing = true, true, true
+		o.View.Sections |= statusview.SecTickets | statusview.SecOperations | statusview.SecFailcounts
+	},
+	"bynode":     func(o *crmmon.ShowOptions) { o.View.ByNode = true },
+	"inactive":   func(o *crmmon.ShowOptions) { o.View.Inactive = true },
+	"ops":        func(o *crmmon.ShowOptions) { o.View.Sections |= statusview.SecOperations },
+	"timing":     func(o *crmmon.ShowOptions) { o.View.Timing = true },
+	"failcounts": func(o *crmmon.ShowOptions) { o.View.Sections |= statusview.SecFailcounts },
+	"verbose":    func(*crmmon.ShowOptions) {},
+	"quiet":      func(o *crmmon.ShowOptions) { o.View.Quiet = true },
+	"noheaders":  func(o *crmmon.ShowOptions) { o.HideHeaders = true },
+	"detail":     func(o *crmmon.ShowOptions) { o.View.Detail = true },
+	"brief":      func(o *crmmon.ShowOptions) { o.View.Brief = true },
+	"tickets":    func(o *crmmon.ShowOptions) { o.View.Sections |= statusview.SecTickets },
+	"simple":     func(o *crmmon.ShowOptions) { o.Format = crmmon.OneLine },
+	"xml":        func(o *crmmon.ShowOptions) { o.Format = crmmon.LegacyXML },
+	"html":       func(o *crmmon.ShowOptions) { o.Format = crmmon.HTML },
+	"--json":     func(o *crmmon.ShowOptions) { o.Format = crmmon.JSON },
 }
 
 func statusUsage() string {
-	return "[" + strings.Join(slices.Sorted(maps.Keys(statusFlags)), "|") + "]…"
+	return "[" + strings.Join(slices.Sorted(maps.Keys(statusWords)), "|") + "]…"
 }
 
 func showStatus(ctx context.Context, sh *shell, args []string) error {
-	call, humanReadable := []string{"-1"}, true
-	if len(args) == 0 {
-		call = append(call, "-r")
+	var o crmmon.ShowOptions
+	o.View.Inactive = len(args) == 0
+	for _, w := range args {
+		apply, known := statusWords[w]
+		switch {
+		case known && (o.Words == nil || w == "--json"):
+			apply(&o)
+		case o.Words != nil || strings.HasPrefix(w, "-"): // pass this and all later arguments to crm_mon unchanged
+			o.Words = append(o.Words, w)
+		} // other words are ignored for compatibility
 	}
-	for i, w := range args {
-		if strings.HasPrefix(w, "-") { // pass this and all later arguments to crm_mon unchanged
-			call, humanReadable = append(call, args[i:]...), false
-			break
-		}
-		call = append(call, statusFlags[w]...) // unknown words are ignored for compatibility
-		humanReadable = humanReadable && !slices.Contains([]string{"xml", "html", "simple"}, w)
-	}
-	if err := sh.runTool(ctx, "crm_mon", call...); err != nil {
+	return sh.printStatus(ctx, o)
+}
+
+func showNodeStatus(ctx context.Context, sh *shell, args []string) error {
+	return sh.printStatus(ctx, crmmon.ShowOptions{View: statusview.Options{ByNode: true, Node: argument(args, 0)}})
+}
+
+func (sh *shell) printStatus(ctx context.Context, o crmmon.ShowOptions) error {
+	if err := sh.call("crm_mon", func(io *cli.IO) error { return errorOfCode(crmmon.Show(ctx, io, o)) }); err != nil {
 		return fmt.Errorf("status: crm_mon (rc=%d)", exit.Of(err))
 	}
-	sh.io.Printf("\n")
-	if humanReadable {
+	if o.Format != crmmon.JSON {
+		sh.io.Printf("\n")
+	}
+	if o.Format == crmmon.Text && o.Words == nil && o.View.Node == "" {
 		sh.printReminders(ctx)
 	}
 	return nil
@@ -89,8 +119,13 @@ func (sh *shell) printReminders(ctx context.Context) {
 }
 
 func verifyCluster(ctx context.Context, sh *shell, args []string) error {
-	if err := sh.runTool(ctx, "crm_verify", "-LV"); err != nil || len(args) == 0 {
+	err := sh.call("crm_verify", func(io *cli.IO) error { return cibtool.Verify(ctx, io, cibtool.Options{Schedule: simulate.Verify}) })
+	if err != nil || len(args) == 0 {
 		return err
 	}
-	return sh.runTool(ctx, "crm_simulate", "-sL")
+	return sh.showScores(ctx, simulate.ScoreOptions{})
+}
+
+func (sh *shell) showScores(ctx context.Context, o simulate.ScoreOptions) error {
+	return sh.call("crm_simulate", func(io *cli.IO) error { return simulate.ShowScores(ctx, io, o) })
 }

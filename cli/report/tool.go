@@ -63,7 +63,7 @@ type Defaults struct {
 // crmsh: -E adds a log file, and -X passes options to ssh. It prints any error, and returns the exit code.
 func RunForShell(ctx context.Context, io *cli.IO, d Defaults, words []string) int {
 	c := &call{io: io, now: time.Now()}
-	return cli.Execute(ctx, io, c.shellCommand(d), words)
+	return cli.Execute(ctx, io, c.shellCommand(d), append([]string{}, words...)) // cobra replaces nil with os.Args
 }
 
 func (c *call) shellCommand(d Defaults) *cobra.Command {
