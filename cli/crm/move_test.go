@@ -66,6 +66,7 @@ func TestTemporaryMoveRemovesOnlyItsOwnConstraints(t *testing.T) {
 		d := newFixture(t)
 		d.runSecondShell("", "-F", "configure", "primitive", "web", "ocf:test:svc", "meta", "target-role=Stopped")
 		d.runSecondShell("", "resource", "ban", "web", "alpha")
+		d.out.Reset()
 		d.runSecondShell("", strings.Fields("resource "+line+" --once")...)
 		if got := d.locations(); got != "cli-ban-web-on-alpha" || strings.Contains(d.out.String(), "ERROR") {
 			t.Errorf("after %q the constraints are %q:\n%s", line, got, &d.out)

@@ -19,7 +19,6 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/prefs"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/internal/quote"
 )
 

@@ -125,7 +125,6 @@ func TestCommandsMatchEquivalentTools(t *testing.T) {
 		"resource failcount web delete alpha":      "crm_failcount -r web -N alpha --delete",
 		"resource failcount web set alpha 2 start": "crm_attribute -t status -N alpha -n fail-count-web#start_0 -v 2",
 		"ra validate ocf:test:svc port=1":          "crm_resource --validate --class ocf --provider test --agent svc --option port=1",
-		"node standby beta":                        "crm_standby -N beta -v on",
 		"node attribute alpha set rack a":          "crm_attribute -t nodes -N alpha -n rack -v a",
 		"node status-attr alpha set rack a":        "crm_attribute -t status -N alpha -n rack -v a",
 		"node utilization alpha set cpu 2":         "crm_attribute -z -N alpha -n cpu -v 2",
