@@ -108,10 +108,7 @@ func ringValue(ctx context.Context, sh *shell, args []string) error {
 	return sh.call("corosync-cmapctl", func(io *cli.IO) error { return corosync.ShowKey(ctx, io, key) })
 }
 
-func reloadRing(ctx context.Context, sh *shell, args []string) error {
-	if len(args) > 0 {
-		return wordErrorf(args[0], "corosync.reload: expected no arguments")
-	}
+func reloadRing(ctx context.Context, sh *shell, _ []string) error {
 	return sh.call("corosync-cfgtool", func(io *cli.IO) error { return corosync.Reload(ctx, io) })
 }
 

@@ -102,7 +102,7 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	with("deregister-level", "d", "remove a fencing level from a `target`; specify the level with --index, "+
 		"or omit --index to remove all levels")
 	fs.StringVarP(&o.agent, "agent", "a", "", "name of the fence `agent` to use")
-	fs.IntVarP(&o.timeout, "timeout", "t", 120, "how many `seconds` a fence device may take to complete an action")
+	fs.IntVarP(&o.timeout, "timeout", "t", defaultTimeoutSeconds, "how many `seconds` a fence device may take to complete an action")
 	fs.IntVarP(&o.delay, "delay", "y", 0, "`seconds` to wait before fencing")
 	fs.Func("tolerance", "do nothing if the node was fenced within this `time`, such as 5 or 5s", o.setTolerance)
 	fs.StringArrayVarP(&o.params, "option", "o", nil, "parameter for the agent, given as `name=value`; may be repeated")
