@@ -43,7 +43,8 @@ type Cluster struct {
 	Calls       atomic.Int32 // counts the controller calls that would change the cluster
 	Open        atomic.Int32 // the number of open backends
 
-	Accounts sync.Map // maps a user name to the error that a check of the account returns
+	Truncated sync.Map // holds the names of the saved inputs that are cut short
+	Accounts  sync.Map // maps a user name to the error that a check of the account returns
 
 	mu       sync.Mutex
 	versions []*etree.Element // versions and changed are guarded by mu
@@ -144,6 +145,9 @@ func (u caller) Read(_ context.Context, _, name string) ([]byte, error) {
 		return nil, crmd.ErrInvalid
 	}
 	res, err := operation.Query(all[i], cib.Request{Op: cib.OpQuery, User: u.Name})
+	if _, cut := u.Truncated.Load(name); cut {
+		return res.Output[:len(res.Output)/2], err
+	}
 	return res.Output, err
 }
 

@@ -35,7 +35,7 @@ type past struct {
 }
 
 // Inputs lists the scheduler inputs that the nodes have saved, oldest first. The second result
-// names the nodes that responded.
+// names the nodes that responded. After an error, the results are those of the last successful call.
 func (f *Feed) Inputs(ctx context.Context) ([]records.Input, []string, error) {
 	p := &f.past
 	p.mu.Lock()
@@ -45,13 +45,12 @@ func (f *Feed) Inputs(ctx context.Context) ([]records.Input, []string, error) {
 		return inputs, nodes, nil
 	}
 	inputs, nodes, err := f.Records.Inputs(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.inputs, p.nodes, p.listed = inputs, nodes, time.Now()
-	return inputs, nodes, nil
+	if err == nil {
+		p.inputs, p.nodes, p.listed = inputs, nodes, time.Now()
+	}
+	return p.inputs, p.nodes, err
 }
 
 // Past returns the cluster state recorded in a saved scheduler input, whose name has the
@@ -91,6 +90,14 @@ func (f *Feed) Past(ctx context.Context, input string) (*view.Scene, error) {
 		votes.Nodes = append(votes.Nodes, m)
 	}
 	return s, nil
+}
+
+// Damaged reports whether a saved scheduler input has been loaded and found to be unusable.
+func (f *Feed) Damaged(in records.Input) bool {
+	f.past.mu.Lock()
+	defer f.past.mu.Unlock()
+	m, loaded := f.past.moments[in]
+	return loaded && m == nil
 }
 
 // Moments returns the summaries of the given scheduler inputs. It waits briefly for inputs

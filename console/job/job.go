@@ -38,6 +38,7 @@ const (
 type Progress struct {
 	view.Mark
 	Ended bool
+	At    time.Time   // when the job ended
 	Rows  []view.Mark // one for each row of the plan
 }
 
@@ -205,6 +206,9 @@ func (j *Job) updateProgress(s *view.Scene, step int) (open []string, failure er
 
 func (j *Job) publish(m view.Mark, ended bool) {
 	p := Progress{Mark: m, Ended: ended}
+	if ended {
+		p.At = time.Now()
+	}
 	order := []view.Tone{view.Good, "", view.Busy, view.Bad}
 	for _, row := range j.Plan.Rows {
 		worst := done

@@ -76,7 +76,7 @@ func sceneText(t *testing.T, s *view.Scene) string {
 		}
 		lines = append(lines, line)
 	}
-	for _, v := range s.Down() {
+	for _, v := range append(s.Down(), s.Waiting()...) {
 		a, err := explain.Explain(sched.Input{CIB: s.Decidable(), Now: s.At}, v.Question(""))
 		if err != nil {
 			t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"net/http"
 	"os"
 	"os/user"
+	"path/filepath"
 	"runtime/debug"
 	"strconv"
 	"strings"
@@ -75,9 +76,17 @@ func certificates(tree paths.Tree) *cert.Keeper {
 	return &cert.Keeper{Given: tree.Abs(settingsDir), State: tree.Abs(stateDir), Now: time.Now}
 }
 
+// manualDir returns the directory of the installed manual. It lies under the same prefix as this program, which is
+// PREFIX/libexec/quorate/consoled.
+func manualDir() string {
+	self, _ := os.Executable() // on an error, the Help page says that the manual is not installed
+	return filepath.Join(filepath.Dir(self), "../../share/doc/quorate/docs/operations")
+}
+
 func serve(ctx context.Context, env *daemon.Env, host string, lis net.Listener, k *cert.Keeper) error {
 	console := web.New(web.Config{
 		Node: host, Settings: env.Paths.Abs(settingsDir), Log: env.Log, LoginTime: time.Second,
+		Manual:  os.DirFS(manualDir()),
 		Login:   func(name, password string) (feed.Backend, error) { return feed.Login(env.Paths, name, password) },
 		Summary: func() ([]byte, error) { return login.Summary(env.Paths.Abs(login.Socket)) },
 	})

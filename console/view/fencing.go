@@ -83,7 +83,10 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 		}
 	}
 	if v != nil && v.Up {
-		return Proof{Tone: Warn, Word: "responding, but untested"}
+		return Proof{
+			Tone: Warn, Word: "responding, but untested",
+			Detail: "The device answers status requests. Only a drill shows that it can power off " + node + ".",
+		}
 	}
 	return Proof{Tone: Warn, Word: "untested"}
 }

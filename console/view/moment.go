@@ -32,7 +32,11 @@ type Moment struct {
 	// The After field maps each service to the nodes on which it will run once the scheduler's
 	// decisions have been executed.
 	After map[string][]Place
+
+	failed []failureSite
 }
+
+type failureSite struct{ resource, node string }
 
 // A Place is a node on which a service is active.
 type Place struct {
@@ -58,6 +62,7 @@ func Recall(in records.Input, s *Scene) (*Moment, error) {
 		}
 	}
 	for _, f := range s.Failures {
+		m.failed = append(m.failed, failureSite{cloneString(f.Resource), cloneString(f.Node)})
 		m.Failures = append(m.Failures,
 			fmt.Sprintf("%d %s of %s failed on %s: %s", f.At.Unix(), f.Task, f.Resource, f.Node, cmp.Or(f.Reason, f.Result)))
 	}
@@ -121,6 +126,20 @@ func (m *Moment) Outcome(later *Picture) Mark {
 			" was", " were") + " not placed as planned"}
 	}
 	return Mark{Tone: Good, Word: fmt.Sprintf("all actions finished in about %.0f s", max(1, end.Sub(m.At).Seconds()))}
+}
+
+// LastCleanup returns the last time at which a failure of a resource was cleared on a node on which the resource has
+// since failed again. It returns the zero time if the moments, which are sorted oldest first, show no such cleanup.
+func (p *Picture) LastCleanup(moments []*Moment, resource string) time.Time {
+	for i := len(moments) - 1; i > 0; i-- {
+		for _, f := range p.Failures {
+			site := failureSite{resource, f.Node}
+			if f.Resource == resource && slices.Contains(moments[i-1].failed, site) && !slices.Contains(moments[i].failed, site) {
+				return moments[i].Saved
+			}
+		}
+	}
+	return time.Time{}
 }
 
 // A Chapter is one entry on the History page: a scheduler run together with its causes and

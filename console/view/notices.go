@@ -104,6 +104,11 @@ func (s *Scene) partitionNotices() []Notice {
 			"Repair the network or start the missing nodes."
 		n.Command = "corosync-cfgtool -s"
 	}
+	if !s.Options.FencingEnabled && slices.ContainsFunc(s.Nodes, func(n *Node) bool { return n.unfenced }) {
+		n.Tone, n.Command = Bad, "corosync-cfgtool -s"
+		n.Word = fmt.Sprintf("%s cannot reach %s, and fencing is disabled. Both sides may be running the same services.", s.Self, List(away))
+		n.Detail = "That can corrupt their data. Power off one side, or repair the network."
+	}
 	return []Notice{n}
 }
 

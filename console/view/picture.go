@@ -50,6 +50,8 @@ type Node struct {
 	Online, Unclean, Standby, Maintenance, DC, Remote bool
 	Runs                                              []string
 	Attrs                                             map[string]string
+
+	unfenced bool // the node has vanished while fencing is disabled, so it may still be running services
 }
 
 // The method Is reports whether n and m are the same node. The argument m comes from the messaging layer. The nodes are
@@ -97,7 +99,9 @@ func Draw(root *etree.Element, now time.Time) (*Picture, error) {
 			continue // a bundle's guest node is shown as part of its host
 		}
 		d.column[n] = len(p.Nodes)
-		p.Nodes = append(p.Nodes, nodeOf(n))
+		shown := nodeOf(n)
+		shown.unfenced = !c.Options.FencingEnabled && !n.Online && !n.Pending && n.ExpectedUp
+		p.Nodes = append(p.Nodes, shown)
 	}
 	for _, r := range c.Resources {
 		switch {
@@ -116,6 +120,7 @@ func Draw(root *etree.Element, now time.Time) (*Picture, error) {
 	for _, id := range slices.Sorted(maps.Keys(c.Tickets)) {
 		p.Tickets = append(p.Tickets, c.Tickets[id])
 	}
+	p.markIntendedStops(c)
 	p.findLevels()
 	if fencing.Checked(c) {
 		p.ready = fencing.Ready(c)
@@ -142,7 +147,7 @@ func (p *Picture) Down() []*Service {
 	var stuck, coming []*Service
 	for _, s := range p.Services {
 		switch {
-		case s.Up || s.Stopped:
+		case s.Up || s.Stopped || s.held:
 		case s.Tone == Busy:
 			coming = append(coming, s)
 		default:

@@ -117,7 +117,11 @@ func (s *Scene) Verdict() Mark {
 			pluralize(up, "is", "are"), stopped, pluralize(stopped, "is", "are"))
 	}
 	if concerns := s.listWarnings(); len(concerns) > 0 {
-		return Mark{Tone: Warn, Word: text + ", but " + List(concerns[:min(2, len(concerns))]) + "."}
+		m := Mark{Tone: Warn, Word: text + ", but " + List(concerns[:min(2, len(concerns))]) + "."}
+		if slices.ContainsFunc(s.Nodes, func(n *Node) bool { return n.unfenced }) {
+			m.Tone = Bad
+		}
+		return m
 	}
 	return Mark{Tone: Good, Word: text + "."}
 }
@@ -146,7 +150,8 @@ func (s *Scene) listWarnings() []string {
 	}
 	for _, n := range s.Nodes {
 		add(n.Unclean, n.Name+" is "+n.Word)
-		if !n.Online && !n.Unclean {
+		add(n.unfenced && !n.Unclean, n.Name+" may be running the same services")
+		if !n.Online && !n.Unclean && !n.unfenced {
 			away = append(away, n.Name)
 		}
 	}
@@ -176,6 +181,20 @@ func (s *Scene) Trial() *trial.Trial {
 		return &t
 	}
 	return nil
+}
+
+// RollbackDelay says what the rollback of an unconfirmed change is waiting for, apart from its deadline. It returns ""
+// if nothing else is in the way.
+func (s *Scene) RollbackDelay() string {
+	switch {
+	case len(s.Silent) > 0:
+		return s.Silent[0] + " on " + s.Self + " to respond"
+	case !s.HasQuorum():
+		return "quorum"
+	case s.Controller.DC == "":
+		return "the election of a DC"
+	}
+	return ""
 }
 
 // Author finds out which configuration change most recently set the named attribute. It returns that change, or nil if

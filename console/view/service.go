@@ -6,6 +6,7 @@ package view
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/status"
@@ -30,6 +31,10 @@ type Service struct {
 	Members                       []*Service
 	Top                           *Service
 	Ops                           []Op
+	Waits                         string    // what the service waits for; see [Picture.Waiting]
+	Starts                        time.Time // when a date rule lets the service start, or zero
+
+	held bool // a date rule, a ticket, an option or a dependency keeps the service stopped on purpose
 }
 
 // Parts returns the primitives of the service.
@@ -111,6 +116,11 @@ func (d pictureBuilder) service(r *status.Resource) *Service {
 			}
 		}
 		m.deriveState(d.p.Nodes)
+		for n, i := range d.column {
+			if d.p.Nodes[i].unfenced && m.Up && m.Cells[i].Word == "" && !n.Standby {
+				m.Cells[i].Mark = Mark{Tone: Warn, Word: "may be running"}
+			}
+		}
 	}
 	if id := document.ID(r.ChildXML); id != "" && d.p.byID[id] == nil {
 		d.p.byID[id] = s // Register the clone under the ID of the cloned resource too.

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/explain"
 	"github.com/quorate/quorate/pengine/sched"
-	"github.com/quorate/quorate/pengine/status"
 )
 
 // A Why explains a resource's placement, in a form that a page can display. It is built from the
@@ -20,7 +20,7 @@ import (
 type Why struct {
 	Outcome            string
 	Causes, MoreCauses []Cause
-	Remedies           []Remedy
+	Remedies           []Remedy // the repairs come first
 	Trials             int
 	Waits              string // the other resource that this one is waiting for
 }
@@ -37,6 +37,9 @@ type Cause struct {
 type Remedy struct {
 	Action
 	Effect string
+	// Repair is true if the remedy restores normal operation. Only a repair may be the page's main button.
+	Repair bool
+	Cleans string // the resource whose failures the remedy clears, if any
 }
 
 // Question returns a query for package pengine/explain. The query asks why the service runs on its current nodes.
@@ -46,40 +49,53 @@ func (s *Service) Question(node string) explain.Question {
 }
 
 // leadingCauses is how many causes are shown without expanding the list.
-const leadingCauses = 2
+const leadingCauses = 4
 
 // The Why method converts an answer from package pengine/explain into the form that a page displays. Some of the
-// suggested changes would merely move or demote the service. These suggestions are shown only if the user asked
-// about a specific node.
+// suggested changes would merely move or demote the service, or override its schedule. These suggestions are shown only
+// if the user asked about a specific node.
 func (s *Scene) Why(a *explain.Answer) *Why {
-	w := &Why{Outcome: a.Outcome, Trials: a.Trials}
-	for _, c := range a.Causes {
+	w := &Why{Outcome: a.Outcome, Trials: a.Trials, Waits: a.Diagnosis.Waits}
+	if v := s.Service(cmp.Or(w.Waits, a.Subject)); v != nil && a.Diagnosis.Condition == explain.Down && v.Promotable &&
+		len(v.On) > 0 && len(v.Promoted) == 0 {
+		w.Causes = append(w.Causes, Cause{Text: "no instance of " + v.Top.ID + " is promoted"})
+	}
+	causes := a.MergedCauses()
+	// The causes that follow "waits for" only spell out the dependency.
+	leading := cmp.Or(1+slices.IndexFunc(causes, func(c explain.Cause) bool { return c.Kind == explain.KindWaiting }), leadingCauses)
+	if a.Diagnosis.Condition == explain.Scheduled && w.Waits == "" && a.Question.Node == "" {
+		leading = 1
+	}
+	for i, c := range causes {
 		cause := Cause{Text: c.Text}
 		switch n := s.Node(c.Node); {
 		case c.Kind == string(sched.CauseTargetRole):
 			cause.By = s.Author(c.ID, "target-role")
-		case c.Kind == explain.KindStandby && n != nil:
+		case c.Kind == explain.KindStandby && n != nil && strings.HasPrefix(c.Text, n.Name+":"):
 			cause.By = s.Author(n.ID, "standby")
-		case c.Kind == explain.KindAction:
-			w.Waits = cmp.Or(w.Waits, status.StripInstance(c.With))
 		}
-		// The page shows the first few causes, and puts the rest in a collapsed list. The cause sched.CauseInstances
-		// ("the clone already has all its instances") applies to nearly every clone and is rarely useful. It therefore
-		// goes into the collapsed list unless it is the very first cause.
-		if len(w.Causes) == 0 || len(w.Causes) < leadingCauses && c.Kind != string(sched.CauseInstances) ||
-			c.Kind == string(sched.CauseTargetRole) {
+		if i == 0 || i < leading && !isMinor(c, a.Diagnosis.Condition) {
 			w.Causes = append(w.Causes, cause)
 		} else {
 			w.MoreCauses = append(w.MoreCauses, cause)
 		}
 	}
 	for _, c := range a.Changes {
-		away := c.Effect.Kind == explain.EffectLeaves || c.Effect.Kind == explain.EffectNotPromoted
-		if !slices.ContainsFunc(c.Edits, Unsafe) && (a.Question.Node != "" || !away) {
+		unasked := c.Effect.Kind == explain.EffectLeaves || c.Effect.Kind == explain.EffectNotPromoted ||
+			a.Diagnosis.Condition == explain.Scheduled
+		if !slices.ContainsFunc(c.Edits, Unsafe) && (a.Question.Node != "" || !unasked) {
 			w.Remedies = append(w.Remedies, s.remedy(c))
 		}
 	}
 	return w
+}
+
+// isMinor reports whether a cause is rarely worth reading. Nearly every clone has all its instances, and the scores that
+// rank the nodes do not matter to a service that cannot run on any of them.
+func isMinor(c explain.Cause, condition explain.Condition) bool {
+	score, _ := value.Score(c.Score)
+	ranks := c.Kind == explain.KindTie || c.Kind == explain.KindScore || c.Kind == explain.KindReason || score > 0
+	return c.Kind == string(sched.CauseInstances) || ranks && condition != explain.Running && condition != explain.Starting
 }
 
 // Unsafe reports whether an edit is dangerous. An edit is dangerous if it removes a safeguard
@@ -114,7 +130,14 @@ func SectionOf(e explain.Edit) string {
 }
 
 func (s *Scene) remedy(c explain.Change) Remedy {
-	r := Remedy{Action{Label: Labels(c.Edits)}, c.Effect.String()}
+	r := Remedy{Label: Labels(c.Edits), Effect: c.Effect.String()}
+	r.Repair = !slices.ContainsFunc(c.Edits, func(e explain.Edit) bool { return !e.Repairs() })
+	if e := c.Edits[0]; e.Kind == explain.CleanUp && c.Single() {
+		r.Cleans = e.Resource
+		if e.Node == "" {
+			r.Label += " on all nodes"
+		}
+	}
 	if !s.Paper && !slices.ContainsFunc(c.Edits, func(e explain.Edit) bool { return SectionOf(e) == "" }) {
 		edits, _ := json.Marshal(c.Edits) // cannot fail, because all fields are strings
 		r.Action = s.Act(r.Label, SectionOf(c.Edits[0]), "do", "remedy", "edits", string(edits))

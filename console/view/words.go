@@ -83,6 +83,8 @@ func Decision(cluster *status.Cluster, c sched.Change) string {
 		"Shutdown":   "leaves the cluster",
 	}[verb]
 	switch {
+	case c.Verb == "Fence (on)":
+ return "is unfenced"
 	case lost && c.Blocked:
 		return "goes down with " + c.From + " and is not recovered"
 	case lost && verb == "Stop":

@@ -11,11 +11,13 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/admin/check"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/merge"
@@ -47,6 +49,16 @@ type planView struct {
 	Timers []timer
 }
 
+// fences reports whether any of a plan's rows fences a node.
+func fences(rows ...plan.Row) bool {
+	return slices.ContainsFunc(rows, func(r plan.Row) bool {
+		return slices.ContainsFunc(r.Moves, func(m plan.Move) bool { return strings.HasPrefix(m.Verb, "Fence") && m.Verb != "Fence (on)" })
+	})
+}
+
+// Fences reports whether the plan fences a node.
+func (p planView) Fences() bool { return fences(p.Rows...) }
+
 func (c *call) describe(agent string) (metadata.Agent, error) {
 	return c.feed.Describe(c.r.Context(), agent)
 }
@@ -58,6 +70,7 @@ func (c *call) makePlan(s *view.Scene, q url.Values, ahead time.Duration) (*plan
 		Scene:    s,
 		Now:      time.Now(),
 		Describe: c.describe,
+		Machine:  check.NewMachine(c.r.Context(), c.feed.Agents, os.Stat),
 		Undo:     c.findInverseChange,
 		Canceled: c.r.Context().Err,
 		Hurried:  hurry.Err,
@@ -114,6 +127,7 @@ func (c *call) handleApply() error {
 	case err != nil || span < 0 || span > 0 && !p.Timed:
 		return refuse(http.StatusUnprocessableEntity, "The selected rollback timer is not available for this plan.")
 	}
+	p.Timer = span
 	var j *job.Job
 	log := c.cfg.Log.With("user", c.user, "from", c.r.RemoteAddr, "action", p.Title)
 	err = c.startBackgroundTask(func() (func(context.Context), error) {
@@ -142,8 +156,42 @@ func (c *call) handleApply() error {
 type jobView struct {
 	*job.Job
 	State   job.Progress
-	OnTrial *trial.Trial
+	OnTrial *trialView
 	Undo    *view.Action
+
+	settled bool // the job's change was confirmed, or it was rolled back and the configuration has changed again
+}
+
+// These are the times for which the pages show the banner of a finished job.
+const (
+	successShown = time.Minute
+	failureShown = 15 * time.Minute
+)
+
+func (v jobView) hasBanner() bool {
+	age := time.Since(v.State.At)
+	switch {
+	case !v.State.Ended || v.OnTrial != nil:
+		return true
+	case v.State.Tone == view.Good:
+		return !v.settled && v.Undo != nil && age < successShown
+	}
+	return age < v.Plan.Timer+failureShown
+}
+
+// A trialView describes a change that is rolled back unless someone confirms it.
+type trialView struct {
+	*trial.Trial
+	Due   bool   // the deadline has passed
+	Delay string // what else the rollback is waiting for
+}
+
+func (c *call) viewTrial() *trialView {
+	t := c.scene.Trial()
+	if t == nil {
+		return nil
+	}
+	return &trialView{t, !time.Now().Before(t.Deadline), c.scene.RollbackDelay()}
 }
 
 func (c *call) recentJobs() []*job.Job {
@@ -163,12 +211,14 @@ func (c *call) findJob(id string) (*job.Job, error) {
 
 func (c *call) viewJob(j *job.Job) jobView {
 	v, p := jobView{Job: j, State: j.Progress()}, j.Plan
-	switch t := c.scene.Trial(); {
+	switch t := c.viewTrial(); {
 	case t != nil && t.ID == j.Trial && (p.Timed || v.State.Ended):
 		v.OnTrial = t
 	case !v.State.Ended || p.Final:
 	case j.Trial != "" && p.Timed && c.isUndone(p):
 		v.State.Mark = view.Mark{Tone: view.Off, Word: "Rolled back because it was not confirmed."}
+	case j.Trial != "" && p.Timed && v.State.Tone == view.Good:
+		v.settled, v.State.Word = true, "No longer waiting for confirmation. See the History page for the outcome."
 	case p.Back != "":
 		v.Undo = &view.Action{Label: "Undo", Query: p.Back}
 	case !p.Reverse.Empty():

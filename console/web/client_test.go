@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/fstest"
 	"testing/synctest"
 	"time"
 
@@ -39,6 +40,7 @@ func serve(t testing.TB, root *etree.Element) client {
 	log := &logBuffer{}
 	s := New(Config{
 		Node: "node2", Login: cluster.Login, Settings: t.TempDir(),
+		Manual:  fstest.MapFS{"console.md": {Data: []byte("# The <web> console")}},
 		Log:     slog.New(slog.NewMultiHandler(slog.NewTextHandler(log, nil), slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError}))),
 		Summary: func() ([]byte, error) { return []byte(`{"verdict":"fine","at":"2000-01-01T00:00:00Z"}`), nil },
 	})

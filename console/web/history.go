@@ -5,6 +5,7 @@ package web
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"net/http"
 	"net/url"
@@ -16,6 +17,7 @@ import (
 	"github.com/quorate/quorate/console/plan"
 	"github.com/quorate/quorate/console/support"
 	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/records"
 )
 
@@ -23,10 +25,15 @@ import (
 // not limited, and covers every run.
 const inputsPerHistoryPage = 60
 
+// axisSteps is the number of intervals on a time axis.
+const axisSteps = 4
+
 type historyView struct {
 	Count, Index, Reading int
-	First                 time.Time
-	Times, Names          string // the times and names of all inputs, for the slider
+	Axis                  []time.Time // the times at evenly spaced positions of the slider
+	Damaged               []string    // the inputs that the slider skips
+	Err                   error       // why the selected input cannot be shown
+	Times, Names          string      // the times and names of all inputs, for the slider
 	Earlier, Later, Older string
 	Silent                []string // nodes whose inputs are missing
 	Story                 []view.Chapter
@@ -47,6 +54,14 @@ func (c *call) historyPage() error {
 	if err != nil {
 		return err
 	}
+	var damaged []string
+	inputs = slices.DeleteFunc(slices.Clone(inputs), func(in records.Input) bool {
+		if c.feed.Damaged(in) {
+			damaged = append(damaged, in.String())
+			return in.String() != c.get("at") // keep the selected input, so that Earlier and Later work
+		}
+		return false
+	})
 	if i, err := strconv.Atoi(c.get("i")); err == nil {
 		// A browser without JavaScript has submitted the slider's position. Redirect it to the selected scheduler
 		// input.
@@ -54,6 +69,7 @@ func (c *call) historyPage() error {
 		return nil
 	}
 	h := newSlider(inputs, c.get("at"))
+	h.Damaged = damaged
 	for _, n := range c.scene.Nodes {
 		if !n.Remote && !slices.Contains(nodes, n.Name) {
 			h.Silent = append(h.Silent, n.Name)
@@ -76,8 +92,8 @@ func (c *call) historyPage() error {
 		}
 	}
 	if c.get("at") != "" {
-		if err := c.addPastState(h); err != nil {
-			return err
+		if h.Err = c.addPastState(h); h.Err != nil && !errors.Is(h.Err, crmd.ErrInvalid) && !errors.Is(h.Err, crmd.ErrNoNode) {
+			return h.Err
 		}
 	}
 	return c.show("history", "History", h)
@@ -97,10 +113,12 @@ func newSlider(inputs []records.Input, at string) *historyView {
 	var times, names []string
 	for i, in := range inputs {
 		times, names = append(times, strconv.FormatInt(in.Saved.Unix(), 10)), append(names, url.PathEscape(in.String()))
-		h.First = inputs[0].Saved
 		if in.String() == at {
 			h.Index = i
 		}
+	}
+	for i := 0; i < axisSteps && len(inputs) > 0; i++ {
+		h.Axis = append(h.Axis, inputs[i*len(inputs)/axisSteps].Saved)
 	}
 	h.Times, h.Names = strings.Join(times, " "), strings.Join(names, " ")
 	h.Earlier, h.Later = nameAt(inputs, h.Index-1), nameAt(inputs, h.Index+1)
@@ -119,7 +137,8 @@ func (c *call) addPastState(h *historyView) error {
 	next := c.scene
 	if h.Later != "" {
 		if next, err = c.feed.Past(c.r.Context(), h.Later); err != nil {
-			return err
+			h.Outcome = view.Mark{Tone: view.Off, Word: "unknown, because the next saved input cannot be read"}
+			return nil //nolint:nilerr // The selected input is intact.
 		}
 	}
 	h.Outcome = h.Chosen.Outcome(next.Picture)

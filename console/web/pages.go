@@ -27,6 +27,7 @@ import (
 	"github.com/quorate/quorate/console/support"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/internal/release"
 )
 
 func (c *call) openForm(q url.Values) (*form.Form, error) {
@@ -73,12 +74,12 @@ func (c *call) nodesPage() error {
 		for _, n := range c.scene.Nodes {
 			if n.Online && !n.Remote {
 				st, _ := c.feed.Controller.NodeStatus(ctx, n.Name) // on an error, the page shows no version
-				found[n.Name] = st.Version
+				found[n.Name], _, _ = strings.Cut(st.Version, "-")
 			}
 		}
 		return found, nil
 	})
-	return c.show("nodes", "Nodes", releases)
+	return c.show("nodes", "Nodes", map[string]any{"Release": release.Version, "Compatible": releases})
 }
 
 func (c *call) addPage() error {

@@ -21,7 +21,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/internal/quote"
 )
@@ -37,7 +36,7 @@ type page struct {
 	Now               time.Time
 	Consoles          []link // links to the other nodes' consoles
 	Jobs              []jobView
-	OnTrial           *trial.Trial // the unconfirmed commit; nil if it is already shown in Jobs
+	OnTrial           *trialView // the unconfirmed commit; nil if it is already shown in Jobs
 	Data              any
 }
 
@@ -46,7 +45,7 @@ type link struct{ Text, URL string }
 func parsePages() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"list": view.List, "count": view.Count, "join": strings.Join, "hasPrefix": strings.HasPrefix,
-		"url": address, "time": timeTag, "all": func(v ...any) []any { return v },
+		"terms": linkTerms, "fences": fences, "url": address, "time": timeTag, "all": func(v ...any) []any { return v },
 		"mark":    func(t view.Tone, word string) view.Mark { return view.Mark{Tone: t, Word: word} },
 		"seconds": func(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) },
 		"reasons": func(actions []any) (list []string) {
@@ -83,7 +82,7 @@ func (c *call) page(title string, data any) *page {
 		User:    c.user,
 		Query:   c.r.Form,
 		Now:     time.Now(),
-		OnTrial: c.scene.Trial(),
+		OnTrial: c.viewTrial(),
 		Data:    data,
 	}
 	for _, j := range c.recentJobs() {
@@ -91,8 +90,7 @@ func (c *call) page(title string, data any) *page {
 		if p.OnTrial != nil && p.OnTrial.ID == j.Trial {
 			p.OnTrial = nil
 		}
-		// Hide a successful job unless the user can still undo or confirm it.
-		if v.State.Tone != view.Good || v.Undo != nil || v.OnTrial != nil {
+		if v.hasBanner() {
 			p.Jobs = append(p.Jobs, v)
 		}
 	}

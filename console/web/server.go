@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"html/template"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -45,6 +46,7 @@ type Config struct {
 	LoginTime time.Duration
 	Summary   func() ([]byte, error) // a peers.Summary as JSON
 	Settings  string                 // the directory that contains the files "clusters" and "tokens"
+	Manual    fs.FS                  // the installed manual, or nil
 	Log       *slog.Logger
 }
 
@@ -108,6 +110,7 @@ func routes() []route {
 		{"GET /clusters", authCookie, (*call).clustersPage},
 		{"GET /report", authCookie, (*call).reportPage},
 		{"GET /report.tar.gz", authCookie, (*call).reportFile},
+		{"GET /help", authCookie, (*call).helpPage},
 		{"GET /job", authCookie, (*call).showJob},
 		{"GET /", authCookie, func(*call) error { return refuse(http.StatusNotFound, "There is no such page.") }},
 		// These two routes change nothing. They use POST only because the submitted forms
@@ -176,6 +179,7 @@ type call struct {
 	w        http.ResponseWriter
 	r        *http.Request
 	scene    *view.Scene
+	recent   *[]*view.Moment // the recent scheduler runs, once they have been loaded
 }
 
 func (c *call) get(name string) string { return c.r.Form.Get(name) }

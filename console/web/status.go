@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 const (
@@ -29,6 +30,9 @@ const (
 	explanationWait = 30 * time.Millisecond
 	stripSpan       = 24 * time.Hour
 	stripInputs     = 200
+	// repairSpan and repairInputs limit how far back a page looks for an earlier attempt at a repair.
+	repairSpan   = time.Hour
+	repairInputs = 40
 )
 
 // A board holds the data for the status page: the list of problems and the grid of
@@ -37,7 +41,7 @@ type board struct {
 	*view.Scene
 	Input        string // the saved scheduler input that the board shows
 	Problems     []problem
-	Trouble      []view.Failure
+	Trouble      []trouble
 	MoreProblems int
 	Rows         []row
 	Narrow       bool // use one column for all nodes instead of one column per node
@@ -50,6 +54,42 @@ type problem struct {
 	*view.Service
 	Why *view.Why
 	Err error
+	// Main is the repair that the page recommends, or nil. Others holds the remaining remedies.
+	Main   *view.Remedy
+	Others []view.Remedy
+	Tried  *triedRepair // set if Main has recently been tried in vain
+	Asked  bool         // the user has asked about a specific node
+}
+
+// A triedRepair is a cleanup after which the resource failed again.
+type triedRepair struct {
+	At      time.Time
+	Failure view.Failure
+}
+
+// A trouble is a failure that has happened in the same way on one or more nodes.
+type trouble struct {
+	view.Failure // its Node is empty if there are several nodes
+	Nodes        []string
+}
+
+func mergeFailures(failures []view.Failure) []trouble {
+	var list []trouble
+	for _, f := range failures {
+		i := slices.IndexFunc(list, func(t trouble) bool {
+			f := f
+			f.Node, f.At = t.Node, t.At
+			return f == t.Failure
+		})
+		switch {
+		case i < 0:
+			list = append(list, trouble{f, []string{f.Node}})
+		case !slices.Contains(list[i].Nodes, f.Node):
+			list[i].Node, list[i].Nodes = "", append(list[i].Nodes, f.Node)
+			slices.SortFunc(list[i].Nodes, status.CompareNames)
+		}
+	}
+	return list
 }
 
 type row struct {
@@ -61,12 +101,48 @@ type row struct {
 
 func (c *call) why(s *view.Scene, v *view.Service, node string, deadline time.Time) problem {
 	w, err := c.feed.Why(c.r.Context(), s, v, node, deadline)
-	return problem{v, w, err}
+	p := problem{Service: v, Why: w, Err: err, Asked: node != ""}
+	if w == nil {
+		return p
+	}
+	p.Others = w.Remedies
+	if i := slices.IndexFunc(w.Remedies, func(r view.Remedy) bool { return r.Repair }); i >= 0 {
+		p.Main, p.Others = &w.Remedies[i], slices.Delete(slices.Clone(w.Remedies), i, i+1)
+		p.Tried = c.triedRepair(s, p.Main.Cleans)
+	}
+	return p
+}
+
+// triedRepair returns the recent cleanup of a resource that has failed again, or nil. It reads the saved scheduler
+// inputs, so it also finds a cleanup that was made in a shell or on another node.
+func (c *call) triedRepair(s *view.Scene, resource string) *triedRepair {
+	latest := slices.IndexFunc(s.Failures, func(f view.Failure) bool { return f.Resource == resource })
+	if s.Paper || latest < 0 {
+		return nil
+	}
+	if c.recent == nil {
+		c.recent = new(c.momentsSince(time.Now().Add(-repairSpan), repairInputs))
+	}
+	if at := s.LastCleanup(*c.recent, resource); !at.IsZero() {
+		return &triedRepair{at, s.Failures[latest]}
+	}
+	return nil
+}
+
+// momentsSince returns the summaries of the scheduler runs since a given time, and of the run before them. It omits
+// those that take too long to load.
+func (c *call) momentsSince(from time.Time, limit int) []*view.Moment {
+	ctx, cancel := context.WithTimeout(c.r.Context(), 10*explanationWait)
+	defer cancel()
+	inputs, _, _ := c.feed.Inputs(ctx)
+	first, _ := slices.BinarySearchFunc(inputs, from, func(in records.Input, t time.Time) int { return in.Saved.Compare(t) })
+	moments, _ := c.feed.Moments(ctx, inputs[max(0, first-1, len(inputs)-limit):])
+	return moments
 }
 
 func (c *call) board(s *view.Scene) *board {
-	b := c.buildGrid(s, s.Down())
-	down, deadline := s.Down(), time.Now().Add(explanationWait)
+	down, deadline := append(s.Down(), s.Waiting()...), time.Now().Add(explanationWait)
+	b := c.buildGrid(s, down)
 	for _, v := range down[:min(len(down), maxProblems)] {
 		p := c.why(s, v, "", deadline)
 		b.Problems = append(b.Problems, p)
@@ -74,8 +150,9 @@ func (c *call) board(s *view.Scene) *board {
 			b.Rows[i].Waits = p.Why.Waits
 		}
 	}
-	b.Trouble = s.Failures[:min(len(s.Failures), maxProblems)]
-	b.MoreProblems = len(down) + len(s.Failures) - len(b.Problems) - len(b.Trouble)
+	troubles := mergeFailures(s.Failures)
+	b.Trouble = troubles[:min(len(troubles), maxProblems)]
+	b.MoreProblems = len(down) + len(troubles) - len(b.Problems) - len(b.Trouble)
 	return b
 }
 
@@ -131,7 +208,7 @@ type serviceView struct {
 	Board  *board
 	Text   string
 	Strips [][]view.Span // the service's placement over time, with one list for each node
-	From   time.Time
+	Axis   []time.Time   // the times at evenly spaced positions of the strips
 }
 
 func (c *call) servicePage() error {
@@ -154,35 +231,34 @@ func (c *call) servicePage() error {
 			d.Text += conf.Text([]grammar.Object{o}, grammar.Style{})
 		}
 	}
-	d.Board.Trouble = slices.DeleteFunc(slices.Clone(s.Failures), func(f view.Failure) bool {
+	d.Board.Trouble = mergeFailures(slices.DeleteFunc(slices.Clone(s.Failures), func(f view.Failure) bool {
 		return f.Service != v.ID && f.Resource != v.ID
-	})
+	}))
 	if !s.Paper {
-		d.From, d.Strips = c.placementHistory(v.Top)
+		d.Axis, d.Strips = c.placementHistory(v.Top)
 	}
 	return c.show("service", v.ID, d)
 }
 
 // placementHistory returns the recent periods during which a service ran on each node. It
 // returns nothing if the history takes too long to load.
-func (c *call) placementHistory(v *view.Service) (from time.Time, strips [][]view.Span) {
-	ctx, cancel := context.WithTimeout(c.r.Context(), 10*explanationWait)
-	defer cancel()
-	inputs, _, _ := c.feed.Inputs(ctx)
+func (c *call) placementHistory(v *view.Service) (axis []time.Time, strips [][]view.Span) {
 	now := time.Now()
-	from = now.Add(-stripSpan)
-	first, _ := slices.BinarySearchFunc(inputs, from, func(in records.Input, t time.Time) int { return in.Saved.Compare(t) })
-	moments, _ := c.feed.Moments(ctx, inputs[max(0, first-1, len(inputs)-stripInputs):])
+	from := now.Add(-stripSpan)
+	moments := c.momentsSince(from, stripInputs)
 	if len(moments) == 0 {
-		return from, nil
+		return nil, nil
 	}
 	if moments[0].At.After(from) {
 		from = moments[0].At
 	}
+	for i := range time.Duration(axisSteps) {
+		axis = append(axis, from.Add(now.Sub(from)/axisSteps*i))
+	}
 	for _, n := range c.scene.Nodes {
 		strips = append(strips, view.Strip(moments, v.ID, n.Name, from, now))
 	}
-	return from, strips
+	return axis, strips
 }
 
 func (c *call) findPage() error {

@@ -408,6 +408,9 @@ func (x *search) addRoleConstraints(r *status.Resource) {
 			dependent.Top(true) != r.Top(true) && x.verdict.root != nil {
 			continue // a resource that follows the promoted instance cannot prevent the promotion
 		}
+		if score, _ := status.ParseScore(document.Get(k.e, "score"), 0); k.tag == "rsc_location" && score > 0 && x.verdict.root != nil {
+			continue // nor can a preference
+		}
 		x.add(finding{
 			Cause: Cause{
 				Kind: string(sched.CauseLocation),

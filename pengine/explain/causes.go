@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/status"
@@ -252,17 +253,23 @@ func (x *search) cleanupEdits(r *status.Resource, node string) []Edit {
 // checkTickets checks the tickets that the resource depends on. It records a cause
 // for each ticket that is not granted or is in standby.
 func (x *search) checkTickets(r *status.Resource) {
-	for i := range x.constraints {
-		k := &x.constraints[i]
-		if k.tag != "rsc_ticket" || !k.mentions(r) {
-			continue
-		}
-		id := k.e.SelectAttrValue("ticket", "")
-		if t := x.v.c.Tickets[id]; t != nil && t.Granted && !t.Standby {
-			continue
-		}
+	for _, id := range x.missingTickets(r) {
 		x.addTicketCause(r, id, "")
 	}
+}
+
+// missingTickets returns the tickets that the resource depends on, and that are not granted or are in standby.
+func (e *Explainer) missingTickets(r *status.Resource) []string {
+	var out []string
+	for i := range e.constraints {
+		if k := &e.constraints[i]; k.tag == "rsc_ticket" && k.mentions(r) {
+			id := document.Get(k.e, "ticket")
+			if t := e.v.c.Tickets[id]; t == nil || !t.Granted || t.Standby {
+				out = append(out, id)
+			}
+		}
+	}
+	return out
 }
 
 func (x *search) addTicketCause(r *status.Resource, id, node string) {

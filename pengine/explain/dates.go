@@ -37,6 +37,10 @@ func (e *Explainer) judgeIntent(s *subject) (verdict, bool) {
 		}
 		return v, true
 	}
+	if len(e.missingTickets(r)) > 0 { // the resource is meant to run at the site that holds the ticket
+		v.condition = Stopped
+		return v, true
+	}
 	dated, banned := e.datedLocations(s)
 	var rules []*etree.Element
 	for _, k := range dated {

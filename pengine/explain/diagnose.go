@@ -23,7 +23,7 @@ const (
 	// instance, and a group needs all of its members.
 	Running   Condition = "running"
 	Starting  Condition = "starting"  // the cluster is starting, promoting or recovering the resource
-	Stopped   Condition = "stopped"   // stopped on purpose, by target-role or stop-all-resources
+	Stopped   Condition = "stopped"   // stopped on purpose, by target-role, stop-all-resources or a ticket that is not granted
 	Scheduled Condition = "scheduled" // stopped on purpose, by a date rule
 	Down      Condition = "down"      // the resource should run, and the cluster cannot start it
 )
@@ -313,6 +313,7 @@ func (x *search) findRootCauses(v verdict) {
 		x.addScheduleCause(v)
 	case v.condition == Stopped:
 		x.findGlobalCauses(t)
+		x.checkTickets(t.Resource)
 	case v.condition == Starting:
 		x.addFailures(t.Resource, "")
 	case x.v.lacksOnlyPromotion(v.root):
@@ -335,6 +336,9 @@ const (
 
 // tier returns the tier of a cause for a resource in the given condition.
 func (f *finding) tier(c Condition) int {
+	if score, _ := status.ParseScore(f.Score, 0); score > 0 && f.Kind != KindRole { // a preference stops nothing
+		return tierDerived
+	}
 	switch f.Kind {
 	case KindAwaited, KindQuorum, KindNoFencing, KindStopAll, KindRemoved, KindSchedule, KindUnmanaged, string(sched.CauseTicket):
 		return tierCluster

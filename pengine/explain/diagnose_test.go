@@ -113,6 +113,14 @@ func TestDiagnoseTellsStoppedOnPurposeFromDown(t *testing.T) {
 			explain.Down,
 			"ban1 (score -INFINITY); node2: the node is in standby; node3: banned", "--name standby --delete",
 		},
+		"ticket": {scenario{rsc: web, cons: `<rsc_ticket id="t" rsc="web" ticket="berlin"/>`}, explain.Stopped, "needs ticket berlin", "why web"},
+		"ticket for the promotion of a dependency": {
+			scenario{
+				rsc: web + promotableDB, running: "pg@node1 pg@node2 pg@node3",
+				cons: withPromotedDB + `<rsc_ticket id="t" rsc="db" rsc-role="Promoted" ticket="berlin" loss-policy="demote"/>`,
+			},
+			explain.Stopped, "waits for db: pg needs ticket berlin", "why web",
+		},
 		"no quorum": {scenario{rsc: web, noQuorum: true}, explain.Down, "no quorum", "why web"},
 		"lost node": {
 			scenario{rsc: web + `<primitive id="f" class="stonith" type="fence_pdu"/>`, options: "fencing-enabled=true", dirty: "node1", running: "web@node1"},

@@ -85,10 +85,11 @@ func (f *finding) keepOnlyRepairs() {
 	f.edits = slices.DeleteFunc(f.edits, func(e Edit) bool { return !e.Repairs() })
 }
 
-// Repairs reports whether the edit restores normal operation: it clears failures, brings back a node, quorum or a
-// ticket, or ends a deliberate stop, standby or maintenance. The other edits change what the cluster is meant to do.
+// Repairs reports whether the edit restores normal operation: it clears failures, brings back a node or quorum, or
+// ends a deliberate stop, standby or maintenance. Granting a ticket is not a repair, because another site may hold it.
 func (e Edit) Repairs() bool {
-	return e.invasiveness() == 0 && (e.Kind != SetNodeAttr || e.Name == "standby" || e.Name == "maintenance")
+	return e.invasiveness() == 0 && e.Kind != GrantTicket &&
+		(e.Kind != SetNodeAttr || e.Name == "standby" || e.Name == "maintenance")
 }
 
 // clearsBan reports whether the edit removes a constraint that a move or ban command has left behind.

@@ -4,6 +4,8 @@
 package explain
 
 import (
+	"time"
+
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
@@ -26,6 +28,13 @@ func (a *Answer) XML() *etree.Element {
 		setIfNotEmpty(e, "reason", f.Reason)
 		if f.Blocked {
 			document.Set(e, "blocked", "true")
+		}
+	}
+	if d := a.Diagnosis; d.Condition != Running && d.Condition != Starting && d.Condition != "" {
+		e := document.Add(root, "diagnosis", "condition", string(d.Condition), "cause", d.Cause, "command", d.Command)
+		setIfNotEmpty(e, "waits-for", d.Waits)
+		if !d.Starts.IsZero() {
+			document.Set(e, "starts", d.Starts.Format(time.RFC3339))
 		}
 	}
 	causes := document.Add(root, "causes")

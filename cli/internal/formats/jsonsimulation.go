@@ -105,6 +105,7 @@ var simulationObjects = objects{
 		{"resource", "@resource", "string"},
 		{"node", "@node", "string"},
 		{"outcome", "outcome", "outcome"},
+		{"diagnosis", "diagnosis", "diagnosis"},
 		{"causes", "causes/cause", "[]cause"},
 		{"changes", "changes/change", "[]change"},
 	},
@@ -123,6 +124,13 @@ var simulationObjects = objects{
 		{"action", "@action", "string"},
 		{"reason", "@reason", "string"},
 		{"blocked", "@blocked", "flag"},
+	},
+	"diagnosis": {
+		{"condition", "@condition", "string"},
+		{"waits_for", "@waits-for", "string"},
+		{"starts", "@starts", "string"},
+		{"cause", "@cause", "string"},
+		{"command", "@command", "string"},
 	},
 	"cause": {
 		{"kind", "@kind", "string"},

@@ -1,12 +1,14 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// This module keeps the page up to date, and shows a warning if it loses contact with the server.
+// This module keeps the page up to date. It polls if no events arrive, for example because a proxy buffers them, and
+// it shows a warning if it loses contact with the server.
 
 import { $, $$, merge, parse, request, serial, setClock, showTimes } from "./page.js";
 
 const silence = 8000; // milliseconds; the server sends a heartbeat every 5 s
-let stream, heard = Date.now(), dialled = 0, behind = false, shown = location.href;
+const pollAfter = 5500, redialAfter = 30000;
+let stream, heard = Date.now(), streamed = heard, polled = 0, nodeTime = 0, dialled = 0, behind = false, shown = location.href;
 
 export const refresh = serial(async () => {
   const url = location.href;
@@ -15,6 +17,7 @@ export const refresh = serial(async () => {
   behind = !answer.html;
   if (behind || url !== location.href) return;
   const fresh = parse(answer.text);
+  if (polling() && contact(Number(fresh.body.dataset.now))) document.dispatchEvent(new Event("cluster"));
   // A normal page and an error page cannot be merged. Reload the page instead,
   // unless reloading would discard the user's input.
   if (!$("#failed") !== !$("#failed", fresh) && !$("#editor, dialog[open]")) return location.reload();
@@ -35,10 +38,20 @@ export function go(changes, base = location.href) {
   return refresh();
 }
 
-function hear(event) {
+const polling = () => Date.now() - streamed > pollAfter;
+
+// contact records a sign of life from the node. It returns false if the time is missing.
+function contact(time) {
+  if (!time) return false;
   heard = Date.now();
-  setClock(Number(event.data));
-  $("#liveness").textContent = "live,";
+  setClock((nodeTime = time));
+  return true;
+}
+
+function hear(event) {
+  if (polling() && Number(event.data) <= nodeTime) return; // a proxy has held this event back
+  contact(Number(event.data));
+  streamed = heard;
   tick();
   if (event.type === "changed") document.dispatchEvent(new Event("cluster"));
   if (event.type === "changed" || behind || $("[data-poll]")) refresh();
@@ -60,8 +73,14 @@ function tick() {
   const cut = Date.now() - heard > silence;
   $("#cut").hidden = !cut;
   document.body.classList.toggle("cut", cut);
-  if (cut) $("#liveness").textContent = "as of";
-  if (stream.readyState === EventSource.CLOSED ? Date.now() - dialled > 1500 : cut && Date.now() - dialled > silence) dial();
+  $("#liveness").textContent = cut || !nodeTime ? "as of" : polling() ? "polling, as of" : "live,";
+  $("#age").hidden = cut || !polling();
+  if (polling() && Date.now() - polled > pollAfter - 1500) {
+    polled = Date.now();
+    refresh();
+  }
+  const wait = stream.readyState === EventSource.CLOSED ? 1500 : cut ? silence : redialAfter;
+  if (Date.now() - dialled > wait && (polling() || stream.readyState === EventSource.CLOSED)) dial();
   showTimes();
 }
 

@@ -19,7 +19,7 @@ function tell(text) {
 function replace(html) {
   form().replaceWith($("form", parse(html)));
   if (!dialog.open) dialog.showModal();
-  $("#plan-title").focus();
+  ($("[autofocus]", dialog) ?? $("#plan-title")).focus();
 }
 
 // asked returns the request together with the values selected in the dialog.

@@ -73,6 +73,8 @@ func testEscapingAndLayout(b *tab) {
 		{"/add", "nginx", "add"},
 		{"/clusters", "3 of 3", "clusters"},
 		{"/report", "support", "report"},
+		{"/help", "troubleshooting.md", "help"},
+		{"/help?page=console.md", "Ending a login"},
 	} {
 		b.visit(2, p[0])
 		b.awaitText("main", p[1], "![\u202e\u009b]")

@@ -177,6 +177,8 @@ func TestWebConsoleUserScenarios(t *testing.T) {
 		{"01 log in", true, logIn},
 		{"03 who stopped it", true, whoStoppedIt},
 		{"02 a process dies", true, processDies},
+		{"a dependency fails", true, dependencyFails},
+		{"buffered events", true, bufferedEvents},
 		{"05 standby", true, standby},
 		{"08 edit", true, edit},
 		{"10 11 power cut", true, powerCut},

@@ -55,7 +55,7 @@ func processDies(b *tab) {
 
 func (b *tab) stopImport() {
 	b.sh(2, "runuser -u anna -- /usr/sbin/crm_resource -r import --meta -p target-role -v Stopped; crm_resource --wait")
-	b.t.Log("shown after", b.awaitText("#verdict", "1 of 4 services is down: report"))
+	b.t.Log("shown after", b.awaitText("#verdict", "2 services are up and 2 are stopped"))
 	b.awaitText("#problem-report", "target-role of import is Stopped, set by anna", "report would run on node1")
 }
 
@@ -207,7 +207,7 @@ func phoneAndKeyboard(b *tab) {
 	b.awaitText("#verdict", allUp)
 	hear(`"status"`, allUp, `"link" "node1 promoted"`)
 	b.stopImport()
-	hear(`"heading" "report is down"`, `"button" "Start import"`)
+	hear(`"heading" "report is waiting for import"`, `"button" "Start import"`)
 	b.startImport()
 	b.awaitText("#notices", "!Start import")
 	b.do(chromedp.KeyEvent("gn"))

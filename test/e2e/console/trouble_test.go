@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
@@ -130,6 +131,48 @@ func drill(b *tab) {
 	b.expectOutput("crm_resource -r db --locate", "node1 Promoted")
 }
 
+// dependencyFails lets import fail on every node, and then repeats a cleanup that cannot help.
+func dependencyFails(b *tab) {
+	const agent = "/usr/lib/ocf/resource.d/lab/worker"
+	everywhere := func(line string) {
+		for n := range 3 {
+			b.sh(n+1, line)
+		}
+	}
+	everywhere(`sed -i '1a [ "$1$OCF_RESOURCE_INSTANCE" = startimport ] && { echo "ocf-exit-reason:no such queue" >&2; exit 1; }' ` + agent)
+	defer everywhere("sed -i 2d " + agent)
+	b.visit(2, "/")
+	b.sh(2, "crm resource stop import; crm_resource --wait; crm resource start import; crm_resource --wait")
+	b.awaitText("#problem-report", `node1, node2 and node3: import failed to start: "no such queue"`, "report waits for import",
+		"Clean up import on all nodes", "!Remove constraint")
+	b.auditPage("dependency")
+	b.expectOutput("crm resource why report", `Why:\n  \* node1, node2 and node3: import failed to start: "no such queue"`)
+	b.press("#problem-report", "Clean up import on all nodes")
+	b.press("", "Clean up import*")
+	b.awaitText("#plan", "Failed")
+	b.press("", "Close")
+	b.awaitText("#problem-report", "import was already cleaned up", "no such queue", "node1, node2 and node3")
+	b.auditPage("tried")
+	b.visit(2, "/nodes")
+	b.press("#node-1", "Fence")
+	b.awaitText(":focus", "^Cancel$")
+	b.auditPage("fence")
+}
+
+// bufferedEvents replaces the event stream with one that never delivers, as behind a proxy that buffers responses.
+func bufferedEvents(b *tab) {
+	_, err := chromedp.Call(b.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
+		Source: `window.EventSource = class { static CLOSED = 2; readyState = 0; addEventListener() {} close() {} }`,
+	})
+	other := b.newTab()
+	other.visit(2, "/")
+	b.must(err)
+	b.visit(2, "/")
+	b.awaitText("header", `polling, as of .* \(\d+ s ago\)`)
+	b.stopImport()
+	b.awaitText("header", "polling", "!No contact")
+}
+
 func daemonsStop(b *tab) {
 	b.visit(2, "/")
 	defer b.sh(2, "systemctl start quorate.target")
@@ -170,7 +213,7 @@ func manyServices(b *tab) {
 	b.sh(2, "crm_resource -r import --meta -p target-role -v Stopped; crm_resource --wait")
 	began := time.Now()
 	for _, other := range tabs {
-		other.awaitText("header", "1 of 500 services is down: report", "live,")
+		other.awaitText("header", "498 services are up and 2 are stopped", "live,")
 	}
 	b.t.Logf("ten tabs showed the change after %v; memory use is %d MB", time.Since(began), b.memoryMB())
 	tabs[9].awaitText("main", "Start import", "460 more services")
