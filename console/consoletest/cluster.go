@@ -29,6 +29,7 @@ import (
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/calls"
+	"github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/messaging"
@@ -43,8 +44,9 @@ type Cluster struct {
 	Calls       atomic.Int32 // counts the controller calls that would change the cluster
 	Open        atomic.Int32 // the number of open backends
 
-	Truncated sync.Map // holds the names of the saved inputs that are cut short
-	Accounts  sync.Map // maps a user name to the error that a check of the account returns
+	Reports   atomic.Pointer[[]machine.Report] // the reports of the machines, if any
+	Truncated sync.Map                         // holds the names of the saved inputs that are cut short
+	Accounts  sync.Map                         // maps a user name to the error that a check of the account returns
 
 	mu       sync.Mutex
 	versions []*etree.Element // versions and changed are guarded by mu
@@ -144,11 +146,20 @@ func (u caller) Read(_ context.Context, _, name string) ([]byte, error) {
 	if err != nil || i < 0 || i >= len(all) {
 		return nil, crmd.ErrInvalid
 	}
-	res, err := operation.Query(all[i], cib.Request{Op: cib.OpQuery, User: u.Name})
+	saved := document.Clone(all[i])
+	document.Set(saved, "execution-date", strconv.FormatInt(Now.Unix(), 10))
+	res, err := operation.Query(saved, cib.Request{Op: cib.OpQuery, User: u.Name})
 	if _, cut := u.Truncated.Load(name); cut {
 		return res.Output[:len(res.Output)/2], err
 	}
 	return res.Output, err
+}
+
+func (u caller) Machines(context.Context) ([]machine.Report, error) {
+	if reports := u.Reports.Load(); reports != nil {
+		return *reports, nil
+	}
+	return nil, nil
 }
 
 func (u caller) CheckDevice(context.Context, string) ([]records.Check, error) {

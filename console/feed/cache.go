@@ -37,6 +37,8 @@ func emptySnapshot() *cibSnapshot { return newSnapshot(document.Empty(document.D
 type Shelf struct {
 	mu        sync.Mutex
 	snapshots []weak.Pointer[cibSnapshot] // guarded by mu
+
+	checking sync.Mutex // lets one feed at a time check the health of the cluster, which needs much memory
 }
 
 // intern calls the given function to build a CIB document, and returns a shared snapshot of the document. If the

@@ -10,6 +10,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/health"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
@@ -46,6 +47,8 @@ type Feed struct {
 	rewatch  func()
 	facts    view.Facts
 	answers  map[question]*answer
+	findings []health.Finding
+	watched  time.Time // when a page last showed the cluster
 }
 
 // New returns a feed for the console on the named node. The feed receives no updates until
@@ -76,6 +79,9 @@ func (f *Feed) Run(ctx context.Context) {
 	Pause(ctx, askTimeout, f.kick) // wait for the first snapshot
 	p := poller{Feed: f, Self: f.facts.Self}
 	p.poll(ctx)
+	checked := make(chan struct{})
+	wg.Go(func() { (&healthChecker{Feed: f}).run(ctx, checked) })
+	Pause(ctx, firstCheckWait, checked)
 	close(f.ready)
 	for Pause(ctx, pollPeriod/10, nil) && Pause(ctx, pollPeriod, f.kick) {
 		p.poll(ctx)
@@ -100,6 +106,11 @@ func (f *Feed) Scene(ctx context.Context) (*view.Scene, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+	f.Watched()
+	return f.current()
+}
+
+func (f *Feed) current() (*view.Scene, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.catchUpLocked()
@@ -107,7 +118,9 @@ func (f *Feed) Scene(ctx context.Context) (*view.Scene, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &view.Scene{Picture: picture, Facts: f.facts}, nil
+	s := &view.Scene{Picture: picture, Facts: f.facts}
+	s.Findings = f.findings
+	return s, nil
 }
 
 // Changed returns a channel that is closed when there is something new to show.

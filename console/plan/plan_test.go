@@ -65,6 +65,7 @@ func TestPlansMatchGoldenFiles(t *testing.T) {
 }
 
 func sceneText(t *testing.T, s *view.Scene) string {
+	s.Findings = s.CheckHealth(nil, s.At)
 	lines := []string{s.Verdict().Word}
 	for _, n := range s.Notices() {
 		lines = append(lines, strings.TrimSpace("notice: "+n.Word+" "+n.Detail))

@@ -27,9 +27,6 @@ func (p *Picture) findLevels() {
 	}
 	for _, n := range p.Nodes {
 		p.levels[n.Name] = fencing.Levels(p.Root, devices, n.Name)
-		if len(p.levels[n.Name]) == 0 && !n.Remote && !p.watchdog() {
-			p.unfenced = append(p.unfenced, n.Name)
-		}
 	}
 }
 

@@ -25,7 +25,10 @@ type Notice struct {
 
 var daemonWords = map[string]string{"crmd": "The controller", "cibd": "The CIB daemon", "messagingd": "The messaging daemon"}
 
-// Notices lists the current notices, most severe first.
+// maxFindings limits the number of findings at the top of a page.
+const maxFindings = 5
+
+// Notices lists the current notices. The events that are in progress come first, followed by [Facts.Findings].
 func (s *Scene) Notices() []Notice {
 	var list []Notice
 	for _, d := range s.Silent {
@@ -47,36 +50,14 @@ func (s *Scene) Notices() []Notice {
 			Detail: "Actions are delayed until the election ends.",
 		})
 	}
-	if s.Options.Maintenance {
-		n := Notice{Tone: Warn, Word: "Maintenance mode is on. The cluster does not recover from failures."}
-		if by := s.Author("", "maintenance-mode"); by != nil {
-			n.Since, n.Detail = by.At, "Enabled by "+by.User+"."
-		}
-		n.Actions = []Action{s.Act("End maintenance", "crm_config", "do", "ready")}
-		list = append(list, n)
+	findings := s.bannerFindings()
+	for _, f := range findings[:min(len(findings), maxFindings)] {
+		list = append(list, s.findingNotice(f))
 	}
-	add := Notice{Link: "/add#fence", LinkLabel: "Add a fence device"}
-	switch {
-	case s.Access.Blind:
-		return list
-	case !s.Options.FencingEnabled:
-		add = Notice{
-			Tone: Warn, Word: "Fencing is disabled. A node failure can corrupt data.",
-			Link:      "/fencing",
-			LinkLabel: "Set up fencing",
-		}
-	case !s.CanFence:
-		add.Mark = Mark{Tone: Bad, Word: "No fence device is configured. Services will not start until you add one."}
-	case len(s.unfenced) > 0:
-		add.Mark = Mark{
-			Tone: Warn,
-			Word: "No device can fence " + List(s.unfenced) + ". " +
-				"If such a node fails, its services will not be recovered.",
-		}
-	default:
-		return list
+	if more := len(findings) - maxFindings; more > 0 {
+		list = append(list, Notice{Tone: Warn, Word: Count(more, "more problem") + " not shown.", Command: "quorate check"})
 	}
-	return append(list, add)
+	return list
 }
 
 // partitionNotices returns a notice if some nodes are unreachable but may still be running.

@@ -80,10 +80,9 @@ type Picture struct {
 	Quorate  bool
 	CanFence bool // the cluster has a fence device or a watchdog
 
-	byID     map[string]*Service
-	unfenced []string // the nodes that no device can fence
-	ready    []fencing.Readiness
-	levels   map[string][][]fencing.Device
+	byID   map[string]*Service
+	ready  []fencing.Readiness
+	levels map[string][][]fencing.Device
 }
 
 // Draw builds a Picture from a CIB, which must not be modified afterwards.

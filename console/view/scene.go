@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/admin/health"
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/records"
@@ -28,6 +29,7 @@ type Facts struct {
 	Fences     []crmd.FenceEvent
 	Changes    []records.Change
 	Access     records.Access
+	Findings   []health.Finding // the latest result of [Scene.CheckHealth]
 	// The Seen field records when the console first noticed each current condition, such as a
 	// missing node. It is used for conditions that have no timestamp in the cluster. A key is the
 	// name of an unresponsive daemon, the name of a missing node, the ID of a pending fencing
@@ -117,7 +119,8 @@ func (s *Scene) Verdict() Mark {
 			pluralize(up, "is", "are"), stopped, pluralize(stopped, "is", "are"))
 	}
 	if concerns := s.listWarnings(); len(concerns) > 0 {
-		m := Mark{Tone: Warn, Word: text + ", but " + List(concerns[:min(2, len(concerns))]) + "."}
+		_, tone := s.otherProblems()
+		m := Mark{Tone: tone, Word: text + ", but " + List(concerns[:min(2, len(concerns))]) + "."}
 		if slices.ContainsFunc(s.Nodes, func(n *Node) bool { return n.unfenced }) {
 			m.Tone = Bad
 		}
@@ -167,6 +170,8 @@ func (s *Scene) listWarnings() []string {
 	}
 	add(!s.HasQuorum(), "there is no quorum")
 	add(len(away) > 0, List(away)+pluralize(len(away), " is", " are")+" offline")
+	others, _ := s.otherProblems()
+	add(others > 0, Count(others, "problem")+pluralize(others, " needs", " need")+" attention")
 	add(len(failed) > 0, List(failed)+" failed earlier")
 	add(s.Options.Maintenance, "the cluster is in maintenance mode")
 	add(len(unmanaged) > 0, List(unmanaged)+pluralize(len(unmanaged), " is", " are")+" unmanaged")

@@ -84,7 +84,7 @@ func Decision(cluster *status.Cluster, c sched.Change) string {
 	}[verb]
 	switch {
 	case c.Verb == "Fence (on)":
- return "is unfenced"
+		return "is unfenced"
 	case lost && c.Blocked:
 		return "goes down with " + c.From + " and is not recovered"
 	case lost && verb == "Stop":

@@ -12,8 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/admin/health"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/console/consoletest"
+	"github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/pengine/explain"
 )
 
@@ -196,5 +198,26 @@ func TestTermsLinkToTheirExplanations(t *testing.T) {
 		c.expect("GET /help", "", http.StatusOK, `id="dc"`, "page=console.md")
 		c.expect("GET /help?page=console.md", "", http.StatusOK, "The &lt;web&gt; console")
 		c.expect("GET /help?page=../console.md", "", http.StatusNotFound)
+	})
+}
+
+func TestBannerShowsTheFindingsOfQuorateCheck(t *testing.T) {
+	withExampleCluster(t, func(c client) {
+		c.configure("property maintenance-mode=true\nlocation cli-ban-shop-on-node1 shop -inf: node1")
+		c = c.as("hacluster")
+		c.expectText("/", "!full")
+		now := time.Now()
+		reports := []machine.Report{
+			{Node: "node2", Clock: now, Disks: []machine.Disk{{Path: "/var/lib/pacemaker", Size: 1 << 30}}},
+			{Node: "node1", Clock: now},
+			{Node: "node3", Clock: now.Add(5 * time.Minute), Asked: now, Answered: now},
+		}
+		c.Reports.Store(&reports)
+		advanceClock(time.Minute)
+		want := []string{"problems need attention", "100% full", "5m0s ahead", "End maintenance"}
+		for _, f := range health.Check(health.Observation{Now: now, CIB: c.Root(), Machines: reports}) {
+			want = append(want, regexp.QuoteMeta(f.Text))
+		}
+		c.expectText("/nodes", want...)
 	})
 }

@@ -258,6 +258,7 @@ func (c *call) streamEvents() error {
 	// deadline to remove.
 	_ = out.SetReadDeadline(time.Time{})
 	for event, changed := "changed", c.feed.Changed(); ; {
+		c.feed.Watched()
 		_ = out.SetWriteDeadline(time.Now().Add(3 * beatPeriod))
 		fmt.Fprintf(c.w, "event: %s\ndata: %d\n\n", event, time.Now().UnixMilli())
 		if out.Flush() != nil || !feed.Pause(c.r.Context(), minEventInterval, nil) {
