@@ -270,7 +270,7 @@ func TestStoredCIBOfAStoppedNodeIsNotReplaced(t *testing.T) {
 }
 
 func TestMachineKeyStaysOnItsMachine(t *testing.T) {
-	a := &archive{manifest: manifest{Format: format, Host: "elsewhere"}, files: []file{
+	a := &archive{Format: format, Host: "elsewhere", files: []file{
 		{path: "/etc/pacemaker", isDir: true, mode: 0o750, owner: owner{uid: os.Geteuid(), gid: os.Getegid()}},
 		{path: machineKey, mode: 0o400},
 	}}
@@ -333,7 +333,7 @@ func TestBadArchivesChangeNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	withFiles := func(files ...file) []byte {
-		return encoded(t, &archive{manifest: manifest{Format: format}, files: files})
+		return encoded(t, &archive{Format: format, files: files})
 	}
 	ring := file{path: "/etc/corosync", isDir: true}
 	for _, c := range []struct {
@@ -344,8 +344,8 @@ func TestBadArchivesChangeNothing(t *testing.T) {
 		{[]byte(cibText), `not made by quorate backup`},
 		{good[:len(good)-60], `unexpected EOF`},
 		{good[:len(good)-2], `unexpected EOF`},
-		{encoded(t, &archive{manifest: manifest{Format: format + 1}}), `has format 2`},
-		{encoded(t, &archive{manifest: manifest{Format: format}, cib: document.New("cib")}), `no configuration`},
+		{encoded(t, &archive{Format: format + 1}), `has format 2`},
+		{encoded(t, &archive{Format: format, cib: document.New("cib")}), `no configuration`},
 		{withFiles(ring, file{path: "/etc/corosync/../shadow"}), `outside the directories`},
 		{withFiles(file{path: "/etc/corosync-other"}), `outside the directories`},
 		{withFiles(file{path: "/var/lib/pacemaker/cib/cib.xml"}), `outside the directories`},

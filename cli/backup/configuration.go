@@ -79,7 +79,7 @@ func sameConfiguration(a, b *etree.Element) bool {
 	return document.Equal(document.Child(a, "configuration"), document.Child(b, "configuration"))
 }
 
-// replaceConfiguration gives a CIB the configuration of a saved one. The CIB keeps its version and its status. It
+// replaceConfiguration replaces the configuration in a CIB with that of a saved one. The CIB keeps its version and its status. It
 // also keeps its schema, unless the saved configuration needs a newer one.
 func replaceConfiguration(root, saved *etree.Element) error {
 	from := saved

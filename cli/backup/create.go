@@ -39,7 +39,7 @@ import (
 // create writes a backup of the node to dest. If dest is "", it chooses a name in the current directory.
 func create(ctx context.Context, io *cli.IO, dest string) error {
 	host, _ := os.Hostname() // without a name, the machine's own key is not restored
-	a := &archive{manifest: manifest{Format: format, Release: cli.Release, Created: time.Now().UTC().Truncate(time.Second), Host: host}}
+	a := &archive{Format: format, Release: cli.Release, Created: time.Now().UTC().Truncate(time.Second), Host: host}
 	for _, l := range locations {
 		if err := a.collect(io, l.path); errors.Is(err, fs.ErrPermission) {
 			return exit.Errorf(exit.InsufficientPriv, "quorate backup: %w; run the command as root", err)
