@@ -162,6 +162,7 @@ func TestEventsOfAFailoverTakeFewLines(t *testing.T) {
 				`05.2 crmd[2]: msg="Result of monitor operation for db on beta: 0" op_status=0`,
 				`05.3 crmd[2]: msg="Result of start operation for ip on beta: 0" op_status=0`,
 				`05.4 crmd[2]: msg="Result of start operation for web on beta: 0" op_status=0`,
+				`05.5 crmd[2]: msg="Result of monitor operation for mail on beta: 7" op_status=0 interval=0s`,
 				`06.0 crmd[2]: msg="Transition 2 (Complete=3, Source=/x/pe-input-1.bz2): Complete"`,
 				`30.0 crmd[2]: msg="Result of stop operation for web on beta: 1" op_status=2`,
 				`30.1 crmd[2]: msg="Transition 3 action 1 (web_stop_0 on beta) failed" rc=1`)...),

@@ -209,7 +209,8 @@ func (l *machine) record(res lrmd.Result) {
 		res.CallID = l.calls
 	}
 	l.Log(step.Info, fmt.Sprintf("Result of %s operation for %s on %s: %d", res.Op.Action, res.Op.Resource, l.name, res.ExitCode),
-		"call_id", res.CallID, "op_status", int(res.Status), "exit_reason", res.ExitReason, "ran", res.Ran)
+		"call_id", res.CallID, "op_status", int(res.Status), "exit_reason", res.ExitReason, "ran", res.Ran,
+		"interval", res.Op.Interval)
 	l.writeResult(res, l.agent(res.Op.Agent).meta, nil)
 	if res.Op.Interval == 0 && res.Op.Action != "notify" {
 		// If another operation is queued behind the finished operation, the result has just overwritten the

@@ -45,7 +45,8 @@ func parseEntry(line string) (Entry, bool) {
 }
 
 // relabelProbes changes "monitor" to "probe" in the log entries that report a probe's result.
-// Otherwise a normal probe result of "not running" would look like a failed monitor.
+// Otherwise a normal probe result of "not running" would look like a failed monitor. The entries of older releases do not
+// state the interval, so they are recognized only if the log includes that of the DC.
 func relabelProbes(log []Entry) {
 	asked := map[string]bool{} // keys have the form "RESOURCE on NODE"
 	for i, e := range log {
@@ -53,7 +54,7 @@ func relabelProbes(log []Entry) {
 			what, _, _ := strings.Cut(rest, " action=")
 			asked[strings.Replace(what, "_monitor_0 ", " ", 1)] = true
 		} else if rest, ok := strings.CutPrefix(e.Text, "Result of monitor operation for "); ok {
-			if what, _, _ := strings.Cut(rest, ": "); asked[what] {
+			if what, _, _ := strings.Cut(rest, ": "); asked[what] || strings.HasSuffix(rest, " interval=0s") {
 				delete(asked, what)
 				log[i].Text = "Result of probe operation for " + rest
 			}
