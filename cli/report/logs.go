@@ -64,6 +64,9 @@ func (c *collector) addChanges(live *etree.Element) {
 		}
 		_, version := history.Versions(ch)
 		what := strings.Join(history.Describe(ch, live), "; ")
+		if what == "" {
+			continue // a write that changed nothing
+		}
 		lines = append(lines, fmt.Sprintf("%s %s cib: configuration %s by %s with %s: %s\n",
 			at.Format(time.RFC3339), cmp.Or(by.Node, "-"), version, cmp.Or(by.User, "-"), cmp.Or(by.Tool, "-"), what))
 	}

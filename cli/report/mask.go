@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
@@ -73,13 +74,7 @@ func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, e
 	}
 	m := &mask{names: names}
 	var values []string
-	learn := func(root *etree.Element) {
-		for nv := range document.All(root, "nvpair") {
-			if name := document.Get(nv, "name"); secret.Named(name) || names.MatchString(name) {
-				values = append(values, document.Get(nv, "value"), document.EscapeAttr(document.Get(nv, "value")))
-			}
-		}
-	}
+	learn := func(root *etree.Element) { values = append(values, m.secretsIn(root)...) }
 	learn(live)
 	older, _ := filepath.Glob(filepath.Join(paths.CIBDir(), "cib*")) // fails only for a bad pattern
 	for _, f := range older {
@@ -101,6 +96,48 @@ func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, e
 	}
 	m.values = secret.Of(values)
 	return m, nil
+}
+
+// secretsIn returns the secret values in a CIB, both as they are and as they appear in XML.
+func (m *mask) secretsIn(root *etree.Element) []string {
+	var values []string
+	for nv := range document.All(root, "nvpair") {
+		if name := document.Get(nv, "name"); secret.Named(name) || m.names.MatchString(name) {
+			values = append(values, document.Get(nv, "value"), document.EscapeAttr(document.Get(nv, "value")))
+		}
+	}
+	return values
+}
+
+// identifiers lists the attributes of a scheduler input, and the fields of its recorded decisions, that name an object.
+var identifiers = []string{
+	"id", "id-ref", "name", "uname", "class", "provider", "type", "template", "rsc", "with-rsc", "first", "then", "node", "target",
+	"devices", "on_node", "operation", "operation_key", "op-force-restart", "op-secure-params", "resource", "from", "to",
+}
+
+// maskInput masks the secrets in a scheduler input, including those that the node has forgotten since. It leaves identifiers
+// alone. Otherwise a password such as "fence" would turn the ID fence-node1 into one that is not valid.
+func (m *mask) maskInput(text []byte) []byte {
+	var own secret.Blanker
+	if root, err := document.Parse(text); err == nil {
+		own = secret.Of(m.secretsIn(root))
+	}
+	var out []byte
+	from := 0
+	for name, at := range variables(text) {
+		if at < from || !bytes.HasPrefix(text[at:], []byte(`"`)) || !slices.Contains(identifiers, string(name)) {
+			continue
+		}
+		end := at + 1
+		for end < len(text) && (isNameByte(text[end]) || text[end] == ' ' || text[end] == ',' || text[end] == ':') {
+			end++
+		}
+		if bytes.HasPrefix(text[end:], []byte(`"`)) {
+			out = append(append(out, m.maskText(own.Blank(text[from:at]))...), text[at:end+1]...)
+			from = end + 1
+		}
+	}
+	return append(out, m.maskText(own.Blank(text[from:]))...)
 }
 
 // maskText returns its argument with all secrets masked.
@@ -126,7 +163,7 @@ func (m *mask) maskCompressed(data []byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("report: decompress: %w", err)
 	}
-	if clean := m.maskText(text); !bytes.Equal(clean, text) {
+	if clean := m.maskInput(text); !bytes.Equal(clean, text) {
 		return packer.Compress(clean), nil
 	}
 	return data, nil
