@@ -42,6 +42,9 @@ type request struct {
 	logs    []string // additional log files
 	search  bool     // search for log files
 	quick   bool     // omit the current status and the logs of other programs
+	// fast stores this node's scheduler inputs with gzip, which takes a tenth of the time of bzip2. Other nodes are not
+	// asked to do so, because they may run an older release.
+	fast bool
 }
 
 // A collector writes one node's data to an archive.
@@ -232,7 +235,9 @@ func (c *collector) readMasked(name, path string, since time.Time) maskedFile {
 		data, err = readEnd(path, maxFile)
 	}
 	if err == nil && filepath.Ext(path) == ".bz2" {
-		data, err = c.mask.maskCompressed(data)
+		if data, err = c.mask.maskCompressed(data, c.fast); err == nil && c.fast {
+			name = strings.TrimSuffix(name, ".bz2") + ".gz"
+		}
 	} else if err == nil {
 		data = c.mask.maskText(data)
 	}

@@ -6,6 +6,8 @@ package report
 import (
 	"bytes"
 	"compress/bzip2"
+	"compress/gzip"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -157,13 +159,22 @@ func (m *mask) maskText(text []byte) []byte {
 	return append(out, text[from:]...)
 }
 
-// maskCompressed masks the secrets in bzip2-compressed data. Data without secrets is returned unchanged.
-func (m *mask) maskCompressed(data []byte) ([]byte, error) {
+// maskCompressed masks the secrets in bzip2-compressed data. It compresses the result with gzip if useGzip is true.
+// Otherwise data without secrets is returned unchanged.
+func (m *mask) maskCompressed(data []byte, useGzip bool) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(bzip2.NewReader(bytes.NewReader(data)), maxInput))
 	if err != nil {
 		return nil, fmt.Errorf("report: decompress: %w", err)
 	}
-	if clean := m.maskInput(text); !bytes.Equal(clean, text) {
+	clean := m.maskInput(text)
+	if useGzip {
+		var packed bytes.Buffer
+		z, _ := gzip.NewWriterLevel(&packed, gzip.BestSpeed) // fails only for an unknown level
+		_, err := z.Write(clean)
+		err = errors.Join(err, z.Close())
+		return packed.Bytes(), err
+	}
+	if !bytes.Equal(clean, text) {
 		return packer.Compress(clean), nil
 	}
 	return data, nil

@@ -60,7 +60,7 @@ const missingSuffix = ".missing"
 func (t *Timeline) addFile(report fs.FS, file string, changes map[string]bool) error {
 	dir := path.Dir(file)
 	name, missing := strings.CutSuffix(path.Base(file), missingSuffix)
-	isInput := path.Base(dir) == "pengine" && path.Ext(name) == ".bz2"
+	isInput := path.Base(dir) == "pengine" && (path.Ext(name) == ".bz2" || path.Ext(name) == ".gz")
 	if isInput {
 		dir = path.Dir(dir)
 	} else if name != "changes.log" && !isNodeLog(report, file) {
@@ -84,7 +84,7 @@ func (t *Timeline) addFile(report fs.FS, file string, changes map[string]bool) e
 		t.addLog(string(data), info.ModTime(), changes)
 	}
 	if err != nil && isInput {
-		tr := &Transition{Node: node, Name: strings.TrimSuffix(name, ".bz2")}
+		tr := &Transition{Node: node, Name: strings.TrimSuffix(name, path.Ext(name))}
 		tr.err = tr.damaged(err)
 		t.lost = append(t.lost, tr)
 		return fmt.Errorf("the file is damaged, so the decisions of this transition are unknown: %w", err)

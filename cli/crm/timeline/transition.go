@@ -6,8 +6,10 @@ package timeline
 import (
 	"bytes"
 	"compress/bzip2"
+	"compress/gzip"
 	"fmt"
 	"io"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -45,7 +47,7 @@ type Transition struct {
 }
 
 func (t *Timeline) addInput(node, file string, packed []byte, written time.Time) error {
-	tr := &Transition{Node: node, Name: strings.TrimSuffix(file, ".bz2"), At: written, packed: packed}
+	tr := &Transition{Node: node, Name: strings.TrimSuffix(file, path.Ext(file)), At: written, packed: packed}
 	head, err := tr.unpack(maxHead)
 	if err != nil {
 		return err
@@ -190,6 +192,9 @@ func (t *Transition) readOrRecompute() error {
 }
 
 func (t *Transition) unpack(limit int64) ([]byte, error) {
+	if z, err := gzip.NewReader(bytes.NewReader(t.packed)); err == nil {
+		return io.ReadAll(io.LimitReader(z, limit))
+	}
 	return io.ReadAll(io.LimitReader(bzip2.NewReader(bytes.NewReader(t.packed)), limit))
 }
 
