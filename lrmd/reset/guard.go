@@ -94,6 +94,8 @@ type Guard struct {
 
 	slotsMu    sync.Mutex   // locked before mu
 	savedSlots watchedSlots // guarded by slotsMu; the contents of slotsFile
+
+	published published
 }
 
 // Feed feeds the watchdog on behalf of the controller and returns the watchdog's name. A
@@ -183,6 +185,7 @@ func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 		g.deadline = now + timeout
 	}
 	g.scheduleResetLocked()
+	g.published.setFeed(timeout, err)
 	return err
 }
 
@@ -376,6 +379,7 @@ func (g *Guard) createWatcher(v sbd.Variables, isAdding bool) (sbd.Settings, err
 		g.Log.Warn("an SBD setting has no effect", "setting", line)
 	}
 	g.settings, g.watcher = d.Settings, sbd.NewWatcher(d.Settings, g.Clock.Now())
+	g.published.setDevices(d.Settings.Devices)
 	if g.reliedOn {
 		g.hasArmed = true
 		g.watcher.Resume(d.Timeouts)
@@ -425,6 +429,7 @@ func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.Ch
 	defer g.mu.Unlock()
 	if read != nil {
 		read.Then(g.watcher.Read(read.Reading), g.watcher.Pause())
+		g.published.setReading(read.Reading, g.watcher.Pause())
 	}
 	err := g.applyLocked(g.Clock.Now(), false)
 	if g.reliedOn && !slices.Equal(g.unchecked, g.watcher.Unchecked()) {
@@ -463,6 +468,7 @@ func (g *Guard) release() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.watcher = nil
+	g.published.setDevices(nil)
 	if g.reliedOn {
 		g.Log.Warn("stopping SBD monitoring while this node is still in the cluster; the watchdog will reset the node unless lrmd restarts",
 			"within", g.claims[sbdUser].timeout)

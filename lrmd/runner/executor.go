@@ -47,6 +47,7 @@ func (e *Executor) Forget(ctx context.Context, resource string) error {
 	err := e.runInLoop(ctx, func() {
 		if refusal = e.core.CheckForget(resource); refusal == nil {
 			e.apply(e.core.Forget(e.cfg.Clock.Now(), resource))
+			e.metrics.resources.forget(resource)
 		}
 	})
 	if err != nil {

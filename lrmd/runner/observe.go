@@ -23,10 +23,12 @@ type metrics struct {
 	duration         *prometheus.HistogramVec
 	timeouts         *prometheus.CounterVec
 	inFlight, queued prometheus.Gauge
+	resources        *resourceMetrics
 }
 
-func newMetrics(reg prometheus.Registerer) *metrics {
+func newMetrics(reg prometheus.Registerer, now func() time.Time) *metrics {
 	m := &metrics{
+		resources: newResourceMetrics(now),
 		operations: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "quorate_lrmd_operations_total",
 			Help: "Number of completed operation runs, by agent class, action and result.",
@@ -48,7 +50,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		}),
 	}
 	if reg != nil {
-		reg.MustRegister(m.operations, m.duration, m.timeouts, m.inFlight, m.queued)
+		reg.MustRegister(m.operations, m.duration, m.timeouts, m.inFlight, m.queued, m.resources)
 	}
 	return m
 }
@@ -74,6 +76,7 @@ func (m *metrics) observeRun(table *classes.Table, op lrmd.Op, r agents.Result, 
 	if r.Status == agents.StatusDone {
 		result = r.Exit.Word()
 	}
+	m.resources.observe(op, action, r, took)
 	m.operations.WithLabelValues(class, action, result).Inc()
 	m.duration.WithLabelValues(class, action).Observe(took.Seconds())
 	if r.Status == agents.StatusTimeout {

@@ -9,12 +9,18 @@ import "context"
 // name. A resource that may still be active is then listed in the Strays field of [lrmd.Snapshot].
 // It stays listed until it has a new result or the machine reboots.
 func (e *Executor) Release(ctx context.Context) error {
-	return e.runInLoop(ctx, func() { e.apply(e.core.Release(e.cfg.Clock.Now())) })
+	return e.runInLoop(ctx, func() {
+		e.apply(e.core.Release(e.cfg.Clock.Now()))
+		e.metrics.resources.forget("")
+	})
 }
 
 // Disown implements [lrmd.Disowner].
 func (e *Executor) Disown(ctx context.Context, resource string) error {
-	return e.runInLoop(ctx, func() { e.apply(e.core.Disown(e.cfg.Clock.Now(), resource)) })
+	return e.runInLoop(ctx, func() {
+		e.apply(e.core.Disown(e.cfg.Clock.Now(), resource))
+		e.metrics.resources.forget(resource)
+	})
 }
 
 // ExpectArrival implements [lrmd.MigrationTarget].

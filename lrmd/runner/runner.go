@@ -98,7 +98,7 @@ func New(cfg Config) (*Executor, error) {
 		return nil, err
 	}
 	e := &Executor{
-		cfg: cfg, boot: hex.EncodeToString(id), metrics: newMetrics(cfg.Metrics),
+		cfg: cfg, boot: hex.EncodeToString(id), metrics: newMetrics(cfg.Metrics, cfg.Clock.Wall),
 		events: make(chan func(), maxEvents), quit: make(chan struct{}), done: make(chan struct{}),
 		core: queue.New(cfg.Queue), journal: j, procs: map[queue.Run]agentProcess{},
 		cancels: map[queue.Run]context.CancelCauseFunc{}, watches: map[*watch]struct{}{},

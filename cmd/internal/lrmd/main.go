@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/cmd/internal/expiry"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/envfile"
 	"github.com/quorate/quorate/internal/ipc"
@@ -54,6 +55,8 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 			return err
 		}
 		defer unguard()
+		defer exportDevices(ctx, env, guard)()
+		env.Metrics.MustRegister(expiry.NewCollector(env.Paths, fs))
 		settings := envfile.Load(env.Paths, os.Environ(), env.Log)
 		settings.WarnOfUnusedSettings(env.Log, "PCMK_authkey_location", "PCMK_node_start_state")
 		programs := classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"github.com/quorate/quorate/cmd/internal/expiry"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/messaging/qnet"
@@ -48,6 +49,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 				"Supported algorithms: Test (0), Fifty-Fifty split (1), 2 Node LMS (2), LMS (3)\n")
 			return nil
 		}
+		env.Metrics.MustRegister(expiry.NewCollector(env.Paths, fs))
 		return run(ctx, env, o)
 	}
 }
