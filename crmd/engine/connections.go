@@ -183,6 +183,7 @@ func (e *Engine) onCIBChange(ch cib.Change, again context.CancelFunc) error {
 		if err != nil {
 			return err
 		}
+		e.observeCIB(root)
 		e.post(step.CIBSnapshot{Root: root, Version: ch.Version})
 		return nil
 	}
@@ -190,8 +191,15 @@ func (e *Engine) onCIBChange(ch cib.Change, again context.CancelFunc) error {
 	if err != nil {
 		return err
 	}
+	e.observeCIB(diff)
 	e.postLater(func() step.Event { return e.applyPatchset(ch.Version, diff, again) })
 	return nil
+}
+
+func (e *Engine) observeCIB(change *etree.Element) {
+	if e.cfg.ObserveCIB != nil {
+		e.cfg.ObserveCIB(change)
+	}
 }
 
 // applyPatchset applies a patchset to the state machine's copy of the CIB. If that fails, it

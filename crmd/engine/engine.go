@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/core"
@@ -87,6 +89,9 @@ type Config struct {
 	Clock    clock.Clock
 	Log      *slog.Logger
 	Observer Observer // may be nil
+	// ObserveCIB is called with each snapshot and each patchset of the CIB, outside the event loop. It must not block,
+	// and must not keep or modify its argument. It may be nil.
+	ObserveCIB func(*etree.Element)
 	// Draining is called once a second during a shutdown of the node. The argument says
 	// what the shutdown is waiting for. Draining may be nil.
 	Draining func(waitsFor string)

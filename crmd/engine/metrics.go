@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/transition"
 )
@@ -63,6 +64,9 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		m.state.WithLabelValues(string(s)).Set(0)
 	}
 	m.state.WithLabelValues(string(fsa.Starting)).Set(1)
+	// Prometheus cannot see the first increase of a counter that does not exist before that increase.
+	m.fencing.WithLabelValues(fencing.StateSuccess)
+	m.fencing.WithLabelValues(fencing.StateFailed)
 	return m
 }
 

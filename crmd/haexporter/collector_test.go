@@ -37,8 +37,13 @@ func testStatus(context.Context) (messaging.Status, error) {
 // keyed by name{label=value,…}.
 func gather(t *testing.T, cfg Config) map[string]float64 {
 	t.Helper()
+	return gatherFrom(t, New(cfg))
+}
+
+func gatherFrom(t *testing.T, c *Collector) map[string]float64 {
+	t.Helper()
 	reg := prometheus.NewPedanticRegistry()
-	reg.MustRegister(New(cfg))
+	reg.MustRegister(c)
 	families, err := reg.Gather()
 	if err != nil {
 		t.Fatal(err)

@@ -10,24 +10,19 @@ import (
 	"strings"
 	"time"
 
-	"github.com/beevik/etree"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// addPacemaker adds the metrics that are derived from the CIB.
-func (s *scrape) addPacemaker(root *etree.Element, now time.Time) error {
-	c, err := status.Unpack(root, status.Settings{Now: now})
-	if err != nil {
-		return err
-	}
+// addPacemaker adds the metrics of ha_cluster_exporter that are derived from the CIB.
+func (s *scrape) addPacemaker(c *status.Cluster) {
 	s.gauge("pacemaker_stonith_enabled", "Whether or not stonith is enabled", number(c.Options.FencingEnabled))
 	s.gauge("pacemaker_maintenance_mode_enabled", "Whether or not cluster wide maintenance-mode is enabled",
 		number(c.Options.Maintenance))
 	if t, err := time.ParseInLocation(time.ANSIC, document.Get(c.Root, "cib-last-written"), time.Local); err == nil {
-		s.metric(prometheus.CounterValue, "pacemaker_config_last_change",
+		s.metric(prometheus.CounterValue, "ha_cluster_pacemaker_config_last_change",
 			"The timestamp of the last change of the cluster configuration",
 			float64(t.Unix()), nil)
 	}
@@ -39,7 +34,6 @@ func (s *scrape) addPacemaker(root *etree.Element, now time.Time) error {
 	}
 	s.addFailCounts(c)
 	s.addLocations(c)
-	return nil
 }
 
 func (s *scrape) addNode(n *status.Node) {

@@ -16,6 +16,8 @@ import (
 	"time"
 	"uuid"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib"
 	cibclient "github.com/quorate/quorate/cib/client"
 	"github.com/quorate/quorate/crmd/engine"
@@ -108,11 +110,8 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	}.Prepare
 	start := startState{path: filepath.Join(env.Paths.RunDir(), "controller-started"), log: env.Log}
 	cfg.Core.StartStandby, cfg.StartStateDone = start.standby(settings.Get("PCMK_node_start_state")), start.markDone
-	e := engine.New(cfg)
+	e := newEngine(env, cfg, hidden)
 	lazy.Set(e)
-	env.Metrics.MustRegister(e.Readiness(), haexporter.New(haexporter.Config{
-		Snapshot: e.Snapshot, Status: cfg.Bus.Status, Now: env.Clock.Wall, Hidden: hidden,
-	}))
 	running, stopped := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopped()
 	defer context.AfterFunc(ctx, func() { shutDown(running, env, e) })()
@@ -124,6 +123,18 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 		return daemon.Final(err)
 	}
 	return err
+}
+
+// newEngine creates the controller and registers the metrics that describe the cluster.
+func newEngine(env *daemon.Env, cfg engine.Config, hidden []string) *engine.Engine {
+	var exporter *haexporter.Collector
+	cfg.ObserveCIB = func(change *etree.Element) { exporter.Observe(change) }
+	e := engine.New(cfg)
+	exporter = haexporter.New(haexporter.Config{
+		Snapshot: e.Snapshot, Status: cfg.Bus.Status, Now: env.Clock.Wall, Hidden: hidden, Socket: env.Paths.Socket,
+	})
+	env.Metrics.MustRegister(e.Readiness(), exporter)
+	return e
 }
 
 // clients holds the concrete clients, which have more methods than the interfaces in [engine.Config].

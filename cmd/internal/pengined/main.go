@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/internal/readings"
 	"github.com/quorate/quorate/pengine/engine"
 	"github.com/quorate/quorate/pengine/server"
 )
@@ -27,6 +28,8 @@ func setup(*flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		if err != nil {
 			return errors.Join(err, e.Close())
 		}
+		d := &diagnoser{query: queryCIB(env.Paths.Socket("cibd")), clock: env.Clock, log: env.Log}
+		defer readings.Serve(ctx, env.Paths.Socket(readings.ConditionsSocket), env.Log, d.conditions)()
 		env.Ready()
 		return errors.Join(ipc.Serve(ctx, server.New(e, env.Log), lis), e.Close())
 	}
