@@ -115,6 +115,11 @@ documents() {
 	done
 }
 
+# monitoring installs the alert rules and the dashboard. They are not under doc, which some systems omit.
+monitoring() {
+	for f in dist/monitoring/*; do put 644 "$f" "$share/quorate/monitoring/${f##*/}"; done
+}
+
 # manual installs the pages of docs/ next to the README, in the layout of the source tree, so
 # that their relative links work. That includes the man pages, to which the pages link.
 manual() {
@@ -132,7 +137,7 @@ completions() {
 }
 
 # The calls are not joined by &&, which would hide their failures from set -e.
-everything() { programs; system; agents; documents; manual; completions; }
+everything() { programs; system; agents; documents; monitoring; manual; completions; }
 
 # theirs prints those of our paths that belong to other installed packages. It prints them
 # as dpkg knows them, because /lib and /usr/lib may be the same directory.
@@ -191,7 +196,7 @@ remove)
 	if machine && [ -d /run/systemd/system ]; then systemctl stop 'quorate-drain.*' 'quorate-stop.*' 'cluster-hold-*'; fi
 	everything
 	rm -rf "$DESTDIR$libexec"
-	for d in /usr/lib/quorate "$share/doc/quorate" /usr/lib/ocf/resource.d/quorate; do
+	for d in /usr/lib/quorate "$share/doc/quorate" "$share/quorate" /usr/lib/ocf/resource.d/quorate; do
 		if [ -d "$DESTDIR$d" ]; then find "$DESTDIR$d" -depth -type d -empty -delete; fi
 	done
 	if debian; then

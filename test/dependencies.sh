@@ -38,6 +38,12 @@ else
 	apt_install $missing || for p in $missing; do
 		apt_install "$p" || echo "The package $p is not available."
 	done
+	# The tests run their own Prometheus. Leave the service alone if it was installed before.
+	case "$missing " in *" prometheus "*)
+		systemctl --quiet disable prometheus
+		service prometheus stop
+		;;
+	esac >/dev/null 2>&1
 fi
 
 if [ ! -s "$axe/axe.min.js" ]; then

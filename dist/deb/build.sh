@@ -32,7 +32,7 @@ version() {
 # Debian's cluster stack, so it can be installed while that stack is running.
 owner() {
 	case $1 in
-	usr/sbin/quorate | etc/* | */sysusers.d/* | usr/share/doc/* | */man?/quorate*) package=quorate-common ;;
+	usr/sbin/quorate | etc/* | */sysusers.d/* | usr/share/doc/* | usr/share/quorate/monitoring/* | */man?/quorate*) package=quorate-common ;;
 	*qnetd*) package=quorate-qnetd ;;
 	*remoted* | *pacemaker_remote*) package=quorate-remote ;;
 	*console*) package=quorate-console ;;
