@@ -11,6 +11,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"os"
 	"sync"
 	"time"
 
@@ -29,7 +30,7 @@ const (
 // Serve answers each connection to the socket with the result of read, until stop is called. If the socket cannot be
 // created, Serve only logs a warning, because missing metrics must not stop a daemon.
 func Serve[T any](ctx context.Context, socket string, log *slog.Logger, read func(context.Context) T) (stop func()) {
-	lis, err := ipc.Listen(socket)
+	lis, err := listen(socket)
 	if err != nil {
 		log.Warn("cannot pass metrics to the controller", "socket", socket, "error", err.Error())
 		return func() {}
@@ -54,6 +55,19 @@ func Serve[T any](ctx context.Context, socket string, log *slog.Logger, read fun
 		_ = lis.Close()
 		wg.Wait()
 	}
+}
+
+// listen creates a socket. A daemon that is not root runs as the controller's user, so it can exclude the group
+// haclient, whose members may be barred by ACLs from reading the resources.
+func listen(socket string) (net.Listener, error) {
+	lis, err := ipc.Listen(socket)
+	if err != nil || os.Geteuid() == 0 {
+		return lis, err
+	}
+	if err := os.Chmod(socket, 0o600); err != nil {
+		return nil, errors.Join(err, lis.Close())
+	}
+	return lis, nil
 }
 
 // answer sends a document and closes the connection. If that fails, the client notices the incomplete document.

@@ -148,6 +148,10 @@ primitive slow ocf:quorate:Dummy params op_sleep=5 op start timeout=3s
 		t.Error("the metrics contain a password")
 	}
 
+	if mode := c.run(one, "stat", "-c", "%a", "/run/quorate/pengined-conditions.sock"); mode != "600\n" {
+		t.Errorf("the socket that lists all resources has the mode %s", mode)
+	}
+
 	c.run(one, "crm", "-F", "configure", "delete", "slow")
 	p.await(`absent({job="quorate",resource="slow",__name__=~"quorate_.*|ha_cluster_.*"})`)
 }

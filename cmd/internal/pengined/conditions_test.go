@@ -28,12 +28,14 @@ const testCIB = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" ad
   </group>
   <primitive id="banned" class="ocf" provider="quorate" type="Dummy"/>
   <primitive id="batch" class="ocf" provider="quorate" type="Dummy"/>
+  <primitive id="remote" class="ocf" provider="quorate" type="Dummy"/>
   <clone id="caches"><primitive id="cache" class="ocf" provider="quorate" type="Dummy"/></clone>
 </resources>
 <constraints>
   <rsc_location id="ban" rsc="banned" node="one" score="-INFINITY"/>
   <rsc_location id="later" rsc="batch"><rule id="r" score="-INFINITY">
     <date_expression id="d" operation="lt" end="2030-01-02"/></rule></rsc_location>
+  <rsc_ticket id="t" rsc="remote" ticket="main"/>
 </constraints>
 </configuration>
 <status><node_state id="1" uname="one" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
@@ -69,7 +71,10 @@ func TestConditionsTellIntendedStopsFromOutages(t *testing.T) {
 	for _, c := range d.conditions(t.Context()).Resources {
 		got = append(got, c.Service+"/"+c.Resource+" "+c.Condition)
 	}
-	want := []string{"shop/disk stopped", "shop/web stopped", "banned/banned down", "batch/batch scheduled", "caches/cache starting"}
+	want := []string{
+		"shop/disk stopped", "shop/web stopped", "banned/banned down", "batch/batch scheduled", "remote/remote stopped",
+		"caches/cache starting",
+	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
