@@ -88,13 +88,12 @@ func (sh *shell) selectResource(ctx context.Context, id string) (resource.Target
 
 // previewAndApply applies a move or a ban, unless it would stop a service and the user declines.
 func (sh *shell) previewAndApply(ctx context.Context, t resource.Target, change resource.Change) error {
-	after, err := change.Apply(t.CIB)
-	if err != nil {
-		return err
-	}
-	guard := &outageGuard{sh: sh, warns: true}
-	if err := guard.check(t.CIB, after); err != nil {
-		return err
+	// The change may not fit the user's copy of the CIB, because ACLs can hide parts of it. The cluster then decides.
+	if after, err := change.Apply(t.CIB); err == nil {
+		guard := &outageGuard{sh: sh, warns: true}
+		if err := guard.check(t.CIB, after); err != nil {
+			return err
+		}
 	}
 	return sh.applyChange(ctx, change)
 }
