@@ -146,7 +146,7 @@ func (c *checker) checkFencing(cluster *status.Cluster) {
 		}
 	}
 	for fault, nodes := range faults.all {
-		c.add(Critical, Unfenceable, nodes, "%s cannot be fenced: %s", list(nodes), fault).next("crm configure show type:primitive")
+		c.add(Critical, Unfenceable, nodes, "%s cannot be fenced: %s", list(nodes), fault).next("stonith_admin --list", nodes[0])
 	}
 	if !cluster.Options.FencingEnabled || fencing.WatchdogWait(cluster.Options.Cluster) == 0 {
 		return

@@ -49,6 +49,7 @@ const (
 	Certificate   Code = "certificate"
 	RingConfig    Code = "corosync-conf"
 	NoFencing     Code = "no-fencing"
+	FenceDevice   Code = "fence-device"
 	Unfenceable   Code = "unfenceable"
 	Watchdog      Code = "watchdog"
 	SBD           Code = "sbd"
@@ -67,9 +68,9 @@ const (
 // Codes lists all codes. Causes come before their usual consequences, and findings of equal severity have this order.
 func Codes() []Code {
 	return []Code{
-		Unchecked, Daemon, NodeUnclean, NodeOffline, Link, NoQuorum, QuorumDevice, Disk, NoFencing, Unfenceable, Watchdog, SBD,
-		ServiceDown, Duplicate, Blocked, AgentMissing, Failure, Token, Clock, Certificate, RingConfig, Standby, Maintenance,
-		LeftoverBan, Discarded, Configuration,
+		Unchecked, Daemon, NodeUnclean, NodeOffline, Link, NoQuorum, QuorumDevice, Disk, NoFencing, FenceDevice, Unfenceable,
+		Watchdog, SBD, ServiceDown, Duplicate, Blocked, AgentMissing, Failure, Token, Clock, Certificate, RingConfig, Standby,
+		Maintenance, LeftoverBan, Discarded, Configuration,
 	}
 }
 

@@ -75,9 +75,14 @@ func (c *checker) checkOutages(e *explain.Explainer, cluster *status.Cluster) {
 		if err != nil || top.Is(status.Removed) || d.Condition != explain.Down && d.Condition != explain.Starting {
 			continue
 		}
-		if !c.isQuorate() && cluster.Options.NoQuorum != status.NoQuorumIgnore {
+		switch {
+		case !c.isQuorate() && cluster.Options.NoQuorum != status.NoQuorumIgnore:
 			stranded = append(stranded, top.ID)
-		} else {
+		case isFailedFenceDevice(cluster, top):
+			// Fence agents rarely say that a login has failed, although that is the usual cause.
+			c.add(Critical, FenceDevice, []string{top.ID}, "the fence device %s does not work, so check its address, user name and "+
+				"password: %s", top.ID, d.Cause).next("crm configure show", top.ID)
+		default:
 			down.add(d, top.ID)
 		}
 		for _, r := range primitives(top) {
@@ -96,6 +101,12 @@ func (c *checker) checkOutages(e *explain.Explainer, cluster *status.Cluster) {
 		}
 		c.add(Critical, ServiceDown, ids, "%s%s: %s", subject(ids, "is", "are"), state, d.Cause).next(d.Command)
 	}
+}
+
+func isFailedFenceDevice(cluster *status.Cluster, top *status.Resource) bool {
+	return slices.ContainsFunc(cluster.Failed, func(f *status.FailedOp) bool {
+		return f.Rsc != nil && f.Rsc.Is(status.FenceDevice) && f.Rsc.Top(true) == top && f.Exit != status.ExitNotInstalled
+	})
 }
 
 // checkFailures reports the failed operations and missing agents of the resources that have not been reported as down.

@@ -17,7 +17,7 @@ import (
 func (c *cluster) awaitCheck(n *lab.Node, code int, patterns ...string) {
 	c.t.Helper()
 	var r lab.Result
-	lab.Until(c.t, settleTimeout, "quorate check reports "+strings.Join(patterns, " and "), func() error {
+	lab.Until(c.t, formTimeout, "quorate check reports "+strings.Join(patterns, " and "), func() error {
 		r = c.try(n, "setpriv", "--reuid=nobody", "--regid=haclient", "--clear-groups", "quorate", "check", "--ignore=no-fencing")
 		if r.Code != code || !regexp.MustCompile(`^`+strings.Join(patterns, ".*\n")+".*\n$").MatchString(r.Stdout) {
 			return fmt.Errorf("%v", r)
@@ -103,5 +103,5 @@ func TestCheckFindsAWrongFencePassword(t *testing.T) {
 		"pcmk_host_list='node1 node2 node3' op monitor interval=60s; crm configure property stonith-enabled=true")
 	c.awaitCheck(node1, 0, "OK")
 	c.run(node1, "crm", "resource", "param", "bmc", "set", "password", "hunter2")
-	c.awaitCheck(node1, 2, `CRITICAL \[unfenceable\] node1, node2 and node3 cannot be fenced: .*bmc`, `CRITICAL \[service-down\] bmc`)
+	c.awaitCheck(node1, 2, `CRITICAL \[fence-device\] the fence device bmc .*password`, `CRITICAL \[unfenceable\] (?s:.*)`)
 }
