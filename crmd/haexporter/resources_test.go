@@ -128,7 +128,7 @@ func TestOnlyTheDCExportsConditions(t *testing.T) {
 	c, root := testCluster(t)
 	t.Chdir(t.TempDir())
 	c.cfg.Socket = func(name string) string { return name }
-	defer readings.Serve(t.Context(), readings.ConditionsSocket, slog.Default(), func(context.Context) readings.Conditions {
+	defer readings.Serve(t.Context(), readings.ConditionsSocket, slog.New(slog.DiscardHandler), func(context.Context) readings.Conditions {
 		return readings.Conditions{Resources: []readings.Condition{{Resource: "addr", Service: "web", Condition: "down"}}}
 	})()
 	const name = "quorate_resource_condition"

@@ -15,7 +15,7 @@ import (
 func TestClientThatDoesNotReadDoesNotBlockOthers(t *testing.T) {
 	t.Chdir(t.TempDir())
 	large := strings.Repeat("x", 4<<20)
-	defer Serve(t.Context(), "s", slog.Default(), func(context.Context) string { return large })()
+	defer Serve(t.Context(), "s", slog.New(slog.DiscardHandler), func(context.Context) string { return large })()
 	idle, err := new(net.Dialer).DialContext(t.Context(), "unix", "s")
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ func TestClientThatDoesNotReadDoesNotBlockOthers(t *testing.T) {
 func TestFetchAndStopDoNotWaitForSlowReading(t *testing.T) {
 	t.Chdir(t.TempDir())
 	ctx, cancel := context.WithCancel(t.Context())
-	defer Serve(t.Context(), "s", slog.Default(), func(serving context.Context) int {
+	defer Serve(t.Context(), "s", slog.New(slog.DiscardHandler), func(serving context.Context) int {
 		cancel()
 		<-serving.Done()
 		return 1

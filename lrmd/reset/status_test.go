@@ -59,9 +59,8 @@ func TestStatusReportsDiskWhoseReadDoesNotReturn(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		g := &Guard{Clock: m.boot}
 		g.published.setDevices([]string{"disk"})
-		r := sbd.Reading{Ended: m.boot.Now()}
-		r.Header = sbd.Header{Timeouts: sbd.DefaultTimeouts(), Slots: sbd.MaxSlots, SectorSize: 512}
-		g.published.setReading(r, time.Second)
+		header := sbd.Header{Timeouts: sbd.DefaultTimeouts(), Slots: sbd.MaxSlots, SectorSize: 512}
+		g.published.setReading(sbd.Reading{Header: header, Ended: m.boot.Now()}, time.Second)
 		for _, readable := range []bool{true, false} {
 			m.advance(4*time.Second, nil)
 			if got := g.Status().Disks[0]; got.Readable != readable {

@@ -84,8 +84,10 @@ func TestBadOutputIsReportedAsFailure(t *testing.T) {
 
 func TestHungProgramIsKilledAndResultIsReused(t *testing.T) {
 	r := withStandIn(t, "9.2.0", "exec sleep 1000")
-	if !r.Read(t.Context()).Failed || !r.Read(t.Context()).Failed {
-		t.Error("a hung program was not reported")
+	for range 2 {
+		if !r.Read(t.Context()).Failed {
+			t.Error("a hung program was not reported")
+		}
 	}
 	<-r.running
 	if got := runs(r); got != "status --json\n" {

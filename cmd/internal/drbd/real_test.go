@@ -46,7 +46,7 @@ func storageSeries(page string) []string {
 func export(t *testing.T, storage readings.Storage) []string {
 	t.Helper()
 	socket := filepath.Join(t.TempDir(), "s")
-	defer readings.Serve(t.Context(), socket, slog.Default(), func(context.Context) readings.Storage { return storage })()
+	defer readings.Serve(t.Context(), socket, slog.New(slog.DiscardHandler), func(context.Context) readings.Storage { return storage })()
 	reg := prometheus.NewPedanticRegistry()
 	reg.MustRegister(haexporter.New(haexporter.Config{
 		Snapshot: func(context.Context) (*etree.Element, messaging.QuorumView, error) {
@@ -148,7 +148,7 @@ echo o >/proc/sysrq-trigger
 func TestRealDriverIsRead(t *testing.T) {
 	if os.Getenv("DRBD_GUEST") != "" {
 		t.Setenv("TMPDIR", "/run")
-		r := &Reader{Clock: clock.Runtime(), Log: slog.Default()}
+		r := &Reader{Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)}
 		fmt.Println(strings.Join(export(t, readings.Storage{DRBD: r.Read(t.Context())}), "\n"))
 		return
 	}

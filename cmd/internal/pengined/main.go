@@ -29,7 +29,9 @@ func setup(*flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 			return errors.Join(err, e.Close())
 		}
 		d := &diagnoser{query: queryCIB(env.Paths.Socket("cibd")), clock: env.Clock, log: env.Log}
-		defer readings.Serve(ctx, env.Paths.Socket(readings.ConditionsSocket), env.Log, d.conditions)()
+		r := &refresher{compute: d.conditions, clock: env.Clock}
+		defer r.computing.Wait()
+		defer readings.Serve(ctx, env.Paths.Socket(readings.ConditionsSocket), env.Log, r.conditions)()
 		env.Ready()
 		return errors.Join(ipc.Serve(ctx, server.New(e, env.Log), lis), e.Close())
 	}
