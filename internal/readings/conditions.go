@@ -6,7 +6,7 @@ package readings
 // ConditionsSocket is the name of the socket on which the scheduler daemon serves [Conditions].
 const ConditionsSocket = "pengined-conditions"
 
-// Conditions says for each configured resource whether it runs and, if it does not, whether that is intended.
+// Conditions reports whether each configured resource runs and, if it does not, whether that is intended.
 type Conditions struct {
 	Failed    bool // the conditions could not be determined
 	Resources []Condition
