@@ -60,7 +60,7 @@ func TestFailedDependencyHasOneCauseAndOneRepair(t *testing.T) {
 		c = c.as("hacluster")
 		c.failStarts()
 		page := c.expectText("/", `node1, node2 and node3: postgres failed to start: "User-injected`, "report waits for db",
-			"start of postgres on node1, node2 and node3", "!Remove constraint", "!already cleaned up", `!postgres:\d`)
+			"start of postgres on node1, node2 and node3", "!Remove constraint", "!actions are blocked", "!already cleaned up", `!postgres:\d`)
 		if got, want := mainButtons(page), "Clean up postgres on all nodes; Clean up postgres on all nodes"; got != want {
 			t.Errorf("the main buttons are %q, want %q", got, want)
 		}

@@ -75,6 +75,9 @@ func TestSuggestedChangesHaveThePredictedEffectInRegressionCases(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, q := range questions(t, in) {
+			if d, err := e.Diagnose(q.Resource); q.Node == "" && (err != nil || d.Condition != explain.Running && d.Cause == "") {
+				t.Errorf("%s: %s has the diagnosis %+v: %v", c.Name, q.Resource, d, err)
+			}
 			asked++
 			if asked%every != 0 {
 				continue

@@ -6,7 +6,6 @@ package explain
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/quote"
@@ -89,7 +88,7 @@ func (v *view) parts(r *status.Resource) []*subject {
 		if slices.ContainsFunc(out, func(s *subject) bool { return slices.Contains(s.prims, own) }) {
 			continue
 		}
-		s := &subject{name: p.XMLID(), anonymous: p.Top(true).Variant >= status.Clone}
+		s := &subject{name: configID(p), anonymous: p.Top(true).Variant >= status.Clone}
 		if p.Is(status.ReplicaContainer) {
 			s.name = topID(p)
 		}
@@ -197,61 +196,6 @@ func (e *Explainer) judgeInactive(s *subject) verdict {
 		}
 	}
 	return verdict{condition: Down, part: s, root: s}
-}
-
-// dependencies returns the primitives whose absence keeps a primitive from starting or from being promoted.
-func (e *Explainer) dependencies(s *subject) []*subject {
-	var out []*subject
-	own := s.prims[0].Resource
-	seen := map[string]bool{}
-	add := func(id string, promoted bool) {
-		t := e.v.byID[id]
-		if t == nil || seen[id] || contains(t.Resource, own) && t.Resource.Variant != status.BundleVariant {
-			return
-		}
-		seen[id] = promoted
-		for _, d := range e.v.parts(t.Resource) {
-			_, next := e.v.serves(d)
-			if d.prims[0] != s.prims[0] && (promoted || !e.v.runsNext(d) || !next && !e.v.lacksOnlyPromotion(d)) {
-				out = append(out, d)
-			}
-		}
-	}
-	if own.InBundle() && !own.Is(status.ReplicaContainer) {
-		add(topID(own), false)
-	}
-	for _, t := range e.v.withAncestors(s) {
-		if t.Unplaced != nil {
-			add(t.Unplaced.With, false)
-		}
-		for _, p := range t.Places {
-			for _, step := range p.Steps {
-				if step.Kind == sched.CauseElsewhere && step.Score <= -status.Infinity {
-					k := e.findConstraint(step.ID)
-					add(step.With, k != nil && namesRole(k))
-				}
-			}
-		}
-		for _, a := range t.Actions {
-			for _, l := range a.Losses {
-				if l.Flag == "runnable" && (a.Task == "start" || a.Task == "promote") {
-					add(l.Resource, strings.HasPrefix(l.Task, "promote"))
-				}
-			}
-		}
-	}
-	return out
-}
-
-// withAncestors returns the traces of a primitive's instances and of the resources that contain them.
-func (v *view) withAncestors(s *subject) []*sched.ResourceTrace {
-	var out []*sched.ResourceTrace
-	for _, t := range s.prims {
-		for ; t != nil && !slices.Contains(out, t); t = v.trace(t.Resource.Parent) {
-			out = append(out, t)
-		}
-	}
-	return out
 }
 
 // lacksOnlyPromotion reports whether a primitive has healthy instances, none of which will be promoted.

@@ -113,6 +113,18 @@ func TestDiagnoseTellsStoppedOnPurposeFromDown(t *testing.T) {
 			explain.Down,
 			"ban1 (score -INFINITY); node2: the node is in standby; node3: banned", "--name standby --delete",
 		},
+		"after one of two stopped resources": {
+			scenario{
+				rsc: web + stopped + dummy("spare", "target-role=Stopped"),
+				cons: `<rsc_order id="o1"><resource_set id="s1" sequential="false" require-all="false"><resource_ref id="base"/>` +
+					`<resource_ref id="spare"/></resource_set><resource_set id="s2"><resource_ref id="web"/></resource_set></rsc_order>`,
+			},
+			explain.Stopped, "waits for base", "resource base",
+		},
+		"started and promoted at once": {
+			scenario{rsc: strings.Replace(promotableDB, `"db"`, `"web"`, 1), running: "pg@node2 pg@node3", nodeAttrs: map[string]string{"node1": "master-pg=5"}},
+			explain.Starting, "", "why web",
+		},
 		"ticket": {scenario{rsc: web, cons: `<rsc_ticket id="t" rsc="web" ticket="berlin"/>`}, explain.Stopped, "needs ticket berlin", "why web"},
 		"ticket for the promotion of a dependency": {
 			scenario{

@@ -69,7 +69,7 @@ func (f Fate) phrase() string {
 		}
 		return "failed on " + f.Now + " and is scheduled for recovery there" + blocked + why
 	case "Promote":
-		return "is scheduled for promotion on " + f.Now + blocked + why
+		return "is scheduled for promotion on " + f.Next + blocked + why
 	case "Demote":
 		return "is scheduled for demotion on " + f.Now + blocked + why
 	case "Re-promote":

@@ -4,6 +4,7 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -98,6 +99,8 @@ func (v *view) outcome(r *status.Resource, assigned string) Fate {
 	switch c.Verb {
 	case "Start", "Move", "Migrate":
 		f.Next = c.To
+	case "Promote":
+		f.Next = cmp.Or(f.Now, assigned) // a stopped instance is started first
 	case "Recover":
 		if c.To != "" {
 			f.Next = c.To
