@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/paths"
+	"github.com/quorate/quorate/internal/release"
 )
 
 // These are the versions that the tools report. PacemakerVersion is the Pacemaker release that the tools are
@@ -27,7 +28,7 @@ const (
 	CorosyncVersion  = "3.1.7"
 	FeatureSet       = "3.16.1"
 	// Release is the version of Quorate.
-	Release = "0.1.0"
+	Release = release.Version
 )
 
 // A Tool is one of the commands that the quorate program provides, such as crm or cibadmin.
