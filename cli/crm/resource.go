@@ -7,13 +7,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/admin/config"
-	"github.com/quorate/quorate/admin/preview"
 	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
@@ -309,28 +307,7 @@ func whyResource(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
 		return sh.showReport(ctx, crmresource.Reasons, crmresource.Selection{})
 	}
-	c, err := sh.loadCluster(ctx, true)
-	if err != nil {
-		return err
-	}
-	s := crmresource.Selection{Resource: firstStoppedMember(c, args[0]), Node: argument(args, 1)}
-	if err := sh.showReport(ctx, crmresource.Explanation, s); err != nil {
-		return err
-	}
-	sh.io.Printf("%s", preview.ExitReasons(c, args[0]))
-	return nil
-}
-
-// firstStoppedMember returns the ID of the first stopped member of a partly running group. That member is the one
-// to investigate, because it keeps all later members from starting. If id is not a partly running group,
-// firstStoppedMember returns id unchanged.
-func firstStoppedMember(c *status.Cluster, id string) string {
-	if r := c.FindResource(id, status.MatchExact); r != nil && r.Variant == status.Group {
-		if i := slices.IndexFunc(r.Children, func(m *status.Resource) bool { return len(m.ActiveOn) == 0 }); i > 0 {
-			return r.Children[i].ID
-		}
-	}
-	return id
+	return sh.showReport(ctx, crmresource.Explanation, crmresource.Selection{Resource: args[0], Node: argument(args, 1)})
 }
 
 func resourceOperations(ctx context.Context, sh *shell, args []string) error {

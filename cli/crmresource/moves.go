@@ -5,28 +5,12 @@ package crmresource
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/statusview"
 	"github.com/quorate/quorate/internal/iso8601"
-	"github.com/quorate/quorate/pengine/status"
 )
-
-// applicableBans returns the location constraints that ban a resource from a node. Bans on an
-// enclosing group or clone are included.
-func (k *invocation) applicableBans(r *status.Resource) []statusview.Ban {
-	return slices.DeleteFunc(statusview.Bans(k.c), func(b statusview.Ban) bool {
-		for p := r; p != nil; p = p.Parent {
-			if b.Resource == p.ID || b.Resource == p.XMLID() {
-				return false
-			}
-		}
-		return true
-	})
-}
 
 // move implements --move. With --force, it also bans the resource from its current node.
 func (k *invocation) move() error { return k.relocate(resource.Target.Move) }

@@ -232,6 +232,3 @@ func (k *invocation) locate() error {
 	}
 	return nil
 }
-
-// primitivesOf lists the primitives in a resource, or the resource itself if it is a primitive.
-func primitivesOf(r *status.Resource) []*status.Resource { return resource.Primitives(r) }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"sync"
 
 	"github.com/beevik/etree"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/explain"
+	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -24,9 +26,12 @@ func (k *invocation) showWhy() error {
 		k.body = []*etree.Element{k.whyXML()}
 		return nil
 	}
+	explainer := sync.OnceValues(func() (*explain.Explainer, error) {
+		return explain.New(sched.Input{CIB: k.root, Now: k.c.Now, TransitionID: 1})
+	})
 	switch {
 	case k.r != nil && k.n != nil:
-		k.whyOn(k.r)
+		k.whyOn(k.r, explainer)
 	case k.n != nil:
 		for r := range k.primitives() {
 			if slices.Contains(r.ActiveOn, k.n) {
@@ -34,10 +39,10 @@ func (k *invocation) showWhy() error {
 			}
 		}
 	case k.r != nil:
-		k.whyNot(k.r)
+		k.whyNot(k.r, explainer)
 	default:
 		for _, r := range k.c.Resources {
-			k.whyNot(r)
+			k.whyNot(r, explainer)
 		}
 	}
 	return nil
@@ -115,102 +120,62 @@ func (k *invocation) printLine(format string, args ...any) {
 	k.io.Printf("%s\n", quote.Line(fmt.Sprintf(format, args...)))
 }
 
-func (k *invocation) whyOn(r *status.Resource) {
+// whyOn says whether a resource runs on the selected node, and lists the causes if it does not.
+func (k *invocation) whyOn(r *status.Resource, explainer func() (*explain.Explainer, error)) {
 	if slices.Contains(r.Nodes(false), k.n) {
 		k.printLine("Resource %s is running on host %s", r.ID, k.n.Name)
 		return
 	}
 	k.printLine("Resource %s is not running on host %s", r.ID, k.n.Name)
-	for _, reason := range k.nodeReasons(r, k.n) {
-		k.printLine("%s", reason)
+	var a *explain.Answer
+	e, err := explainer()
+	if err == nil {
+		a, err = e.Ask(explain.Question{Resource: r.ID, Node: k.n.Name})
 	}
-}
-
-func (k *invocation) whyNot(r *status.Resource) {
-	if r.Active(false) {
-		k.printLine("Resource %s is running", r.ID)
+	if err != nil {
+		k.printLine("The cause is unknown: %s", err)
 		return
 	}
-	k.printLine("Resource %s is not running", r.ID)
-	for _, reason := range k.reasons(r) {
-		k.printLine("%s", reason)
+	for _, c := range a.MergedCauses() {
+		k.printLine("Cause: %s", c.Text)
 	}
 }
 
-// reasons returns the causes that prevent a resource from running on any node, such as
-// target-role=Stopped. It uses only information from the CIB.
-func (k *invocation) reasons(r *status.Resource) []string {
-	var out []string
-	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
-	for p := r; p != nil; p = p.Parent {
-		if status.ParseRole(p.Meta["target-role"]) == status.RoleStopped {
-			add("Configuration specifies '%s' should remain stopped", p.ID)
-			break
+// whyNot says whether a resource runs. If the resource does not provide its service, it adds the root cause.
+func (k *invocation) whyNot(r *status.Resource, explainer func() (*explain.Explainer, error)) {
+	if r.Active(false) {
+		k.printLine("Resource %s is running", r.ID)
+	} else {
+		k.printLine("Resource %s is not running", r.ID)
+		if k.printSettings(r) {
+			return
 		}
 	}
-	if !r.Is(status.Managed) {
-		add("Configuration specifies '%s' should not be managed", r.ID)
+	var d explain.Diagnosis
+	e, err := explainer()
+	if err == nil {
+		d, err = e.Diagnose(r.ID)
 	}
-	if k.c.Options.StopAll {
-		add("Cluster option stop-all-resources keeps every resource stopped")
-	}
-	if !k.c.Quorate && k.c.Options.NoQuorum != status.NoQuorumIgnore {
-		add("The partition has no quorum, and no-quorum-policy is not set to ignore")
-	}
-	if unclean := k.unclean(); unclean != "" && k.c.Options.FencingEnabled {
-		add("Node %s is unclean and has not been fenced", unclean)
-	}
-	if r.Is(status.Blocked) {
-		add("Resource %s is blocked by a failure", r.ID)
-	}
-	for _, n := range k.c.Nodes {
-		out = append(out, k.nodeReasons(r, n)...)
-	}
-	return slices.Compact(out)
-}
-
-func (k *invocation) unclean() string {
-	for _, n := range k.c.Nodes {
-		if n.Unclean {
-			return n.Name
-		}
-	}
-	return ""
-}
-
-// nodeReasons returns the reasons why a resource cannot run on a node.
-func (k *invocation) nodeReasons(r *status.Resource, n *status.Node) []string {
-	var out []string
-	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	switch {
-	case !n.Online:
-		add("Node %s is offline", n.Name)
-	case n.Standby:
-		add("Node %s is in standby", n.Name)
+	case err != nil && !r.Active(false):
+		k.printLine("The cause is unknown: %s", err)
+	case err == nil && d.Condition != explain.Running:
+		k.printLine("Cause: %s", d.Cause)
+		k.printLine("Next: %s", d.Command)
 	}
-	for _, p := range primitivesOf(r) {
-		count, last := k.c.FailCount(n, p, status.FailEffective, nil)
-		if count > 0 && p.MigrationThreshold > 0 && count >= p.MigrationThreshold {
-			how := ""
-			if cmd := (explain.Edit{Kind: explain.CleanUp, Resource: p.XMLID()}).Command(); cmd != "" {
-				how = ": clean it up with " + cmd
-			}
-			add("Resource %s has failed %s times on node %s (last at %s)%s", p.ID, count, n.Name, last.Format("15:04:05"), how)
+}
+
+// printSettings prints the resource's own settings that keep the cluster from starting it, and reports whether there
+// are any.
+func (k *invocation) printSettings(r *status.Resource) (found bool) {
+	for p := r; p != nil && !found; p = p.Parent {
+		if found = status.ParseRole(p.Meta["target-role"]) == status.RoleStopped; found {
+			k.printLine("Configuration specifies '%s' should remain stopped", p.ID)
 		}
 	}
-	for _, f := range k.c.Failed {
-		if f.Node == n && f.Rsc != nil && f.Rsc.Top(false) == r.Top(false) {
-			reason := f.Reason
-			if reason == "" {
-				reason = f.Exit.String()
-			}
-			add("Operation %s of %s failed on node %s: %s", f.Task, f.Rsc.ID, n.Name, reason)
-		}
+	if !r.Is(status.Managed) && !r.Is(status.Blocked) {
+		k.printLine("Configuration specifies '%s' should not be managed", r.ID)
+		return true
 	}
-	for _, b := range k.applicableBans(r) {
-		if b.Node == n {
-			add("Constraint %s keeps %s off node %s", b.ID, b.Resource, n.Name)
-		}
-	}
-	return out
+	return found
 }
