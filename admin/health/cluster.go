@@ -27,7 +27,6 @@ func (c *checker) checkCIB() {
 		c.add(Unknown, Unchecked, nil, "the CIB cannot be interpreted: %v", err).next("crm_verify -LV")
 		return
 	}
-	c.checkConfiguration()
 	c.checkBans(cluster)
 	hasStatus := document.At(in.CIB, "status", "node_state") != nil
 	c.checkStatus(cluster, hasStatus)
@@ -38,6 +37,7 @@ func (c *checker) checkCIB() {
 	case len(c.Machines) > 0:
 		c.add(Unknown, Unchecked, nil, "the services were not checked, because the CIB has no status yet").next("crm_mon -1")
 	}
+	c.checkConfiguration(cluster)
 }
 
 // checkStatus makes the checks that need only the unpacked CIB.
@@ -51,6 +51,9 @@ func (c *checker) checkStatus(cluster *status.Cluster, hasStatus bool) {
 	}
 	if !cluster.Quorate && !c.hasRing() {
 		c.add(Critical, NoQuorum, nil, "there is no quorum").next("corosync-quorumtool -s")
+	}
+	if i := slices.IndexFunc(c.findings, isNoQuorum); i >= 0 && cluster.Options.NoQuorum == status.NoQuorumIgnore {
+		c.findings[i].Severity = Warning
 	}
 	c.checkNodes(cluster)
 }
@@ -73,7 +76,7 @@ func (c *checker) checkNodes(cluster *status.Cluster) {
 			c.checkController(n)
 		case c.isMember(n.Name) && !n.Unclean:
 			c.checkController(n)
-		case c.isMember(n.Name):
+		case c.isMember(n.Name) || !c.hasRing() && n.Unclean && n.Member > 0:
 			c.add(Critical, NodeUnclean, []string{n.Name}, "%s must be fenced", n.Name).next("stonith_admin --history", n.Name)
 			c.checkController(n)
 		default:
@@ -186,12 +189,14 @@ func (c *checker) checkBans(cluster *status.Cluster) {
 const maxConfigurationFindings = 10
 
 // checkConfiguration reports the findings of the configuration checker, except for settings that may be deliberate.
-// It also leaves out advice about bans, which checkBans reports.
-func (c *checker) checkConfiguration() {
-	found := slices.DeleteFunc(check.All(check.Input{CIB: c.CIB, Now: c.Now, Machine: check.Machine{Stat: c.Stat}}),
-		func(f check.Finding) bool {
-			return f.Deliberate || f.Kind == check.Advice && strings.HasPrefix(f.Object, "cli-ban-")
-		})
+// It also leaves out advice about bans and about nodes that cannot be fenced, which have findings of their own.
+func (c *checker) checkConfiguration(cluster *status.Cluster) {
+	found := check.All(check.Input{CIB: c.CIB, Now: c.Now, Machine: check.Machine{Stat: c.Stat}})
+	found = slices.DeleteFunc(found, func(f check.Finding) bool {
+		n := cluster.FindNodeID(f.Object)
+		isReported := strings.HasPrefix(f.Object, "cli-ban-") || n != nil && c.has(Unfenceable, n.Name)
+		return f.Deliberate || f.Kind == check.Advice && isReported
+	})
 	for i, f := range found {
 		if i == maxConfigurationFindings {
 			c.add(Warning, Configuration, nil, "the configuration has %d more problems", len(found)-i).next("crm_verify -LV")

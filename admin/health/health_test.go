@@ -216,3 +216,9 @@ func TestPartitionWithoutQuorumLeadsWithTheCauseAndDoesNotCallServicesDown(t *te
 	expect(t, o, "CRITICAL node-offline node2 and node3 .*5405", "CRITICAL no-quorum",
 		"CRITICAL service-down web .*may be running on the absent nodes", "WARNING no-fencing")
 }
+
+func TestQuorumThatIsIgnoredGivesOnlyAWarning(t *testing.T) {
+	o := scenario{options: `<nvpair id="q" name="no-quorum-policy" value="ignore"/>`}.observe(t)
+	document.Set(o.CIB, "have-quorum", "0")
+	expect(t, o, "WARNING no-quorum", "WARNING no-fencing")
+}

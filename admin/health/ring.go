@@ -160,9 +160,10 @@ func (c *checker) checkLinks() {
 	}
 }
 
-func (c *checker) isQuorate() bool {
-	return !slices.ContainsFunc(c.findings, func(f Finding) bool { return f.Code == NoQuorum })
-}
+// lacksQuorum reports whether the partition has no quorum and needs it to run services.
+func (c *checker) lacksQuorum() bool { return slices.ContainsFunc(c.findings, isNoQuorum) }
+
+func isNoQuorum(f Finding) bool { return f.Code == NoQuorum && f.Severity == Critical }
 
 // reportAbsences reports the nodes that are not members, with one finding for each cause.
 func (c *checker) reportAbsences() {
@@ -175,7 +176,7 @@ func (c *checker) reportAbsences() {
 		if a.isUnclean {
 			severity, code, text = Critical, NodeUnclean, subject(nodes, "is", "are")+" lost and not fenced yet"
 		}
-		if !c.isQuorate() {
+		if c.lacksQuorum() {
 			severity = Critical // monitoring systems show only the first line, which must give the cause
 		}
 		if a.cause == "" {

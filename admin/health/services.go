@@ -76,7 +76,7 @@ func (c *checker) checkOutages(e *explain.Explainer, cluster *status.Cluster) {
 			continue
 		}
 		switch {
-		case !c.isQuorate() && cluster.Options.NoQuorum != status.NoQuorumIgnore:
+		case c.lacksQuorum():
 			stranded = append(stranded, top.ID)
 		case isFailedFenceDevice(cluster, top):
 			// Fence agents rarely say that a login has failed, although that is the usual cause.
