@@ -120,7 +120,7 @@ func (k *invocation) printLine(format string, args ...any) {
 	k.io.Printf("%s\n", quote.Line(fmt.Sprintf(format, args...)))
 }
 
-// whyOn says whether a resource runs on the selected node, and lists the causes if it does not.
+// whyOn prints whether a resource runs on the selected node, and lists the causes if it does not.
 func (k *invocation) whyOn(r *status.Resource, explainer func() (*explain.Explainer, error)) {
 	if slices.Contains(r.Nodes(false), k.n) {
 		k.printLine("Resource %s is running on host %s", r.ID, k.n.Name)
@@ -141,7 +141,7 @@ func (k *invocation) whyOn(r *status.Resource, explainer func() (*explain.Explai
 	}
 }
 
-// whyNot says whether a resource runs. If the resource does not provide its service, it adds the root cause.
+// whyNot prints whether a resource runs. If the resource does not provide its service, it adds the root cause.
 func (k *invocation) whyNot(r *status.Resource, explainer func() (*explain.Explainer, error)) {
 	if r.Active(false) {
 		k.printLine("Resource %s is running", r.ID)

@@ -6,6 +6,7 @@ package feed
 import (
 	"context"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/console/view"
@@ -22,7 +23,7 @@ const (
 	firstCheckWait = time.Second
 )
 
-// Watched tells the feed that a page is open. [Feed.Scene] does so too.
+// Watched records that a page is open. [Feed.Scene] does so too.
 func (f *Feed) Watched() { f.update(func() bool { f.watched = time.Now(); return false }) }
 
 // A healthChecker keeps the findings of a feed up to date.
@@ -88,16 +89,16 @@ func (h *healthChecker) inspect(ctx context.Context) {
 
 // memberKey returns a string that changes whenever a node joins or leaves the ring or the cluster.
 func memberKey(s *view.Scene) string {
-	key := ""
+	var key strings.Builder
 	for _, m := range s.Ring.View.Nodes {
 		if m.Member {
-			key += m.Name + " "
+			key.WriteString(m.Name + " ")
 		}
 	}
 	for _, n := range s.Nodes {
 		if n.Online {
-			key += "," + n.Name
+			key.WriteString("," + n.Name)
 		}
 	}
-	return key
+	return key.String()
 }

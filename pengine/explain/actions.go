@@ -41,12 +41,10 @@ func (x *search) addQuorumCause(r *status.Resource) {
 		return
 	}
 	x.add(finding{
-		Cause: Cause{
-			Kind: KindQuorum,
-			ID:   "no-quorum-policy",
-			With: x.otherResourceID(r),
-			Text: "the cluster has no quorum and no-quorum-policy is " + c.Options.Text("no-quorum-policy"),
-		},
+		Kind:  KindQuorum,
+		ID:    "no-quorum-policy",
+		With:  x.otherResourceID(r),
+		Text:  "the cluster has no quorum and no-quorum-policy is " + c.Options.Text("no-quorum-policy"),
 		edits: []Edit{{Kind: RegainQuorum}, {Kind: SetOption, Name: "no-quorum-policy", Value: "ignore"}},
 	})
 }
@@ -151,12 +149,10 @@ func (x *search) explainDependencyActions(t *sched.ResourceTrace, depth int) {
 	switch {
 	case f.Now == "" && f.Next != "":
 		x.add(finding{
-			Cause: Cause{
-				Kind: KindAction,
-				With: t.Resource.ID,
-				Node: f.Next,
-				Text: label(t.Resource) + " will be started on " + f.Next,
-			},
+			Kind:  KindAction,
+			With:  t.Resource.ID,
+			Node:  f.Next,
+			Text:  label(t.Resource) + " will be started on " + f.Next,
 			edits: []Edit{{Kind: SetMeta, Resource: configID(t.Resource), Name: "target-role", Value: "Stopped"}},
 		})
 		return
@@ -232,13 +228,11 @@ func (x *search) explainRestart(t *sched.ResourceTrace, f Fate, depth int) {
 // resource started.
 func (x *search) addDefinitionChange(r *status.Resource, node string) {
 	x.add(finding{
-		Cause: Cause{
-			Kind: KindChanged,
-			Node: node,
-			ID:   r.ID,
-			With: x.otherResourceID(r),
-			Text: "the definition of " + label(r) + " has changed since it was started",
-		},
+		Kind:  KindChanged,
+		Node:  node,
+		ID:    r.ID,
+		With:  x.otherResourceID(r),
+		Text:  "the definition of " + label(r) + " has changed since it was started",
 		edits: []Edit{{Kind: SetMeta, Resource: configID(r), Name: "is-managed", Value: "false"}},
 	})
 }
@@ -351,11 +345,9 @@ func (x *search) explainNotPromoted(t *sched.ResourceTrace, node string) {
 	if role, ok := r.TargetRole(); ok {
 		h := findMetaOwner(r, "target-role")
 		x.add(finding{
-			Cause: Cause{
-				Kind: string(sched.CauseTargetRole),
-				ID:   configID(h),
-				Text: "target-role of " + configID(h) + " is " + role.String(),
-			},
+			Kind:  string(sched.CauseTargetRole),
+			ID:    configID(h),
+			Text:  "target-role of " + configID(h) + " is " + role.String(),
 			edits: []Edit{{Kind: SetMeta, Resource: configID(h), Name: "target-role", Value: "Promoted"}},
 		})
 	}
@@ -364,13 +356,11 @@ func (x *search) explainNotPromoted(t *sched.ResourceTrace, node string) {
 	}
 	if x.v.outcome(r, t.Assigned).Next != "" {
 		x.add(finding{
-			Cause: Cause{
-				Kind:  KindRole,
-				Node:  node,
-				ID:    r.ID,
-				Score: t.Promotion.String(),
-				Text:  node + ": " + x.describePromotionScore(t, node),
-			},
+			Kind:  KindRole,
+			Node:  node,
+			ID:    r.ID,
+			Score: t.Promotion.String(),
+			Text:  node + ": " + x.describePromotionScore(t, node),
 			edits: x.promotionEdits(r, node, "INFINITY"),
 		})
 	}
@@ -382,12 +372,10 @@ func (x *search) explainNotPromoted(t *sched.ResourceTrace, node string) {
 	}
 	if promoted >= top.PromotedMax {
 		x.add(finding{
-			Cause: Cause{
-				Kind: string(sched.CauseInstances),
-				ID:   "promoted-max",
-				With: top.ID,
-				Text: top.ID + " has reached promoted-max (promoted instances: " + strconv.Itoa(promoted) + ")",
-			},
+			Kind:  string(sched.CauseInstances),
+			ID:    "promoted-max",
+			With:  top.ID,
+			Text:  top.ID + " has reached promoted-max (promoted instances: " + strconv.Itoa(promoted) + ")",
 			edits: []Edit{{Kind: SetMeta, Resource: configID(top), Name: "promoted-max", Value: strconv.Itoa(promoted + 1)}},
 		})
 	}
@@ -412,11 +400,9 @@ func (x *search) addRoleConstraints(r *status.Resource) {
 			continue // nor can a preference
 		}
 		x.add(finding{
-			Cause: Cause{
-				Kind: string(sched.CauseLocation),
-				ID:   k.id,
-				Text: "constraint " + k.id + " applies to the promoted role",
-			},
+			Kind:  string(sched.CauseLocation),
+			ID:    k.id,
+			Text:  "constraint " + k.id + " applies to the promoted role",
 			edits: []Edit{{Kind: RemoveConstraint, ID: k.id}},
 		})
 	}
@@ -440,13 +426,11 @@ func (x *search) explainPromoted(t *sched.ResourceTrace, node string) {
 		return
 	}
 	x.add(finding{
-		Cause: Cause{
-			Kind:  KindRole,
-			Node:  node,
-			ID:    r.ID,
-			Score: t.Promotion.String(),
-			Text:  node + ": the promotion score of " + label(r) + " is " + t.Promotion.String(),
-		},
+		Kind:  KindRole,
+		Node:  node,
+		ID:    r.ID,
+		Score: t.Promotion.String(),
+		Text:  node + ": the promotion score of " + label(r) + " is " + t.Promotion.String(),
 		edits: append(x.promotionEdits(r, node, "-INFINITY"), x.promotionEdits(r, node, "")...),
 	})
 	x.addRoleConstraints(r)
@@ -455,14 +439,12 @@ func (x *search) explainPromoted(t *sched.ResourceTrace, node string) {
 			continue
 		}
 		x.add(finding{
-			Cause: Cause{
-				Kind:  KindRole,
-				Node:  k.Assigned,
-				ID:    k.Resource.ID,
-				With:  k.Resource.ID,
-				Score: k.Promotion.String(),
-				Text:  k.Assigned + ": the promotion score of " + label(k.Resource) + " is " + k.Promotion.String(),
-			},
+			Kind:  KindRole,
+			Node:  k.Assigned,
+			ID:    k.Resource.ID,
+			With:  k.Resource.ID,
+			Score: k.Promotion.String(),
+			Text:  k.Assigned + ": the promotion score of " + label(k.Resource) + " is " + k.Promotion.String(),
 			edits: x.promotionEdits(k.Resource, k.Assigned, "INFINITY"),
 		})
 	}

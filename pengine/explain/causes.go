@@ -126,7 +126,7 @@ func (x *search) explainStopped(t *sched.ResourceTrace, f Fate, node string) {
 func (x *search) findGlobalCauses(t *sched.ResourceTrace) bool {
 	r, c := t.Resource, x.v.c
 	say := func(kind, id, text string, edits ...Edit) {
-		x.add(finding{Cause: Cause{Kind: kind, ID: id, With: x.otherResourceID(r), Text: text}, edits: edits})
+		x.add(finding{Kind: kind, ID: id, With: x.otherResourceID(r), Text: text, edits: edits})
 	}
 	switch {
 	case r.Is(status.Removed):
@@ -172,12 +172,10 @@ func (x *search) addTargetRoleCause(r *status.Resource) {
 	}
 	h := findMetaOwner(r, "target-role")
 	x.add(finding{
-		Cause: Cause{
-			Kind: string(sched.CauseTargetRole),
-			ID:   configID(h),
-			With: x.otherResourceID(r),
-			Text: "target-role of " + configID(h) + " is " + role.String(),
-		},
+		Kind: string(sched.CauseTargetRole),
+		ID:   configID(h),
+		With: x.otherResourceID(r),
+		Text: "target-role of " + configID(h) + " is " + role.String(),
 		edits: []Edit{
 			{Kind: SetMeta, Resource: configID(h), Name: "target-role", Value: "Started"},
 			{Kind: SetMeta, Resource: configID(r), Name: "target-role", Value: "Started"},
@@ -196,17 +194,15 @@ func (x *search) explainIfUnmanaged(t *sched.ResourceTrace) bool {
 	switch {
 	case r.Is(status.Removed) && !c.Options.StopRemovedResources:
 		x.add(finding{
-			Cause: Cause{
-				Kind: KindRemoved,
-				ID:   r.ID,
-				Text: label(r) + " is no longer in the configuration, and stop-removed-resources is false",
-			},
+			Kind:  KindRemoved,
+			ID:    r.ID,
+			Text:  label(r) + " is no longer in the configuration, and stop-removed-resources is false",
 			edits: []Edit{{Kind: SetOption, Name: "stop-removed-resources", Value: "true"}},
 		})
 		return true
 	case r.Is(status.Blocked):
 		x.add(finding{
-			Cause: Cause{Kind: KindBlocked, ID: r.ID, Text: label(r) + " is blocked until its failure is cleaned up"},
+			Kind: KindBlocked, ID: r.ID, Text: label(r) + " is blocked until its failure is cleaned up",
 			edits: x.cleanupEdits(r, ""),
 		})
 		x.addFailures(r, "")
@@ -229,7 +225,7 @@ func (x *search) explainIfUnmanaged(t *sched.ResourceTrace) bool {
 		}
 		edits = append(edits, Edit{Kind: SetMeta, Resource: configID(h), Name: name, Value: value})
 	}
-	x.add(finding{Cause: Cause{Kind: KindUnmanaged, ID: id, Text: text}, edits: edits})
+	x.add(finding{Kind: KindUnmanaged, ID: id, Text: text, edits: edits})
 	x.checkTickets(r)
 	return true
 }
@@ -274,13 +270,11 @@ func (e *Explainer) missingTickets(r *status.Resource) []string {
 
 func (x *search) addTicketCause(r *status.Resource, id, node string) {
 	f := finding{
-		Cause: Cause{
-			Kind:  string(sched.CauseTicket),
-			ID:    id,
-			With:  x.otherResourceID(r),
-			Score: "-INFINITY",
-			Text:  label(r) + " needs ticket " + id + ", which is not granted or is in standby",
-		},
+		Kind:  string(sched.CauseTicket),
+		ID:    id,
+		With:  x.otherResourceID(r),
+		Score: "-INFINITY",
+		Text:  label(r) + " needs ticket " + id + ", which is not granted or is in standby",
 		edits: []Edit{{Kind: GrantTicket, ID: id}},
 	}
 	for i := range x.constraints {
@@ -299,7 +293,7 @@ func (x *search) explainIfUnavailable(n *status.Node, depth int) bool {
 	}
 	up := []Edit{{Kind: BringUp, Node: n.Name}}
 	say := func(kind, text string, edits ...Edit) {
-		x.add(finding{Cause: Cause{Kind: kind, Node: n.Name, Text: n.Name + ": " + text}, edits: edits})
+		x.add(finding{Kind: kind, Node: n.Name, Text: n.Name + ": " + text, edits: edits})
 	}
 	if n.Remote && n.Connection != nil && !n.Online {
 		say(KindOffline, "the node's connection resource "+n.Connection.ID+" is not running",

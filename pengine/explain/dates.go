@@ -169,8 +169,10 @@ func (e *Explainer) evaluate(rules []*etree.Element, at time.Time) (results []bo
 
 // addScheduleCause records that a date rule keeps the root of a verdict stopped.
 func (x *search) addScheduleCause(v verdict) {
-	f := finding{Kind: KindSchedule, With: x.otherResourceID(v.root.prims[0].Resource)}
-	f.Text = "a date rule keeps " + v.root.name + " stopped"
+	f := finding{
+		Kind: KindSchedule, With: x.otherResourceID(v.root.prims[0].Resource),
+		Text: "a date rule keeps " + v.root.name + " stopped",
+	}
 	if !v.starts.IsZero() {
 		f.Text += " until " + formatTime(v.starts)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Condition says whether a resource provides its service and, if it does not, whether that is intended.
+// A Condition describes whether a resource provides its service and, if it does not, whether that is intended.
 type Condition string
 
 // The conditions of a resource. A resource that waits for another resource has the condition of that resource.

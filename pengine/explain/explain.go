@@ -62,7 +62,7 @@ type Answer struct {
 	Node     string // the node that the answer describes, if any
 	Fates    []Fate // the outcomes of the subject's relevant instances
 	Outcome  string // human-readable description of the outcome
-	// Diagnosis says whether the subject is running, is stopped on purpose or is down.
+	// Diagnosis describes whether the subject is running, is stopped on purpose or is down.
 	Diagnosis Diagnosis
 	// Causes begins with the root cause, and has a separate entry for each node. See also [Answer.MergedCauses].
 	Causes []Cause

@@ -29,11 +29,9 @@ func (x *search) checkCloneMax(t *sched.ResourceTrace, depth int) {
 		return
 	}
 	x.add(finding{
-		Cause: Cause{
-			Kind: string(sched.CauseInstances), ID: "clone-max", With: top.ID,
-			Text: "clone-max limits " + top.ID + " to " + strconv.Itoa(placed) + " instance(s), " +
-				"which are already assigned to nodes",
-		},
+		Kind: string(sched.CauseInstances), ID: "clone-max", With: top.ID,
+		Text: "clone-max limits " + top.ID + " to " + strconv.Itoa(placed) + " instance(s), " +
+			"which are already assigned to nodes",
 		edits: x.limitEdits(top),
 	})
 }

@@ -145,14 +145,12 @@ func (x *search) addOptInCause(r *status.Resource, node string) {
 		return
 	}
 	x.add(finding{
-		Cause: Cause{
-			Kind: KindOptIn,
-			Node: node,
-			ID:   "symmetric-cluster",
-			With: x.otherResourceID(r),
-			Text: node + ": no location constraint allows " + label(r) + " on this node " +
-				"(one is required if symmetric-cluster=false or resource-discovery=exclusive)",
-		},
+		Kind: KindOptIn,
+		Node: node,
+		ID:   "symmetric-cluster",
+		With: x.otherResourceID(r),
+		Text: node + ": no location constraint allows " + label(r) + " on this node " +
+			"(one is required if symmetric-cluster=false or resource-discovery=exclusive)",
 		edits: []Edit{
 			{Kind: Allow, Resource: topID(r), Node: node},
 			{Kind: SetOption, Name: "symmetric-cluster", Value: "true"},
@@ -230,14 +228,12 @@ func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.Place
 		tag := document.ByID(k.e, "", s.ID).Tag
 		e := Edit{Kind: SetScore, ID: s.ID, Name: tag, Value: (s.Score + need).String()}
 		x.add(finding{
-			Cause: Cause{
-				Kind:  string(s.Kind),
-				Node:  p.Node,
-				ID:    s.ID,
-				With:  x.otherResourceID(t.Resource),
-				Score: s.Score.String(),
-				Text:  p.Node + ": constraint " + k.id + " gives this node a score of only " + s.Score.String(),
-			},
+			Kind:  string(s.Kind),
+			Node:  p.Node,
+			ID:    s.ID,
+			With:  x.otherResourceID(t.Resource),
+			Score: s.Score.String(),
+			Text:  p.Node + ": constraint " + k.id + " gives this node a score of only " + s.Score.String(),
 			edits: []Edit{e, {Kind: SetScore, ID: s.ID, Name: tag, Value: "INFINITY"}},
 		})
 	}
@@ -508,13 +504,11 @@ func (x *search) addUtilizationCause(r *status.Resource, node string) {
 		return
 	}
 	x.add(finding{
-		Cause: Cause{
-			Kind: string(sched.CauseCapacity),
-			Node: node,
-			ID:   "placement-strategy",
-			With: x.otherResourceID(r),
-			Text: node + ": placement-strategy is " + x.v.c.Options.Placement + ", which considers each node's free capacity",
-		},
+		Kind:  string(sched.CauseCapacity),
+		Node:  node,
+		ID:    "placement-strategy",
+		With:  x.otherResourceID(r),
+		Text:  node + ": placement-strategy is " + x.v.c.Options.Placement + ", which considers each node's free capacity",
 		edits: x.capacityEdits(r, node),
 	})
 }
