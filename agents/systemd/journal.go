@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/internal/launch"
 	"github.com/quorate/quorate/internal/quote"
 )
 
@@ -35,16 +36,17 @@ func (c *Class) explainFailedStart(ctx context.Context, name string, since time.
 }
 
 func (*bus) journal(ctx context.Context, name string, since time.Time) string {
+	return readJournal(ctx, "/bin/journalctl", name, since)
+}
+
+func readJournal(ctx context.Context, journalctl, name string, since time.Time) string {
 	ctx, cancel := context.WithTimeout(ctx, journalTimeout)
 	defer cancel()
+	argv := launch.Indirectly(journalctl, "--quiet", "--no-pager", "--output=cat", fmt.Sprint("--lines=", journalLines),
+		fmt.Sprintf("--since=@%d.%06d", since.Unix(), since.Nanosecond()/1000), "_SYSTEMD_UNIT="+name)
 	output := make(chan []byte, 1)
 	// The goroutine outlives this call if journalctl is stuck on a hung disk. The runner then gives up by itself.
-	go func() {
-		output <- exec.Runner{}.Run(ctx, exec.Command{Path: "/bin/journalctl", Args: []string{
-			"--quiet", "--no-pager", "--output=cat", fmt.Sprint("--lines=", journalLines),
-			fmt.Sprintf("--since=@%d.%06d", since.Unix(), since.Nanosecond()/1000), "_SYSTEMD_UNIT=" + name,
-		}}).Stdout
-	}()
+	go func() { output <- exec.Runner{}.Run(ctx, exec.Command{Path: argv[0], Args: argv[1:]}).Stdout }()
 	select {
 	case text := <-output:
 		return string(text)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/launch"
 	"github.com/quorate/quorate/internal/paths"
 	"github.com/quorate/quorate/internal/readings"
 	"github.com/quorate/quorate/internal/realtime"
@@ -124,7 +125,8 @@ func drbdsetup(ctx context.Context, args []string) ([]byte, error) {
 		return nil, err
 	}
 	defer func() { _ = output.Close() }()
-	p, err := realtime.StartProcess(program, append([]string{program}, args...), &os.ProcAttr{
+	argv := launch.Indirectly(append([]string{program}, args...)...)
+	p, err := realtime.StartProcess(argv[0], argv, &os.ProcAttr{
 		Env:   []string{"PATH=" + os.Getenv("PATH")},
 		Files: []*os.File{null, input, null},
 	})
