@@ -89,11 +89,12 @@ func diagnose(ctx context.Context, text []byte, now time.Time) (list []readings.
 	}
 	for service := range document.Children(document.Section(current.CIB, "resources"), "") {
 		for _, id := range partsOf(service) {
-			if err := ctx.Err(); err != nil {
+			d, err := explainer.Diagnose(id)
+			if err := ctx.Err(); err != nil { // The diagnosis may have been interrupted.
 				return nil, err
 			}
 			// Diagnose fails for a resource that has no instances or that the scheduler ignores.
-			if d, err := explainer.Diagnose(id); err == nil {
+			if err == nil {
 				list = append(list, readings.Condition{Resource: id, Service: document.ID(service), Condition: string(d.Condition)})
 			}
 		}

@@ -105,3 +105,33 @@ func TestScrapesRunTheSchedulerSparingly(t *testing.T) {
 		}
 	}
 }
+
+// An expiringContext is canceled after its error has been read a number of times.
+type expiringContext struct {
+	context.Context //nolint:containedctx // This type is a context itself.
+	left            int
+}
+
+func (c *expiringContext) Err() error {
+	if c.left--; c.left < 0 {
+		return context.DeadlineExceeded
+	}
+	return nil
+}
+
+func TestTimeoutNeverYieldsWrongConditions(t *testing.T) {
+	// Only a second scheduler run shows that the last resource is waiting for its date.
+	text := strings.NewReplacer(`name="stonith-enabled"`, `name="symmetric-cluster"`, `rsc="batch"`, `rsc="caches"`,
+		`<rule id="r" score="-INFINITY">`, `<rule id="r" score="0">`, `operation="lt" end`, `operation="gt" start`,
+		`</cluster_property_set>`, `<nvpair id="o2" name="stonith-enabled" value="false"/></cluster_property_set>`).Replace(testCIB)
+	for checks := 0; ; checks++ {
+		ctx := &expiringContext{t.Context(), checks}
+		got, err := diagnose(ctx, []byte(text), time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
+		if err == nil && (len(got) != 6 || got[5].Condition != "scheduled") {
+			t.Fatalf("with a timeout after %d checks: got %v and no error", checks, got)
+		}
+		if ctx.left >= 0 {
+			return
+		}
+	}
+}
