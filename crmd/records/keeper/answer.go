@@ -36,7 +36,7 @@ func (k *Keeper) computeAnswer(ctx context.Context, self string, q message) mess
 		a.Tried, err = k.checkDevice(ctx, self, q.Name)
 		a.Took = k.cfg.Clock.Now() - began
 	case kindInspect:
-		a.Machine = k.inspect(ctx)
+		a.Machine, err = k.inspect(ctx)
 	default:
 		err = errors.New("this node's release does not support the request")
 	}

@@ -61,6 +61,8 @@ type Keeper struct {
 	group   messaging.Group // nil while not joined; this and the following fields are guarded by mu
 	members []messaging.MemberID
 	open    map[string]*pendingRequest
+
+	inspecting *inspection // nil unless an inspection is running
 }
 
 // New returns a Keeper. It can query other nodes only while [Keeper.Run] is running.

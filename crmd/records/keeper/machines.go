@@ -6,6 +6,7 @@ package keeper
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -14,14 +15,19 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/machine"
+	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/lrmd"
 )
 
-// agentsTimeout limits the search for missing agents. It must be shorter than askTimeout.
-const agentsTimeout = 3 * time.Second
+const (
+	// agentsTimeout limits the search for missing agents. It must be shorter than inspectTimeout.
+	agentsTimeout = 3 * time.Second
+	// inspectTimeout is how long a request waits for the inspection. It must be shorter than askTimeout.
+	inspectTimeout = 4 * time.Second
+)
 
 // Machines implements [records.Inspector]. Access lists do not restrict the reports, just as they do not restrict
-// the status of the ring.
+// the status of the ring. The missing agents are an exception, because their names come from the configuration.
 func (r reader) Machines(ctx context.Context) ([]machine.Report, error) {
 	select {
 	case r.slots <- struct{}{}:
@@ -29,13 +35,20 @@ func (r reader) Machines(ctx context.Context) ([]machine.Report, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+	seesAgents := false
+	var wg sync.WaitGroup
+	wg.Go(func() { seesAgents = r.seesAgents(ctx) })
 	asked := r.cfg.Clock.Wall()
 	answers, err := r.queryMembers(ctx, message{Kind: kindInspect}, askTimeout)
+	wg.Wait()
 	var reports []machine.Report
 	for _, a := range answers {
 		report := machine.Report{Failure: a.Failure}
 		if a.Machine != nil {
 			report = *a.Machine
+		}
+		if !seesAgents {
+			report.MissingAgents = nil
 		}
 		report.Node, report.Asked, report.Answered = a.Node, asked, a.received
 		reports = append(reports, report)
@@ -43,16 +56,58 @@ func (r reader) Machines(ctx context.Context) ([]machine.Report, error) {
 	return reports, err
 }
 
-// inspect returns the report about this node.
-func (k *Keeper) inspect(ctx context.Context) *machine.Report {
+// seesAgents reports whether the user is known to have read access to the agents in the configuration.
+func (r reader) seesAgents(ctx context.Context) bool {
+	if r.who.Privileged() {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, agentsTimeout)
+	defer cancel()
+	root, err := r.document(ctx)
+	return err == nil && !records.AccessOf(root, r.who).Blind
+}
+
+// An inspection collects the report about this node.
+type inspection struct {
+	done   chan struct{}
+	report machine.Report // valid once done is closed
+}
+
+// inspect returns the report about this node. Concurrent requests share one inspection, so they do not multiply the
+// load on the daemons, and a hung file system holds up only one thread.
+func (k *Keeper) inspect(ctx context.Context) (*machine.Report, error) {
 	now := k.cfg.Clock.Wall()
+	k.mu.Lock()
+	if k.inspecting == nil {
+		k.inspecting = &inspection{done: make(chan struct{})}
+		// Nothing waits for this goroutine, because a call on a hung file system cannot be interrupted.
+		go k.runInspection(ctx, k.inspecting)
+	}
+	in := k.inspecting
+	k.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
+	defer cancel()
+	select {
+	case <-in.done:
+		report := in.report
+		report.Clock = now
+		return &report, nil
+	case <-ctx.Done():
+		return nil, fmt.Errorf("the inspection took more than %v; look for a hung file system on that node", inspectTimeout)
+	}
+}
+
+func (k *Keeper) runInspection(ctx context.Context, in *inspection) {
 	var missing []string
 	var wg sync.WaitGroup
 	wg.Go(func() { missing = k.missingAgents(ctx) })
-	report := machine.Inspect(ctx, k.cfg.Paths.Root, k.cfg.Bus)
+	in.report = machine.Inspect(ctx, k.cfg.Paths.Root, k.cfg.Bus)
 	wg.Wait()
-	report.Clock, report.MissingAgents = now, missing
-	return &report
+	in.report.MissingAgents = missing
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.inspecting = nil
+	close(in.done)
 }
 
 // missingAgents returns the configured agents that this node does not have. A probe shows that too, but not if the agent
