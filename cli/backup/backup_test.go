@@ -250,7 +250,7 @@ func TestBackupOfAnotherClusterNeedsForce(t *testing.T) {
 	for title, change := range map[string]func(*testNode){
 		"name of the ring":  func(n *testNode) { n.write(corosyncConf, 0o644, strings.ReplaceAll(ringText, "blue", "red")) },
 		"nodes of the ring": func(n *testNode) { n.write(corosyncConf, 0o644, strings.ReplaceAll(ringText, "node1", "db1")) },
-		"nodes of the CIB":  func(n *testNode) { n.editCIB("node1", "db1") },
+		"nodes of the CIB":  func(n *testNode) { n.editCIB("node1", "db1", "web", "mail") },
 	} {
 		t.Run(title, func(t *testing.T) {
 			n, saved := backedUpNode(t)

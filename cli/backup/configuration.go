@@ -46,7 +46,7 @@ func (r *restore) planCIB(ctx context.Context) error {
 	}
 	r.checkCluster(identityOfCIB(r.backup.cib), identityOfCIB(r.current))
 	next := document.Clone(r.current)
-	if err := replaceConfiguration(next, r.backup.cib); err != nil {
+	if err := r.replaceConfiguration(next); err != nil {
 		return exit.Errorf(exit.Config, "quorate restore: %w", err)
 	}
 	if r.changesCIB = !sameConfiguration(r.current, next); !r.changesCIB {
@@ -79,11 +79,11 @@ func sameConfiguration(a, b *etree.Element) bool {
 	return document.Equal(document.Child(a, "configuration"), document.Child(b, "configuration"))
 }
 
-// replaceConfiguration replaces the configuration in a CIB with that of a saved one. The CIB keeps its version and its status. It
-// also keeps its schema, unless the saved configuration needs a newer one.
-func replaceConfiguration(root, saved *etree.Element) error {
-	from := saved
-	if up, err := schema.Upgrade(saved, schema.Of(root)); err == nil {
+// replaceConfiguration replaces the configuration in a CIB with the saved one. The CIB keeps its version, its status and its
+// nodes. It also keeps its schema, unless the saved configuration needs a newer one.
+func (r *restore) replaceConfiguration(root *etree.Element) error {
+	from := r.backup.cib
+	if up, err := schema.Upgrade(from, schema.Of(root)); err == nil {
 		from = up.CIB
 	}
 	old := document.Child(root, "configuration")
@@ -92,6 +92,9 @@ func replaceConfiguration(root, saved *etree.Element) error {
 	}
 	restored := document.Clone(document.Child(from, "configuration"))
 	keepDetectedProperties(document.Child(old, "crm_config"), document.Child(restored, "crm_config"))
+	if nodes := document.Child(restored, "nodes"); nodes != nil {
+		keepNodes(document.Child(old, "nodes"), nodes, r.ring)
+	}
 	root.InsertChildAt(old.Index(), restored)
 	root.RemoveChild(old)
 	if len(schema.Validate(root, nil)) > 0 {
@@ -119,11 +122,9 @@ func keepDetectedProperties(current, restored *etree.Element) {
 }
 
 func keepProperty(restored *etree.Element, setID string, pair *etree.Element) {
-	for saved := range document.All(restored, "nvpair") {
-		if document.Get(saved, "name") == document.Get(pair, "name") {
-			document.Set(saved, "value", document.Get(pair, "value"))
-			return
-		}
+	if saved := pairNamed(restored, document.Get(pair, "name")); saved != nil {
+		document.Set(saved, "value", document.Get(pair, "value"))
+		return
 	}
 	set := document.ChildWith(restored, "cluster_property_set", "id", setID)
 	if set == nil {
@@ -146,7 +147,7 @@ func (r *restore) writeCIB(ctx context.Context) error {
 		if !sameConfiguration(root, r.current) {
 			return cib.NotSent(errors.New("somebody has changed the configuration in the meantime; run the command again"))
 		}
-		return replaceConfiguration(root, r.backup.cib)
+		return r.replaceConfiguration(root)
 	})
 }
 
@@ -178,7 +179,7 @@ func (r *restore) planStoredCIB() error {
 	}
 	r.note("The CIB is a new one. If another node still has the cluster's CIB, that one replaces it.")
 	return errors.Join(
-		r.planFile(cibLocation, file{path: cibLocation.path, isDir: true, mode: 0o750, owner: daemons}),
+		r.planFile(cibLocation, file{path: cibLocation.path, isDir: true, mode: 0o700, owner: daemons}),
 		r.planFile(cibLocation, file{path: filepath.Join(cibLocation.path, cibName), mode: 0o600, owner: daemons, data: document.Format(seed)}))
 }
 
@@ -232,10 +233,6 @@ func (r *restore) checkCluster(saved, here identity) {
 		return
 	}
 	r.isForeign = true
-	text := fmt.Sprintf("the backup comes from the cluster %s, but this node belongs to the cluster %s", saved, here)
-	if r.force {
-		warn(r.io, "%s", text)
-	} else {
-		r.refuse(text + ". Add --force to restore it here anyway")
-	}
+	r.refuseUnlessForced(fmt.Sprintf("the backup comes from the cluster %s, but this node belongs to the cluster %s", saved, here),
+		"Add --force to restore it here anyway")
 }

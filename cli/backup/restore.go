@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/messaging/conf"
 )
 
 // A restore is one run of "quorate restore".
@@ -29,6 +30,7 @@ type restore struct {
 	only               []string // the selected parts; empty selects all
 
 	backup *archive
+	ring   []conf.NodeConf // the nodes in this node's corosync.conf before the restore
 
 	// The remaining fields hold the plan.
 	files      []fileChange
@@ -90,9 +92,18 @@ func (r *restore) note(format string, args ...any) {
 
 func (r *restore) refuse(reason string) { r.refusals = append(r.refusals, quote.Line(reason)) }
 
+func (r *restore) refuseUnlessForced(reason, advice string) {
+	if r.force {
+		warn(r.io, "%s", reason)
+	} else {
+		r.refuse(reason + ". " + advice)
+	}
+}
+
 // plan compares the backup with the node. It changes nothing.
 func (r *restore) plan(ctx context.Context) error {
 	ring, _ := os.ReadFile(r.io.Paths.CorosyncConf()) // a node without the file belongs to no cluster
+	r.ring = nodesOfRing(ring)
 	r.checkCluster(identityOfRing(r.backup.contents(corosyncConf)), identityOfRing(ring))
 	host, _ := os.Hostname()
 	for _, f := range r.backup.files {
@@ -109,6 +120,7 @@ func (r *restore) plan(ctx context.Context) error {
 	if mayBeRunning(ctx, r.io, "messagingd") {
 		r.planForRunningNode()
 	}
+	r.checkRing()
 	if r.backup.cib == nil && slices.Contains(r.only, string(partCIB)) {
 		return exit.Errorf(exit.NoSuch, "quorate restore: the backup has no CIB")
 	}

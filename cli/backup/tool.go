@@ -59,7 +59,7 @@ func runRestore(ctx context.Context, io *cli.IO, args []string) int {
 	flags := cmd.Flags()
 	flags.BoolVarP(&r.dryRun, "dry-run", "n", false, "Check the backup and show what would change, without changing anything")
 	flags.BoolVarP(&r.yes, "yes", "y", false, "Do not ask before replacing files or the configuration")
-	flags.BoolVarP(&r.force, "force", "f", false, "Restore the backup even if it comes from another cluster")
+	flags.BoolVarP(&r.force, "force", "f", false, "Restore the backup even if it comes from another cluster or lacks some nodes")
 	flags.StringSliceVar(&r.only, "only", nil, "Restore only these `parts`, separated by commas: ring, settings, secrets, cib")
 	return cli.Execute(ctx, io, cmd, args)
 }
