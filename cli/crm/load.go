@@ -135,7 +135,12 @@ func (sh *shell) loadFile(ctx context.Context, args []string) error {
 	}
 	defer in.Close()
 	list, err := sh.parse(in, xml)
-	if err == nil {
+	switch {
+	case err != nil:
+	case len(list) == 0 && args[0] != "update" && len(conf.Objects()) > 0:
+		// Such a file is usually the result of a failed command or template, so not even --force applies it.
+		err = errors.New("the input defines no objects; to delete the whole configuration, use 'erase'")
+	default:
 		err = how(list)
 	}
 	if err != nil {
