@@ -17,7 +17,7 @@ import (
 )
 
 // checkCharacters finds characters that come from web pages and word processors. They look like ASCII or like
-// nothing, but the cluster compares names byte by byte.
+// nothing, but the cluster compares names byte by byte. It also finds secrets that were copied from masked output.
 func (c *checker) checkCharacters() {
 	for e := range document.All(document.Child(c.CIB, "configuration"), "") {
 		for _, a := range e.Attr {
@@ -26,6 +26,9 @@ func (c *checker) checkCharacters() {
 			case a.Key == "description", a.Key == "id" && e.Tag == "nvpair": // such an ID is derived from the name
 				continue
 			case a.Key != "value" || e.Tag == "expression":
+			case sensitive.Named(name) && a.Value == sensitive.Mask:
+				c.advise(e, "%s: the value of %s is the mask that is shown in place of a secret; enter the real value", owner(e), name)
+				continue
 			case sensitive.Named(name) || slices.Contains(proseNames, name):
 				continue
 			default:

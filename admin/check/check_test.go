@@ -104,6 +104,8 @@ func TestTypographicCharactersAreFound(t *testing.T) {
 		{"banner", "Grüße \u2013 it\u2019s 東京", ""},
 		{"description", "\u201cquoted\u201d", ""},
 		{"password", "\u201chush\u201d", ""},
+		{"password", "******", "the value of password is the mask"},
+		{"banner", "******", ""},
 	} {
 		root := parse(t, emptyCluster)
 		set := document.Add(document.ByID(root, "", "power"), "instance_attributes", "id", "set")

@@ -168,7 +168,7 @@ func (e *attributeEdit) reportMatches(r *status.Resource) {
 	var lines []string
 	for nv := range document.All(Definition(e.root, r), "nvpair") {
 		if document.Get(nv, "name") == e.Name {
-			lines = append(lines, fmt.Sprintf("  Value: %s \t(id=%s)\n", document.Get(nv, "value"), document.ID(nv)))
+			lines = append(lines, fmt.Sprintf("  Value: %s \t(id=%s)\n", sensitive.Shown(e.Name, document.Get(nv, "value")), document.ID(nv)))
 		}
 	}
 	if len(lines) > 1 && e.ID == "" && !e.Exact {
@@ -319,7 +319,7 @@ func (e *attributeEdit) update(p pairPlace) Step {
 	return Step{
 		Write:   &cib.Request{Op: cib.OpModify, Section: "resources", Data: document.Compact(data)},
 		Element: data,
-		Report:  fmt.Sprintf("Set '%s' option: id=%s%s name=%s value=%s", owner, p.id, created, e.Name, e.value),
+		Report:  fmt.Sprintf("Set '%s' option: id=%s%s name=%s value=%s", owner, p.id, created, e.Name, sensitive.Shown(e.Name, e.value)),
 		Warning: rule.PrecedenceOf(e.root, p.owner, e.Kind.tag()).Overridden(p.setID, e.Name, e.value),
 	}
 }

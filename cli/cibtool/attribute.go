@@ -451,7 +451,7 @@ func (f *attrFlags) refusalError(err error) error {
 	}
 	var b strings.Builder
 	for _, nv := range ambiguous.Matches {
-		b.WriteString("\n  Value: " + document.Get(nv, "value") + " \t(id=" + document.ID(nv) + ")")
+		b.WriteString("\n  Value: " + sensitive.Shown(document.Get(nv, "name"), document.Get(nv, "value")) + " \t(id=" + document.ID(nv) + ")")
 	}
 	return exit.Errorf(exit.Multiple, "crm_attribute: Please choose from one of the matches below and supply the 'id' with --attr-id\n"+
 		"Multiple attributes match name=%s%s", f.name, b.String())

@@ -294,6 +294,9 @@ func (f *adminFlags) send(ctx context.Context, io *cli.IO, req cib.Request) erro
 			return nil
 		}
 	}
+	if req.Data, err = unmaskedData(ctx, store, req); err != nil {
+		return err
+	}
 	warning := ownerDeletionWarning(ctx, store, req)
 	res, err := store.Do(ctx, req)
 	if err != nil {

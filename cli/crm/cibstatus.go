@@ -16,6 +16,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
@@ -185,13 +186,19 @@ func saveStatus(_ context.Context, sh *shell, args []string) error {
 
 func showSimulatedStatus(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
-		sh.printPaged(ctx, string(document.Format(sh.simulated.section())))
+		sh.printPaged(ctx, grammar.XML(sh.simulated.section(), grammar.Style{Hide: sh.isHiddenInStatus}))
 		return nil
 	}
 	for _, e := range sh.simulated.events {
 		sh.io.Printf("%s\n", e)
 	}
 	return nil
+}
+
+// isHiddenInStatus is like [shell.isHidden], except for fail counts and promotion scores. Their names contain the ID of a
+// resource, which may look like the name of a secret.
+func (sh *shell) isHiddenInStatus(name string) bool {
+	return !strings.Contains(name, "#") && !strings.HasPrefix(name, "master-") && sh.isHidden(name)
 }
 
 // injectCommand returns a handler that applies an event to the simulated status.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/grammar"
+	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/prefs"
@@ -233,7 +234,7 @@ func (sh *shell) resolve(word string) (*command, error) {
 	if len(begun) > 1 {
 		hint = "; did you mean " + joinWithOr(begun) + "?"
 	}
-	return nil, wordErrorf(word, "%s: No such command%s", sh.qualifiedName(word), hint)
+	return nil, wordErrorf(word, "%s: No such command%s", sh.qualifiedName(words.Shown([]string{word})[0]), hint)
 }
 
 // isAbbreviation reports whether a typed word abbreviates a command name. The word must start with the

@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/admin/resource"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/crmd/records"
 )
 
 // This file holds the entry points for other front ends, such as the crm shell. Each function prints what the
@@ -59,9 +61,17 @@ func call(ctx context.Context, io *cli.IO, o *options, run func(*invocation) err
 	return k.do(v)
 }
 
-// Show prints a report.
+// Show prints a report. Unlike crm_resource, it masks the secrets in a resource's definition.
 func Show(ctx context.Context, io *cli.IO, r Report, s Selection) error {
-	return call(ctx, io, &options{verb: reportVerbs[r], resource: s.Resource, node: s.Node}, nil)
+	var run func(*invocation) error
+	if r == Definition {
+		run = func(k *invocation) error {
+			k.r.XML = document.Clone(k.r.XML)
+			records.Mask(k.r.XML)
+			return k.queryXML()
+		}
+	}
+	return call(ctx, io, &options{verb: reportVerbs[r], resource: s.Resource, node: s.Node}, run)
 }
 
 func attributeOptions(verb, id string, a resource.Attribute) *options {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/sensitive"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -92,7 +93,7 @@ func (a Attribute) text() string {
 // NodeAttributes writes an empty line and the list of node attributes, unless there are none.
 func NodeAttributes(t *Text, c *status.Cluster) { AttributeList(&spacedList{Text: t}, c, Options{}) }
 
-// AttributeList writes the list of node attributes, unless there are none.
+// AttributeList writes the list of node attributes, unless there are none. Secrets are masked.
 func AttributeList(t List, c *status.Cluster, o Options) {
 	l := lazyList{List: t, header: "Node Attributes"}
 	for _, n := range c.Nodes {
@@ -102,6 +103,9 @@ func AttributeList(t List, c *status.Cluster, o Options) {
 		}
 		l.Begin("Node: " + NodeName(n, o.Detail))
 		for _, a := range attrs {
+			if !strings.HasPrefix(a.Name, "master-") { // the rest of a promotion score's name is the ID of a resource
+				a.Value = sensitive.Shown(a.Name, a.Value)
+			}
 			l.Item(a.text())
 		}
 		l.End()
