@@ -51,3 +51,17 @@ func TestFileWithoutObjectsDeletesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestDifferenceOfAShadowCopyHasNoSecret(t *testing.T) {
+	d := running(t, "primitive a ocf:test:svc password=hush1 port=1\n")
+	d.runSecondShell(`cib new copy
+configure set a.password hush2
+configure set a.port 22
+configure primitive b ocf:test:svc password=hush3
+configure commit force
+cib diff
+`, "-F", "-f", "-")
+	if out := d.out.String(); strings.Contains(out, "hush") || !strings.Contains(out, "@value=******") || !strings.Contains(out, "@value=22") {
+		t.Errorf("want only the secrets masked, got:\n%s", out)
+	}
+}

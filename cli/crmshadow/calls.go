@@ -31,9 +31,10 @@ type Options struct {
 }
 
 // Do acts on a shadow copy for another front end, such as the crm shell. It prints the result and any error as
-// crm_shadow does, and it never starts a shell.
+// crm_shadow does, but it masks secrets and never starts a shell.
 func Do(ctx context.Context, io *cli.IO, o Options) error {
 	c := newInvocation(io, nil)
 	c.verb, c.name, c.force, c.batch = actionVerbs[o.Action], o.Name, o.Force, true
+	c.masksSecrets = true
 	return c.out.Run(io, func() error { return c.run(ctx) })
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/patchset"
+	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
@@ -100,9 +101,23 @@ func (c *invocation) diff(ctx context.Context) error {
 	if changes == nil {
 		return nil
 	}
+	if c.masksSecrets {
+		maskSecrets(changes)
+	}
 	c.out.Printf("%s", patch.Text(changes))
 	document.Add(e, "xml-patchset").SetCData(string(document.Format(changes)))
 	return exit.Silent(exit.Error) // this exit code means that there are differences
+}
+
+// maskSecrets masks the secrets that a patchset creates or changes.
+func maskSecrets(changes *etree.Element) {
+	records.Mask(changes)
+	for change := range document.Children(changes, "change") {
+		result := document.Child(document.Child(change, "change-result"), "nvpair")
+		if set := document.ChildWith(document.Child(change, "change-list"), "change-attr", "name", "value"); result != nil && set != nil {
+			document.Set(set, "value", document.Get(result, "value"))
+		}
+	}
 }
 
 // loadClusterCIB returns this node's copy of the real CIB.

@@ -25,6 +25,8 @@ func Tools() []cli.Tool {
 
 // An invocation is one run of crm_shadow.
 type invocation struct {
+	masksSecrets bool // whether a difference hides the values of secrets
+
 	io, real *cli.IO // "real" is the same environment without CIB_shadow, for accessing the cluster
 	out      *output.Report
 	verb     string
