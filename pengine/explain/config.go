@@ -78,13 +78,19 @@ func (x *search) constraintsBetween(tag string, a, b *status.Resource) []string 
 
 // findConstraint returns the constraint with the given ID. If the ID belongs to a rule or a resource set,
 // findConstraint returns the enclosing constraint.
-func (e *Explainer) findConstraint(id string) *constraint {
-	for i := range e.constraints {
-		if k := &e.constraints[i]; k.id == id || document.ByID(k.e, "", id) != nil {
-			return k
+func (e *Explainer) findConstraint(id string) *constraint { return e.constraintOf[id] }
+
+// indexConstraints maps the IDs of constraints and of their elements to the first constraint that has them.
+func indexConstraints(list []constraint) map[string]*constraint {
+	index := map[string]*constraint{}
+	for i := range list {
+		for part := range document.All(list[i].e, "") {
+			if id := document.ID(part); id != "" && index[id] == nil {
+				index[id] = &list[i]
+			}
 		}
 	}
-	return nil
+	return index
 }
 
 // topID returns the ID of the resource's outermost ancestor, which is the ID to use in commands.

@@ -17,7 +17,7 @@ import (
 
 // Limits on the search for the time at which date rules let a resource start.
 const (
-	maxDateSteps  = 20000 // times at which the rules are evaluated: two years of hours, or two weeks of minutes
+	maxDateSteps  = 20000 // times that are tried to find one change: two years of hours, or two weeks of minutes
 	maxDateTrials = 8     // scheduler runs
 )
 
@@ -119,25 +119,81 @@ func (e *Explainer) datedLocations(s *subject) (dated []*constraint, banned bool
 // nextStart returns the first time at which the rules change so that the scheduler starts the primitive. It returns
 // the zero time if it finds no such time.
 func (e *Explainer) nextStart(s *subject, rules []*etree.Element) time.Time {
-	in := e.in
-	before, at := e.evaluate(rules, in.Now)
-	for steps, trials := 0, 0; !at.IsZero() && steps < maxDateSteps && trials < maxDateTrials; steps++ {
-		results, next := e.evaluate(rules, at)
-		if !slices.Equal(results, before) {
-			trials++
-			in.Now = at
-			r, err := sched.Schedule(in)
-			if err != nil {
-				break
-			}
-			later := newView(r)
-			if p := later.resource(s.prims[0].Resource.ID); p != nil && later.runsNext(later.parts(p)[0]) {
-				return at
-			}
+	at := e.in.Now
+	for range maxDateTrials {
+		if at = e.nextChange(rules, at); at.IsZero() {
+			break
 		}
-		before, at = results, next
+		active, err := e.activeAt(at)
+		if err != nil {
+			break
+		}
+		if active[s.prims[0].Resource.ID] {
+			return at
+		}
 	}
 	return time.Time{}
+}
+
+// activeAt returns the IDs of the primitives that would have an active instance if the scheduler ran at the given time.
+func (e *Explainer) activeAt(at time.Time) (map[string]bool, error) {
+	if active, known := e.active[at.UTC()]; known {
+		return active, nil
+	}
+	in := e.in
+	in.Now = at
+	r, err := sched.Schedule(in)
+	if err != nil {
+		return nil, err
+	}
+	later, active := newView(r), map[string]bool{}
+	for id, t := range later.byID {
+		if t.Resource.Variant == status.Primitive && later.runsNext(later.parts(t.Resource)[0]) {
+			active[id] = true
+		}
+	}
+	e.active[at.UTC()] = active
+	return active, nil
+}
+
+// A ruleSearch identifies a search for the next change in the results of some rules.
+type ruleSearch struct {
+	rules string // the rules without their IDs
+	from  time.Time
+}
+
+// nextChange returns the first time after the given one at which a rule has a different result on some node. It returns
+// the zero time if it finds no such time.
+func (e *Explainer) nextChange(rules []*etree.Element, from time.Time) time.Time {
+	key := ruleSearch{withoutIDs(rules), from.UTC()}
+	change, known := e.ruleChanges[key]
+	if known {
+		return change
+	}
+	before, at := e.evaluate(rules, from)
+	for steps := 0; !at.IsZero() && steps < maxDateSteps; steps++ {
+		results, next := e.evaluate(rules, at)
+		if !slices.Equal(results, before) {
+			change = at
+			break
+		}
+		at = next
+	}
+	e.ruleChanges[key] = change
+	return change
+}
+
+// withoutIDs returns the XML text of rules, without the IDs of their elements.
+func withoutIDs(rules []*etree.Element) string {
+	var text []byte
+	for _, x := range rules {
+		x = document.Clone(x)
+		for part := range document.All(x, "") {
+			document.Unset(part, "id")
+		}
+		text = append(text, document.Compact(x)...)
+	}
+	return string(text)
 }
 
 // evaluate returns the result of each rule on each node at a given time. It also returns the next time at which a

@@ -56,6 +56,11 @@ func (e *Explainer) Diagnose(resource string) (Diagnosis, error) {
 		return Diagnosis{}, fmt.Errorf("%w: %s", ErrUnknownResource, resource)
 	}
 	v := e.judgeAll(e.v.parts(r))
+	if e.in.Canceled != nil {
+		if err := e.in.Canceled(); err != nil { // After an interrupted search, a scheduled resource may seem to be down.
+			return Diagnosis{}, fmt.Errorf("explain: diagnose %s: %w", resource, err)
+		}
+	}
 	if v.condition == Running {
 		return Diagnosis{Condition: Running}, nil
 	}

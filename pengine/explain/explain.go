@@ -6,6 +6,7 @@ package explain
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/status"
@@ -77,6 +78,11 @@ type Explainer struct {
 	v           *view
 	constraints []constraint
 	verdicts    map[*sched.ResourceTrace]verdict // by the first instance of each primitive
+
+	constraintOf map[string]*constraint // by the ID of the constraint or of any element in it
+	// Many resources can have the same date rules, so the results of nextChange and activeAt are cached.
+	ruleChanges map[ruleSearch]time.Time
+	active      map[time.Time]map[string]bool
 }
 
 // A search holds the state that is needed to answer one question.
@@ -107,11 +113,15 @@ func New(in sched.Input) (*Explainer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("explain: schedule: %w", err)
 	}
+	list := constraints(base.Cluster)
 	return &Explainer{
-		in:          in,
-		v:           newView(base),
-		constraints: constraints(base.Cluster),
-		verdicts:    map[*sched.ResourceTrace]verdict{},
+		in:           in,
+		v:            newView(base),
+		constraints:  list,
+		verdicts:     map[*sched.ResourceTrace]verdict{},
+		constraintOf: indexConstraints(list),
+		ruleChanges:  map[ruleSearch]time.Time{},
+		active:       map[time.Time]map[string]bool{},
 	}, nil
 }
 
