@@ -30,6 +30,7 @@ func TestRevokedUserIsRefusedOnEachActionRoute(t *testing.T) {
 			c.Accounts.Delete("writer") // unlocking the account must not revive its sessions
 			second.expect("GET /", "", http.StatusUnauthorized, "the account is locked", `id="login"`)
 			other.expect("GET /", "", http.StatusOK)
+			second.expect("POST /logout", "", http.StatusUnauthorized, `id="login"`)
 			if synctest.Wait(); c.Root() != before || c.Open.Load() != 1 || c.log.count(`refused.*locked.*user=writer from=192.0.2.1`) != 1 {
 				t.Errorf("%s: the cluster changed, the user's helper is still running, or the refusal was not logged", rt.pattern)
 			}

@@ -263,6 +263,8 @@ func explainError(err error) refusal {
 func (c *call) fail(err error) {
 	r := explainError(err)
 	switch page := c.r.Method == http.MethodGet && c.r.URL.Path != "/job"; {
+	case c.r.URL.Path == "/logout" && r.code == http.StatusUnauthorized: // the session has already ended
+		err = c.loginPage(r.code, "", "/")
 	case page && r == errNoSession:
 		err = c.loginPage(r.code, "", c.r.URL.RequestURI())
 	case page && r.code == http.StatusUnauthorized && c.r.URL.Path != "/summary":

@@ -21,7 +21,7 @@ on("submit", "#login, #unlock form", async (form, event) => {
   }
   localStorage.setItem("key", answer.text);
   if (dialog) dialog.close("unlocked");
-  else if (location.pathname === "/login") location.assign("/");
+  else if (["/login", "/logout"].includes(location.pathname)) location.assign("/");
   else location.reload();
 });
 on("submit", "#logout", () => localStorage.removeItem("key"));
