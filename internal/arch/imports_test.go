@@ -124,7 +124,7 @@ var purePackages = []string{
 	"crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing", "crmd/survival",
 	"crmd/internal/nodes",
 	"agents/sbd", "lrmd/queue", "lrmd/certificate",
-	"admin/health", "admin/check", "admin/preview", "admin/resource", "admin/node", "internal/sensitive", "pengine/decisions",
+	"admin/health", "admin/check", "admin/preview", "admin/resource", "admin/node", "internal/sensitive", "pengine/decisions", "internal/release",
 	"console/view", "console/form", "console/plan",
 	"cli/crm/boothconf", "cli/crm/health", "admin/recipe", "cli/crm/ringconf", "cli/crm/timeline",
 	"cli/adopt/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
