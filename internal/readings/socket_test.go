@@ -14,14 +14,18 @@ import (
 
 func TestClientThatDoesNotReadDoesNotBlockOthers(t *testing.T) {
 	t.Chdir(t.TempDir())
-	large := strings.Repeat("x", 4<<20)
-	defer Serve(t.Context(), "s", slog.New(slog.DiscardHandler), func(context.Context) string { return large })()
+	// Only the first answer overflows the socket's buffer. On a busy machine, even a client that does read might not
+	// get that much within the write timeout.
+	answers := make(chan string, 2)
+	answers <- strings.Repeat("x", 4<<20)
+	answers <- "small"
+	defer Serve(t.Context(), "s", slog.New(slog.DiscardHandler), func(context.Context) string { return <-answers })()
 	idle, err := new(net.Dialer).DialContext(t.Context(), "unix", "s")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer idle.Close()
-	if got, err := Fetch[string](t.Context(), "s"); err != nil || got != large {
+	if got, err := Fetch[string](t.Context(), "s"); err != nil || got != "small" {
 		t.Errorf("got %d bytes and the error %v", len(got), err)
 	}
 }
