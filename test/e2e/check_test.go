@@ -43,7 +43,8 @@ func TestCheckFindsTheCauseOfEachBreakage(t *testing.T) {
 		c.run(n, "sh", "-ec", script)
 		c.awaitCheck(node1, 0, "OK: no problems found")
 	}
-	repair(node1, "true")
+	// Keep the service away from node3, which the later steps cut off.
+	repair(node1, "crm -w configure location home web 100: node1")
 
 	c.onAllNodes("sed -i s/access_log/acess_log/ /etc/labweb.conf")
 	c.run(node1, "crm", "-w", "resource", "stop", "webserver")
@@ -57,7 +58,7 @@ func TestCheckFindsTheCauseOfEachBreakage(t *testing.T) {
 	c.awaitCheck(node1, 1, `WARNING \[leftover-ban\] .*web away from node2 and node3.*crm resource clear web`)
 	c.run(node1, "crm", "-F", "node", "standby", "node1")
 	c.awaitCheck(node1, 2, `CRITICAL \[service-down\] .*web`, `WARNING \[standby\]`, `WARNING \[leftover-ban\]`)
-	repair(node1, "crm resource clear web; crm -w node online node1; crm -w resource move web node1; crm resource clear web")
+	repair(node1, "crm resource clear web; crm -w node online node1")
 
 	// The agent disappears after its probe, so the CIB shows nothing.
 	const agent = "/usr/lib/ocf/resource.d/lab/Extra"
