@@ -7,11 +7,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/admin/resource"
+	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/pengine/sched"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 const (
@@ -47,7 +52,7 @@ func (k *invocation) runRestart(ctx context.Context, c crmd.Controller, plan res
 		attempted++
 	}
 	if err == nil {
-		err = k.awaitIdle(ctx, c, func() bool { return plan.HasStopped(k.c) })
+		err = k.awaitStep(ctx, c, "stop", plan.HasStopped)
 	}
 	for _, s := range plan.Resume[:attempted] {
 		if failure := k.applyUninterruptibly(s); exit.Of(failure) != exit.NoSuch {
@@ -57,7 +62,42 @@ func (k *invocation) runRestart(ctx context.Context, c crmd.Controller, plan res
 	if err != nil {
 		return err
 	}
-	return k.awaitIdle(ctx, c, func() bool { return plan.HasStarted(k.c) })
+	return k.awaitStep(ctx, c, "start", plan.HasStarted)
+}
+
+// awaitStep waits until the stop or start of a restart is done, or until the cluster has given up on it.
+func (k *invocation) awaitStep(ctx context.Context, c crmd.Controller, task string, done func(*status.Cluster) bool) error {
+	var failure *status.FailedOp
+	err := k.awaitIdle(ctx, c, func() bool {
+		if failure = nil; done(k.c) {
+			return true
+		}
+		failure = k.finalFailure(task)
+		return failure != nil
+	})
+	if err != nil || failure == nil {
+		return err
+	}
+	id := failure.Rsc.XMLID()
+	return exit.Errorf(exit.Error, "crm_resource: %s failed to %s on %s: %s\nTo see what would help, run: crm resource why %s",
+		id, task, failure.Node.Name, quote.Line(cmp.Or(failure.Reason, failure.Exit.Word())), id)
+}
+
+// finalFailure returns a failed operation of the resource, or of a part of the same group, clone or bundle, if the
+// scheduler plans nothing more. An idle controller does not prove that, because it may not have seen the last change yet.
+func (k *invocation) finalFailure(task string) *status.FailedOp {
+	r := resource.Find(k.c, k.o.resource)
+	i := slices.IndexFunc(k.c.Failed, func(f *status.FailedOp) bool {
+		return r != nil && f.Rsc != nil && f.Task == task && f.Rsc.Top(true) == r.Top(true)
+	})
+	if i < 0 {
+		return nil
+	}
+	plan, err := sched.Schedule(sched.Input{CIB: schema.Current(k.root), Now: time.Now()})
+	if err != nil || slices.ContainsFunc(plan.Changes, func(c sched.Change) bool { return !c.Blocked && c.Verb != "Leave" }) {
+		return nil
+	}
+	return k.c.Failed[i]
 }
 
 // applyUninterruptibly completes a step of a restart, even if the user presses Ctrl-C. If the write that stops the
