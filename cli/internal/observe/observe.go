@@ -41,6 +41,10 @@ var errBlind = errors.New("this user may not read the cluster's state: the user 
 
 // Cluster observes the cluster, or only the CIB file if the environment selects one.
 func Cluster(ctx context.Context, io *cli.IO) health.Observation {
+	// To a user who may not reach the sockets, every daemon would seem to be down.
+	if _, err := os.Stat(io.Socket("cibd")); errors.Is(err, fs.ErrPermission) && cibsource.File(io) == "" {
+		return health.Observation{Unchecked: []string{errBlind.Error()}}
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	o := health.Observation{Now: time.Now()}
@@ -76,7 +80,7 @@ func Cluster(ctx context.Context, io *cli.IO) health.Observation {
 	case cibsource.File(io) != "":
 		o.Unchecked = append(o.Unchecked, fmt.Sprintf("the CIB file %s cannot be read: %v", cibsource.File(io), cibErr))
 	case cibsource.Code(cibErr) == exit.Disconnect:
-		o.Unchecked = append(o.Unchecked, "the services were not checked, because cibd is not running on this machine")
+		o.Unchecked = append(o.Unchecked, "the services were not checked, because cibd does not answer on this machine")
 	default:
 		o.Unchecked = append(o.Unchecked, "the services were not checked: "+cibsource.Words(cibErr))
 	}
