@@ -26,6 +26,13 @@ func (g *Guard) Stage(k Key) {
 	}
 }
 
+// Uses reports whether k is the key that the guard encrypts with.
+func (g *Guard) Uses(k Key) bool {
+	g.sealMu.Lock()
+	defer g.sealMu.Unlock()
+	return g.sendKey.cluster == k.cluster
+}
+
 // Switch starts encrypting with the key k, and keeps accepting the previous key. The key
 // must be the one passed to [Guard.Stage], or the current key.
 func (g *Guard) Switch(k Key) error {

@@ -82,6 +82,8 @@ type Config struct {
 	// Read rereads the node's configuration for a reload. If it is nil, reloads are
 	// rejected.
 	Read func(context.Context) (*Draft, error)
+	// ReadKey reads the key that a restart would use. It may be nil.
+	ReadKey func() (auth.Key, error)
 	// Stranded reports whether the machine has moved to new addresses while the daemon was running. Two conditions must
 	// hold for a true result. First, the machine has lost the addresses that the engine uses. Second, the machine now
 	// has the addresses that corosync.conf lists. The function may be nil.

@@ -40,6 +40,16 @@ func NewReader(s Source, c *conf.Config, cfg *engine.Config) *Reader {
 	return &Reader{source: s, running: c, links: cfg.Links, used: addressesOf(c, cfg), cmap: cfg.Cmap, key: cfg.Key.ID()}
 }
 
+// ReadKey reads the key from the place that the running configuration names.
+func (r *Reader) ReadKey() (auth.Key, error) {
+	r.mu.Lock()
+	running := r.running
+	r.mu.Unlock()
+	var cfg engine.Config
+	err := loadKey(r.source, running, &cfg)
+	return cfg.Key, err
+}
+
 // Read reads the configuration files and returns the configuration that a reload would apply. Settings that cannot
 // be changed without a restart keep their running values.
 func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {

@@ -49,7 +49,7 @@ func startWithEdit(t *testing.T, id int, text, edited string, key byte) *reloada
 	}
 	f.write(t, edited)
 	r := NewReader(f.source, c, &cfg)
-	cfg.Read, cfg.Stranded = r.Read, r.Stranded
+	cfg.Read, cfg.ReadKey, cfg.Stranded = r.Read, r.ReadKey, r.Stranded
 	e, err := engine.New(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -81,6 +81,27 @@ func (f *reloadableNode) key(t *testing.T, key string) string {
 		t.Fatalf("key %s: %v, %v", key, es, err)
 	}
 	return es[0].Value
+}
+
+func TestKeyFileIsComparedWithTheKeyInUse(t *testing.T) {
+	n := startReloadable(t, 1, confText(36, 1, ""), 1)
+	await(t, n.realNode, 1)
+	expect := func(after string, err error, want string) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		es, err := n.Bus(1).Cmap(t.Context(), "runtime.totem.key_file")
+		if err != nil || (len(es) == 0) != (want == "") || !strings.Contains(fmt.Sprint(es), want) {
+			t.Errorf("after %s: got %v, %v, want %q", after, es, err, want)
+		}
+	}
+	expect("the start", nil, "")
+	expect("a new key", os.WriteFile(n.source.KeyPath, bytes.Repeat([]byte{7}, 256), 0o600), "differs from the key in use")
+	_, err := n.Bus(1).Reload(t.Context())
+	expect("a reload", err, "")
+	expect("chmod", os.Chmod(n.source.KeyPath, 0o644), "has mode 0644")
+	expect("removal", os.Remove(n.source.KeyPath), "no such file")
 }
 
 func TestReloadRequiresValidMatchingFilesOnAllNodes(t *testing.T) {

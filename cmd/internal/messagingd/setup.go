@@ -98,7 +98,7 @@ func (s *configBuilder) build() (engine.Config, error) {
 		})
 	}
 	reader := node.NewReader(s.source, c, &cfg)
-	cfg.Read, cfg.Stranded = reader.Read, reader.Stranded
+	cfg.Read, cfg.ReadKey, cfg.Stranded = reader.Read, reader.ReadKey, reader.Stranded
 	cfg.IsUnused = func() bool {
 		_, err := os.Lstat(s.env.Paths.BootID())
 		return errors.Is(err, os.ErrNotExist)
