@@ -102,9 +102,13 @@ func (c *checker) checkNodes(cluster *status.Cluster) {
 	}
 }
 
+func (c *checker) hasReport(node string) bool {
+	return slices.ContainsFunc(c.Machines, func(m machine.Report) bool { return m.Node == node })
+}
+
 // checkController reports a member of the ring that has given no report. The controller is the daemon that answers.
 func (c *checker) checkController(n *status.Node) {
-	hasReport := slices.ContainsFunc(c.Machines, func(m machine.Report) bool { return m.Node == n.Name })
+	hasReport := c.hasReport(n.Name)
 	switch {
 	case !c.isMember(n.Name) || c.has(Daemon, n.Name) || hasReport && n.Online:
 	case hasReport:
@@ -112,7 +116,7 @@ func (c *checker) checkController(n *status.Node) {
 			next("journalctl -e -u quorate-crmd").On = n.Name
 	case !n.Online || n.Controller == 0:
 		c.reportDaemons(n.Name, []string{"crmd"})
-	case !c.Machines[0].Clock.IsZero() && len(c.Unchecked) == 0 && !c.has(Daemon, c.Machines[0].Node):
+	case !c.Machines[0].Clock.IsZero() && len(c.Unchecked) == 0 && !c.has(Daemon, c.Machines[0].Node) && !c.isRingForming():
 		c.add(Unknown, Unchecked, []string{n.Name}, "the controller of %s gave no report, because it is stuck or runs the first release",
 			n.Name).next("systemctl status quorate-crmd").On = n.Name
 	}

@@ -48,6 +48,7 @@ const (
 	Clock         Code = "clock"
 	Certificate   Code = "certificate"
 	RingConfig    Code = "corosync-conf"
+	Authkey       Code = "authkey"
 	NoFencing     Code = "no-fencing"
 	FenceDevice   Code = "fence-device"
 	Unfenceable   Code = "unfenceable"
@@ -69,8 +70,8 @@ const (
 func Codes() []Code {
 	return []Code{
 		Unchecked, Daemon, NodeUnclean, NodeOffline, Link, NoQuorum, QuorumDevice, Disk, NoFencing, FenceDevice, Unfenceable,
-		Watchdog, SBD, ServiceDown, Duplicate, Blocked, AgentMissing, Failure, Token, Clock, Certificate, RingConfig, Standby,
-		Maintenance, LeftoverBan, Discarded, Configuration,
+		Watchdog, SBD, ServiceDown, Duplicate, Blocked, AgentMissing, Failure, Token, Clock, Certificate, RingConfig, Authkey,
+		Standby, Maintenance, LeftoverBan, Discarded, Configuration,
 	}
 }
 

@@ -95,6 +95,7 @@ func TestEachFaultOfAMachineGivesOneFinding(t *testing.T) {
 		"expired certificate":  {certificate(-1), "CRITICAL certificate .* expired on"},
 		"corosync.conf":        {func(m machines) { m[0].Config = "b" }, "WARNING corosync-conf node1: .* of node2 and node3"},
 		"quorum device":        {func(m machines) { m[1].Ring.Keys["runtime.votequorum.qdevice.cast"] = "0" }, "WARNING quorum-device .*node2"},
+		"replaced key":         {func(m machines) { m[2].Ring.Keys["runtime.totem.key_file"] = "differs" }, "WARNING authkey node3 .*restart: differs"},
 		"recent pause":         {func(m machines) { m[1].Ring.Keys["stats.token_gap.0.delay"] = "900.0" }, "WARNING token node2"},
 		"old pause":            {func(m machines) { m[1].Ring.Keys["stats.token_gap.worst.delay"] = "900.0" }, ""},
 		"one cable": {func(m machines) {
@@ -153,6 +154,11 @@ func op(task string, rc int, reason string) string {
 		`interval="0" exit-reason=%q transition-key="1:1:%d:x" transition-magic="0:%[2]d;1:1:%[4]d:x"/>`, task, rc, reason, target)
 }
 
+// failedStart returns the history of a start that ended with "not installed" and was followed by a stop.
+func failedStart(reason string) string {
+	return strings.NewReplacer("web_last_0", "web_last_failure_0", `call-id="2"`, `call-id="1"`).Replace(op("start", 5, reason)) + op("stop", 0, "")
+}
+
 func (s scenario) observe(t *testing.T) Observation {
 	t.Helper()
 	state := func(id int, how, attributes, history string) string {
@@ -193,8 +199,20 @@ func TestEachProblemInTheCIBGivesOneFinding(t *testing.T) {
 			scenario{constraints: ban("cli-ban-web-on-node1", "node1") + ban("cli-ban-web-on-node2", "node2"), history1: stopped},
 			[]string{"CRITICAL service-down web ", unfenced, "WARNING leftover-ban .*web away from node1 and node2"},
 		},
-		"running twice":  {scenario{history2: op("start", 0, "")}, []string{"CRITICAL service-duplicate web is active on node1 and node2", unfenced}},
-		"missing agent":  {scenario{history2: op("monitor", 5, "")}, []string{unfenced, "WARNING agent-missing web cannot run on node2"}},
+		"running twice": {scenario{history2: op("start", 0, "")}, []string{"CRITICAL service-duplicate web is active on node1 and node2", unfenced}},
+		"missing agent": {scenario{history2: op("monitor", 5, "")}, []string{unfenced, "WARNING agent-missing web cannot run on node2"}},
+		"invalid file on one node": {
+			scenario{history2: failedStart("")},
+			[]string{unfenced, `WARNING failure the start .* on node2.*gave no reason.*cleanup web. Next, on node2: journalctl .*'Dummy\(web\)'`},
+		},
+		"failure with a reason": {
+			scenario{history2: failedStart("bad file")},
+			[]string{unfenced, "WARNING failure .*: bad file. Next: crm resource cleanup web"},
+		},
+		"invalid file on all nodes": {
+			scenario{history1: failedStart(""), history2: failedStart("")},
+			[]string{`CRITICAL service-down web .*gave no reason.*Next, on node1: journalctl .*'Dummy\(web\)'`, unfenced},
+		},
 		"unneeded agent": {scenario{history2: op("monitor", 5, ""), constraints: ban("l", "node2")}, []string{unfenced}},
 		"unmanaged":      {scenario{meta: pair("is-managed", "false")}, []string{unfenced, "WARNING maintenance web is not managed"}},
 		"maintenance":    {scenario{options: pair("maintenance-mode", "true")}, []string{unfenced, "WARNING maintenance maintenance mode"}},
@@ -215,6 +233,14 @@ func TestPartitionWithoutQuorumLeadsWithTheCauseAndDoesNotCallServicesDown(t *te
 	disconnect(o.Machines[0], 3, 0, 1)
 	expect(t, o, "CRITICAL node-offline node2 and node3 .*5405", "CRITICAL no-quorum",
 		"CRITICAL service-down web .*may be running on the absent nodes", "WARNING no-fencing")
+}
+
+func TestControllersAreNotBlamedWhileTheRingIsForming(t *testing.T) {
+	o := scenario{}.observe(t)
+	o.Machines = healthyMachines()[:1]
+	expect(t, o, "WARNING no-fencing", "UNKNOWN unchecked the controller of node2")
+	o.Machines[0].Ring.State = "gather"
+	expect(t, o, "WARNING no-fencing", "UNKNOWN unchecked .*membership is changing.*UDP port 5405")
 }
 
 func TestQuorumThatIsIgnoredGivesOnlyAWarning(t *testing.T) {

@@ -36,7 +36,7 @@ func (c *checker) checkRings() {
 		c.checkMembership(c.Machines[0].Ring)
 	}
 	c.checkLinks()
-	var noVote, short groups[string]
+	var noVote, short, keyFiles groups[string]
 	for _, m := range c.Machines {
 		if m.Ring == nil {
 			continue
@@ -52,9 +52,15 @@ func (c *checker) checkRings() {
 		if token := millis(keys["runtime.config.totem.token"]); tokengap.Short(token, longestRecentGap(keys)) {
 			short.add(token.String(), m.Node)
 		}
+		if fault := keys["runtime.totem.key_file"]; fault != "" {
+			keyFiles.add(fault, m.Node)
+		}
 		if who := keys["runtime.totem.multicast.unreached"]; who != "" {
 			c.add(Warning, Link, []string{m.Node}, "multicast from %s does not reach %s", m.Node, who).next("quorate doctor").On = m.Node
 		}
+	}
+	for fault, nodes := range keyFiles.all {
+		c.add(Warning, Authkey, nodes, "%s could not rejoin after a restart: %s", list(nodes), fault).next("crm cluster health")
 	}
 	for why, nodes := range noVote.all {
 		c.add(Warning, QuorumDevice, nodes, "the quorum device does not vote for %s%s", list(nodes), why).
@@ -89,6 +95,11 @@ func (c *checker) checkMembership(ring *machine.Ring) {
 			c.absences[nodeName(n)] = absence{diagnosis: c.diagnose(ring, ring.Links[i])}
 		}
 	}
+	isSilent := func(n messaging.Node) bool { return n.Member && n.ID != ring.Self && !c.hasReport(n.Name) }
+	if c.isRingForming() && slices.ContainsFunc(ring.View.Nodes, isSilent) {
+		c.add(Unknown, Unchecked, nil, "some nodes were not checked, because the membership is changing; if this lasts, "+
+			"check that no firewall blocks UDP port %d in one direction", ring.Ports[0]).next("quorate check")
+	}
 	switch view := ring.View; {
 	case view.Quorate:
 	case view.WaitForAll:
@@ -97,6 +108,12 @@ func (c *checker) checkMembership(ring *machine.Ring) {
 		c.add(Critical, NoQuorum, nil, "there is no quorum: this partition has %d of the %d votes that it needs",
 			view.TotalVotes, view.Quorum).next("corosync-quorumtool -s")
 	}
+}
+
+// isRingForming reports whether the observer is negotiating a new ring. No message is delivered until that ends, and the
+// list of members is still that of the previous ring.
+func (c *checker) isRingForming() bool {
+	return c.hasRing() && slices.Contains([]string{"gather", "commit", "recovery"}, c.Machines[0].Ring.State)
 }
 
 // diagnose explains a link that is down. The evidence can be incomplete, so some explanations name two causes.
@@ -113,7 +130,8 @@ func (c *checker) diagnose(ring *machine.Ring, l messaging.Link) diagnosis {
 		return diagnosis{"packets arrive, but are rejected (" + fault + ")", journal, false}
 	case l.Connected:
 		return diagnosis{
-			fmt.Sprintf("packets arrive from there, but not all packets seem to get back; check that no firewall blocks UDP port %d", port),
+			fmt.Sprintf("packets arrive from there, so the node is just joining or leaving, or a firewall blocks UDP port %d "+
+				"in one direction", port),
 			"quorate check", true,
 		}
 	case answers:

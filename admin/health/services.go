@@ -6,6 +6,7 @@ package health
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/pengine/explain"
 	"github.com/quorate/quorate/pengine/sched"
@@ -99,8 +100,37 @@ func (c *checker) checkOutages(e *explain.Explainer, cluster *status.Cluster) {
 		if d.Condition == explain.Starting {
 			state = " not running yet"
 		}
-		c.add(Critical, ServiceDown, ids, "%s%s: %s", subject(ids, "is", "are"), state, d.Cause).next(d.Command)
+		f := c.add(Critical, ServiceDown, ids, "%s%s: %s", subject(ids, "is", "are"), state, d.Cause).next(d.Command)
+		f.referToAgentLog(slices.DeleteFunc(slices.Clone(cluster.Failed), func(op *status.FailedOp) bool {
+			return op.Rsc == nil || op.Task != "start" || !slices.Contains(ids, op.Rsc.Top(true).ID)
+		}))
 	}
+}
+
+// referToAgentLog makes reading the agent's log the next step if an OCF agent has failed without giving a reason. Many
+// agents only log the reason, and the name of their exit code, such as "Not installed" for a syntax error, can mislead.
+func (f *Finding) referToAgentLog(failed []*status.FailedOp) {
+	if len(failed) == 0 || slices.ContainsFunc(failed, func(op *status.FailedOp) bool { return op.Reason != "" }) {
+		return
+	}
+	op := failed[0]
+	agent := strings.Split(op.Rsc.Agent(), ":")
+	if agent[0] != "ocf" || op.Status != status.ExecDone && op.Status != status.ExecError {
+		return
+	}
+	f.Text += "; the agent gave no reason, so read its log and fix the cause"
+	if f.Command != "" {
+		f.Text += " before you run " + f.Command
+	}
+	// The OCF shell library logs under the tag TYPE(ID), and lrmd logs what an agent prints.
+	f.next("journalctl -e -t lrmd -t", agent[len(agent)-1]+"("+op.Rsc.XMLID()+")").On = op.Node.Name
+}
+
+// showsMissingSoftware reports whether a failure means that an agent or its software is not installed. Only a probe
+// counts if the agent has run, because agents return the same code from a start if their configuration file is invalid.
+func showsMissingSoftware(f *status.FailedOp) bool {
+	isProbe := f.Task == "monitor" && f.IntervalMS == 0
+	return f.Exit == status.ExitNotInstalled && (isProbe || f.Status == status.ExecNotInstalled)
 }
 
 func isFailedFenceDevice(cluster *status.Cluster, top *status.Resource) bool {
@@ -113,6 +143,7 @@ func isFailedFenceDevice(cluster *status.Cluster, top *status.Resource) bool {
 func (c *checker) checkFailures(cluster *status.Cluster, isExcluded func(r *status.Resource, node string) bool) {
 	type failure struct{ resource, task, reason string }
 	var failures groups[failure]
+	ops := map[failure][]*status.FailedOp{}
 	var missing groups[string] // by resource
 	agents := map[string]string{}
 	// It is normal for a node to lack the software of a resource that may not run there.
@@ -125,10 +156,12 @@ func (c *checker) checkFailures(cluster *status.Cluster, isExcluded func(r *stat
 	for _, f := range cluster.Failed {
 		switch {
 		case f.Rsc == nil || c.explained[f.Rsc.XMLID()]:
-		case f.Exit == status.ExitNotInstalled:
+		case showsMissingSoftware(f):
 			lacks(f.Rsc, f.Node.Name)
 		case cluster.FailedProbe(f.Rsc, f.Node.Name) != f || !isExcluded(f.Rsc, f.Node.Name):
-			failures.add(failure{f.Rsc.XMLID(), f.Task, cmp.Or(f.Reason, f.Exit.Word())}, f.Node.Name)
+			key := failure{f.Rsc.XMLID(), f.Task, cmp.Or(f.Reason, f.Exit.Word())}
+			failures.add(key, f.Node.Name)
+			ops[key] = append(ops[key], f)
 		}
 	}
 	for _, top := range cluster.Resources {
@@ -146,7 +179,7 @@ func (c *checker) checkFailures(cluster *status.Cluster, isExcluded func(r *stat
 	}
 	for f, nodes := range failures.all {
 		c.add(Warning, Failure, []string{f.resource}, "the %s operation of %s failed on %s: %s",
-			f.task, f.resource, list(nodes), f.reason).next("crm resource cleanup", f.resource)
+			f.task, f.resource, list(nodes), f.reason).next("crm resource cleanup", f.resource).referToAgentLog(ops[f])
 	}
 }
 
