@@ -38,6 +38,7 @@ type Engine struct {
 	guard      *auth.Guard
 	known      sourceFilter
 	lock       engineLock
+	keyReading chan struct{} // holds a value while the key file is being read
 	done       chan struct{} // closed when Run returns
 	stop       context.CancelFunc
 	wg         sync.WaitGroup
@@ -136,6 +137,7 @@ func New(cfg Config) (*Engine, error) {
 	e := &Engine{
 		cfg: cfg, lock: newEngineLock(), done: make(chan struct{}), sendBudget: semaphore.NewWeighted(maxWaiting),
 		timers: map[totem.TimerID]clock.Timer{}, peers: map[messaging.NodeID]*peer{},
+		keyReading:    make(chan struct{}, 1),
 		members:       map[uint64]*member{},
 		waitingByFlow: map[uint64]int{},
 		names:         map[messaging.NodeID]string{cfg.Self: cfg.Name},

@@ -79,7 +79,7 @@ func (e *Engine) peerAddr(id messaging.NodeID, number int) string {
 // Cmap returns the keys that have the given prefix. Statistics are computed on demand.
 func (b *Bus) Cmap(ctx context.Context, prefix string) ([]messaging.CmapEntry, error) {
 	if prefix == keyFileKey {
-		return b.e.keyFileEntries(), nil
+		return b.e.keyFileEntries(ctx)
 	}
 	if !strings.HasPrefix(prefix, statsPrefix[:5]) {
 		out := b.e.cfg.Cmap.Prefix(prefix)

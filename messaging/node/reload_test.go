@@ -11,9 +11,11 @@ import (
 	"net/netip"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/auth"
 	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/conformance"
 	"github.com/quorate/quorate/messaging/engine"
@@ -102,6 +104,27 @@ func TestKeyFileIsComparedWithTheKeyInUse(t *testing.T) {
 	expect("a reload", err, "")
 	expect("chmod", os.Chmod(n.source.KeyPath, 0o644), "has mode 0644")
 	expect("removal", os.Remove(n.source.KeyPath), "no such file")
+}
+
+func TestHungKeyFileIsReadOnlyOnceAtATime(t *testing.T) {
+	entered, release := make(chan struct{}, 2), make(chan struct{})
+	n := startAdjusted(t, 1, confText(36, 1, ""), func(c *engine.Config) {
+		c.ReadKey = func() (auth.Key, error) {
+			entered <- struct{}{}
+			<-release
+			return auth.Key{}, os.ErrNotExist
+		}
+	})
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer close(release)
+	wg.Go(func() { _, _ = n.Bus(1).Cmap(t.Context(), "runtime.totem.key_file") })
+	<-entered
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := n.Bus(2).Cmap(ctx, "runtime.totem.key_file"); !errors.Is(err, context.Canceled) || len(entered) > 0 {
+		t.Errorf("the second request ended with %v after %d reads", err, len(entered))
+	}
 }
 
 func TestReloadRequiresValidMatchingFilesOnAllNodes(t *testing.T) {
