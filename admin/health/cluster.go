@@ -117,8 +117,8 @@ func (c *checker) checkController(n *status.Node) {
 	case !n.Online || n.Controller == 0:
 		c.reportDaemons(n.Name, []string{"crmd"})
 	case !c.Machines[0].Clock.IsZero() && len(c.Unchecked) == 0 && !c.has(Daemon, c.Machines[0].Node) && !c.isRingForming():
-		c.add(Unknown, Unchecked, []string{n.Name}, "the controller of %s gave no report, because it is stuck or runs the first release",
-			n.Name).next("systemctl status quorate-crmd").On = n.Name
+		c.add(Unknown, Unchecked, []string{n.Name}, "%s gave no report, because one of its daemons is stuck or it runs the first release",
+			n.Name).next("quorate check").On = n.Name
 	}
 }
 
@@ -193,13 +193,14 @@ func (c *checker) checkBans(cluster *status.Cluster) {
 const maxConfigurationFindings = 10
 
 // checkConfiguration reports the findings of the configuration checker, except for settings that may be deliberate.
-// It also leaves out advice about bans and about nodes that cannot be fenced, which have findings of their own.
+// It also leaves out blocked actions, bans and nodes that cannot be fenced, which have findings of their own.
 func (c *checker) checkConfiguration(cluster *status.Cluster) {
 	found := check.All(check.Input{CIB: c.CIB, Now: c.Now, Machine: check.Machine{Stat: c.Stat}})
 	found = slices.DeleteFunc(found, func(f check.Finding) bool {
 		n := cluster.FindNodeID(f.Object)
 		isReported := strings.HasPrefix(f.Object, "cli-ban-") || n != nil && c.has(Unfenceable, n.Name)
-		return f.Deliberate || f.Kind == check.Advice && isReported
+		isBlock := slices.ContainsFunc(c.findings, func(o Finding) bool { return o.Code == Blocked && o.Text == f.Text })
+		return f.Deliberate || f.Kind == check.Advice && isReported || isBlock
 	})
 	for i, f := range found {
 		if i == maxConfigurationFindings {

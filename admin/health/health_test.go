@@ -238,9 +238,34 @@ func TestPartitionWithoutQuorumLeadsWithTheCauseAndDoesNotCallServicesDown(t *te
 func TestControllersAreNotBlamedWhileTheRingIsForming(t *testing.T) {
 	o := scenario{}.observe(t)
 	o.Machines = healthyMachines()[:1]
-	expect(t, o, "WARNING no-fencing", "UNKNOWN unchecked the controller of node2")
+	expect(t, o, "WARNING no-fencing", "UNKNOWN unchecked node2 gave no report.*on node2: quorate check")
 	o.Machines[0].Ring.State = "gather"
 	expect(t, o, "WARNING no-fencing", "UNKNOWN unchecked .*membership is changing.*UDP port 5405")
+}
+
+func TestBlockedActionIsNotAlsoAConfigurationProblem(t *testing.T) {
+	// The stop of web has to wait for that of app, which has failed.
+	o := scenario{
+		options:     `<nvpair id="v" name="dc-version" value="2.1.5-quorate"/>`,
+		meta:        `<nvpair id="t" name="target-role" value="Stopped"/>`,
+		constraints: `<rsc_order id="order" first="web" then="app"/>`,
+	}.observe(t)
+	app := document.New("primitive", "id", "app", "class", "ocf", "provider", "heartbeat", "type", "Dummy")
+	document.Section(o.CIB, "resources").AddChild(app)
+	history, err := document.Parse([]byte(`<lrm_resource id="app" class="ocf" provider="heartbeat" type="Dummy">` +
+		strings.ReplaceAll(op("stop", 1, "busy"), "web", "app") + `</lrm_resource>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	document.At(o.CIB, "status", "node_state", "lrm", "lrm_resources").AddChild(history)
+	o.Now = now
+	codes := map[Code]int{}
+	for _, f := range Check(o) {
+		codes[f.Code]++
+	}
+	if codes[Blocked] == 0 || codes[Configuration] > 0 {
+		t.Errorf("got %v", Check(o))
+	}
 }
 
 func TestQuorumThatIsIgnoredGivesOnlyAWarning(t *testing.T) {

@@ -31,7 +31,8 @@ func runDoctor(ctx context.Context, io *cli.IO, args []string) int {
 			bus, status, err := dial(cmd.Context(), io)
 			if err != nil {
 				return exit.Errorf(exit.Disconnect,
-					"quorate doctor: messagingd does not answer (start it: systemctl start quorate-messagingd): %w", err)
+					"quorate doctor: messagingd does not answer (start it: systemctl start quorate-messagingd; "+
+						"only root and members of haclient can reach it): %w", err)
 			}
 			defer func() { _ = bus.Close() }()
 			keys, err := readKeys(cmd.Context(), bus, "stats.token_gap.", "stats.schedmiss.", "totem.token",

@@ -220,6 +220,10 @@ func (e *hostCommand) health(ctx context.Context, args []string) error {
 	if len(found.Errors) > 0 {
 		return errors.New(strings.Join(found.Errors, "\n"))
 	}
-	e.sh.info("no problems found on %s", strings.Join(nodes, ", "))
+	verdict := "no problems found on " + strings.Join(nodes, ", ")
+	if len(found.Warnings) > 0 {
+		verdict += ", apart from the warnings above"
+	}
+	e.sh.info("%s", verdict)
 	return nil
 }

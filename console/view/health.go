@@ -32,16 +32,10 @@ func (s *Scene) CheckHealth(machines []machine.Report, now time.Time) []health.F
 // bannerFindings returns the findings that the pages do not already show in another form, such as a service's card.
 func (s *Scene) bannerFindings() []health.Finding {
 	shown := []health.Code{health.ServiceDown, health.Failure, health.Standby, health.NoQuorum, health.NodeUnclean}
-	var blocks []string // the scheduler's reports of blocked actions
-	for _, f := range s.Findings {
-		if f.Code == health.Blocked && len(f.Subjects) == 0 {
-			blocks = append(blocks, f.Text)
-		}
-	}
 	// A blocked action follows from the cause on a service's card, and must not come before that cause.
 	hasCards := len(s.Down()) > 0
 	return slices.DeleteFunc(slices.Clone(s.Findings), func(f health.Finding) bool {
-		return slices.Contains(shown, f.Code) || slices.Contains(blocks, f.Text) && (hasCards || f.Code != health.Blocked)
+		return slices.Contains(shown, f.Code) || hasCards && f.Code == health.Blocked && len(f.Subjects) == 0
 	})
 }
 
