@@ -30,7 +30,8 @@ func TestShellAndConverterPassTheirCorpora(t *testing.T) {
 		corpus, subject string
 		want            int
 	}{
-		{"crmsh", tools, 957},
+		// One of the failing cases, show/bug-lf-2106, expects an SNMP community in clear text, which Quorate masks.
+		{"crmsh", tools, 956},
 		{"heartbeat", program + " convert", 105},
 	} {
 		t.Run(tc.corpus, func(t *testing.T) {
