@@ -141,6 +141,10 @@ func (b *tab) awaitText(selector string, patterns ...string) time.Duration {
 		text, err := evalJS[string](b, "probe.text(document.querySelector(%s))", selector)
 		for _, p := range patterns {
 			if plain, not := strings.CutPrefix(p, "!"); err == nil && regexp.MustCompile(plain).MatchString(text) == not {
+				if text == "" {
+					page, _ := evalJS[string](b, "location.href + ' ' + probe.text(document.body)")
+					text = "nothing, on the page " + page
+				}
 				err = fmt.Errorf("pattern %q is not satisfied by: %.2500s", p, text)
 			}
 		}

@@ -214,7 +214,10 @@ func TestWebConsoleUserScenarios(t *testing.T) {
 			c.t = t
 			defer func() {
 				if t.Failed() {
-					t.Log(c.Node(2).Journal(t.Context(), "-n", "8", "-u", "quorate-console*"))
+					for _, n := range c.Nodes() {
+						t.Log(n.Journal(t.Context(), "-n", "12", "-u", "quorate-console*"))
+					}
+					t.Logf("fencings: %+v", c.Fence().Records())
 				}
 			}()
 			c.restoreBaseline()
