@@ -146,3 +146,19 @@ func TestCanceledSimulationFails(t *testing.T) {
 		t.Errorf("got %v, want a cancellation", err)
 	}
 }
+
+// An agent sets the promotion score only after the start, so the first transition cannot start the dependent.
+func TestDependentOfANewPromotableCloneIsNotReportedAsStopped(t *testing.T) {
+	root := edited(t, settled(t, "property stonith-enabled=false"), `primitive db ocf:x:y
+clone dbs db meta promotable=true
+primitive report ocf:x:y
+colocation with inf: report dbs:Promoted
+order after Mandatory: dbs:promote report:start`)
+	if answers, err := WhyStopped(root, []string{"report"}, now); err != nil || len(answers) > 0 {
+		t.Errorf("got %q, %v", answers, err)
+	}
+	root = edited(t, root, "location never dbs rule -inf: defined #uname")
+	if answers, err := WhyStopped(root, []string{"report"}, now); err != nil || len(answers) != 1 {
+		t.Errorf("with a clone that cannot run, got %q, %v", answers, err)
+	}
+}

@@ -42,12 +42,24 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 			stuck = append(stuck, members[i].XMLID())
 		}
 	}
+	if len(stuck) == 0 {
+		return nil, nil
+	}
+	e, err := explain.New(in)
+	if err != nil {
+		return nil, err
+	}
+	// Leave out the resources that only wait for a dependency to start or to be promoted.
+	stuck = slices.DeleteFunc(stuck, func(id string) bool {
+		d, err := e.Diagnose(id)
+		return err == nil && d.Condition == explain.Starting
+	})
 	for i, id := range stuck {
 		if i == maxExplained {
 			return append(out, "These resources are also stopped (run 'crm resource why' to see the reason): "+
 				strings.Join(stuck[i:], " ")), nil
 		}
-		answer, err := explain.Explain(in, explain.Question{Resource: id})
+		answer, err := e.Ask(explain.Question{Resource: id})
 		if err != nil {
 			return out, err
 		}
