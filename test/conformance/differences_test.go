@@ -14,7 +14,7 @@ type difference struct {
 var deliberateDifferences = []difference{
 	// Our tools refuse mistakes that Pacemaker's tools overlook.
 	{"a mistake in the command line is reported", 0, 64, []string{
-		`iso8601`, `crm_mon -1 --output-as=json`, `crm_failcount -r web -N node1 -G -n monitor -I often`,
+		`iso8601`, `crm_mon -1 --output-as=yaml`, `crm_failcount -r web -N node1 -G -n monitor -I often`,
 	}},
 	{"an unknown node has no fail count", 0, 105, []string{`crm_failcount -r web -N nosuch -G`}},
 	{"a missing file is an error", 0, 105, []string{`crm_mon -1 -x nosuch.xml`}},
