@@ -88,6 +88,11 @@ const (
 	GroupRecords    = "crmd-records"
 )
 
+// IsReservedGroup reports whether a process group is one that the cluster itself uses.
+func IsReservedGroup(name string) bool {
+	return name == GroupCIB || name == GroupController || name == GroupRecords
+}
+
 // A Bus is the interface of a node's messaging daemon for local clients. It is safe for
 // concurrent use.
 type Bus interface {

@@ -432,6 +432,15 @@ func (c *Core) Groups() map[string][]Member {
 	return out
 }
 
+// PID returns the process ID of a member, and reports whether that member is in a group.
+func (c *Core) PID(id messaging.MemberID) (uint32, bool) {
+	name, ok := c.where[id]
+	if !ok {
+		return 0, false
+	}
+	return c.groups[name].pids[id], true
+}
+
 // HasMemberOn reports whether a group has a member on the given node.
 func (c *Core) HasMemberOn(node messaging.NodeID, name string) bool {
 	return slices.ContainsFunc(c.sortedMembers(name), func(m messaging.MemberID) bool { return m.Node == node })

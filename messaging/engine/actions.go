@@ -40,6 +40,7 @@ func (e *Engine) handleTotemAction(a totem.Action) {
 		e.stats.delivered++
 		e.countGroupMessage(a.From, a.Body)
 		e.handleGroupActions(e.groups.Deliver(a.From, a.Body))
+		e.completeDepartures()
 		e.noteFirstController(a.From)
 	case *totem.ConfChange:
 		e.onConfChange(a)
@@ -70,6 +71,7 @@ func (e *Engine) handleGroupActions(as []cpg.Action) {
 			e.handleOperation(a)
 		case *cpg.SyncDone:
 			e.announce("notice", "MAIN", "Completed service synchronization, ready to provide service.")
+			e.announceRing()
 			e.todo = append(e.todo, &totem.SyncDone{})
 		case *cpg.Refused:
 			e.rejectMember(a.Node, a.Why)
@@ -87,16 +89,28 @@ func (e *Engine) deliver(a *cpg.Deliver) {
 		return
 	}
 	m.dispatched++
-	if m.queue.push(a.Event) {
-		if !m.queue.fresh {
-			m.queue.fresh = true
-			e.pendingWakeups = append(e.pendingWakeups, m.queue)
-		}
-		return
+	m.admitted = true
+	event := a.Event
+	if change, ok := event.(*messaging.ConfigChange); ok && m.session != nil {
+		event = e.describeChange(change)
 	}
-	e.stats.cutOff++
-	e.cfg.Log.Warn("disconnected a client that does not read its messages", "group", m.group, "client", a.Client, "pid", m.pid)
-	e.dropMember(m, messaging.ReasonProcDown)
+	if !e.push(m.queue, event) {
+		e.cfg.Log.Warn("disconnected a client that does not read its messages", "group", m.group, "client", a.Client, "pid", m.pid)
+		e.dropMember(m, messaging.ReasonProcDown)
+	}
+}
+
+// push adds an event to a queue, whose reader is woken at the end of the step. It reports false if the queue has overflowed.
+func (e *Engine) push(q *eventQueue, ev messaging.Event) bool {
+	if !q.push(ev) {
+		e.stats.cutOff++
+		return false
+	}
+	if !q.fresh {
+		q.fresh = true
+		e.pendingWakeups = append(e.pendingWakeups, q)
+	}
+	return true
 }
 
 // onConfChange passes a membership change to the state machines for process groups and

@@ -70,8 +70,13 @@ type member struct {
 	group   string
 	queue   *eventQueue
 	backlog *semaphore.Weighted
-	flow    uint64 // see [flowOf]
-	left    bool   // guarded by the engine's lock (see engineLock)
+	flow    uint64   // see [flowOf]
+	session *Session // nil unless the member belongs to a session
+
+	// These fields are guarded by the engine's lock (see engineLock).
+	admitted bool // the member's join has been delivered
+	leaving  bool // the member has asked to leave, and still receives events
+	left     bool
 
 	// The remaining fields are used for statistics.
 	procname        string
@@ -164,12 +169,18 @@ func (e *Engine) dropMember(m *member, why messaging.Reason) {
 	if m.left {
 		return
 	}
-	m.left = true
 	m.queue.end(messaging.ErrClosed)
+	e.removeMember(m)
+	if !m.leaving {
+		e.submit(submission{body: e.groups.Leave(m.id, why), from: m})
+	}
+}
+
+func (e *Engine) removeMember(m *member) {
+	m.left = true
 	m.bus.removeMember(m)
 	delete(e.members, m.id)
 	e.stats.closed++
-	e.submit(submission{body: e.groups.Leave(m.id, why), from: m})
 }
 
 // endMembers is called when the engine stops. It makes all reads from groups and all pending operations fail with
@@ -177,6 +188,12 @@ func (e *Engine) dropMember(m *member, why messaging.Reason) {
 func (e *Engine) endMembers() {
 	for _, m := range e.members {
 		m.queue.end(messaging.ErrClosed)
+	}
+	for s := range e.sessions {
+		s.queue.end(messaging.ErrClosed)
+	}
+	for f := range e.feeds {
+		f.queue.end(messaging.ErrClosed)
 	}
 	for id, ask := range e.pendingOps {
 		ask <- messaging.ErrClosed
@@ -211,7 +228,7 @@ func (m *member) Multicast(ctx context.Context, body []byte) error {
 		return err
 	}
 	f := func() {
-		if m.left {
+		if m.left || m.leaving {
 			m.release(weight)
 			return
 		}

@@ -60,6 +60,9 @@ type Engine struct {
 	window         clock.Timer // timer for last_man_standing_window
 	peers          map[messaging.NodeID]*peer
 	members        map[uint64]*member
+	sessions       map[*Session]bool
+	leavers        []*member // the members of sessions whose request to leave has not been delivered yet
+	feeds          map[*ViewFeed]bool
 	names          map[messaging.NodeID]string // the names that nodes report for themselves
 	arrivals       map[messaging.NodeID]arrival
 	nextID         uint64 // the last client ID that was assigned
@@ -139,6 +142,8 @@ func New(cfg Config) (*Engine, error) {
 		timers: map[totem.TimerID]clock.Timer{}, peers: map[messaging.NodeID]*peer{},
 		keyReading:    make(chan struct{}, 1),
 		members:       map[uint64]*member{},
+		sessions:      map[*Session]bool{},
+		feeds:         map[*ViewFeed]bool{},
 		waitingByFlow: map[uint64]int{},
 		names:         map[messaging.NodeID]string{cfg.Self: cfg.Name},
 		arrivals:      map[messaging.NodeID]arrival{},

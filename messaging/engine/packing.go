@@ -46,13 +46,13 @@ func (e *Engine) pack(body []byte) (out []byte, packed bool) {
 	return out, true
 }
 
-// unpack decompresses the messages in a list of events. It drops a message that cannot be
+// unpackAll decompresses the messages in a list of events. It drops a message that cannot be
 // decompressed. Every other member drops that message too.
-func (m *member) unpack(evs []messaging.Event) []messaging.Event {
+func (e *Engine) unpackAll(evs []messaging.Event) []messaging.Event {
 	out := evs[:0]
 	for _, ev := range evs {
 		if p, ok := ev.(*cpg.Packed); ok {
-			ev = m.e.unpack(p)
+			ev = e.unpack(p)
 			if ev == nil {
 				continue
 			}
@@ -93,12 +93,16 @@ func (m *member) Next(ctx context.Context) (messaging.Event, error) {
 // NextBatch waits for an event and then returns a batch of queued events. The batch ends once it
 // has count events or has reached size bytes, so its last event may take it past that size.
 func (m *member) NextBatch(ctx context.Context, count, size int) ([]messaging.Event, error) {
+	return m.e.nextBatch(ctx, m.queue, count, size)
+}
+
+func (e *Engine) nextBatch(ctx context.Context, q *eventQueue, count, size int) ([]messaging.Event, error) {
 	for {
-		evs, err := m.queue.nextBatch(ctx, count, size)
+		evs, err := q.nextBatch(ctx, count, size)
 		if err != nil {
 			return nil, err
 		}
-		evs = m.unpack(evs)
+		evs = e.unpackAll(evs)
 		if len(evs) > 0 {
 			return evs, nil
 		}

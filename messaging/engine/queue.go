@@ -42,13 +42,16 @@ const (
 
 // An eventQueue carries events from the engine to one reader.
 type eventQueue struct {
-	fresh   bool // the reader was not woken since the last push; guarded by the engine's lock
-	mu      sync.Mutex
-	events  []messaging.Event // guarded by mu
-	bytes   int               // guarded by mu
-	err     error             // guarded by mu; the reason why the queue was closed
-	signal  chan struct{}     // wakes the reader; capacity 1
-	drained chan struct{}     // signals that the queue is back below the throttling limits; capacity 1
+	// isPatient delays throttling until the queue is half full. A C program with one thread often sends many messages
+	// before it reads any.
+	isPatient bool
+	fresh     bool // the reader was not woken since the last push; guarded by the engine's lock
+	mu        sync.Mutex
+	events    []messaging.Event // guarded by mu
+	bytes     int               // guarded by mu
+	err       error             // guarded by mu; the reason why the queue was closed
+	signal    chan struct{}     // wakes the reader; capacity 1
+	drained   chan struct{}     // signals that the queue is back below the throttling limits; capacity 1
 }
 
 func newEventQueue() *eventQueue {
@@ -61,6 +64,10 @@ func sizeOf(ev messaging.Event) int {
 		return len(ev.Body) + eventOverhead
 	case *cpg.Packed: // count the size after decompression
 		return compress.Size(ev.Body) + eventOverhead
+	case *GroupChange:
+		return sizeOf(ev.ConfigChange)
+	case *queuedView:
+		return eventOverhead * (1 + len(ev.view.Nodes))
 	case *messaging.ConfigChange:
 		return eventOverhead * (1 + len(ev.Members) + len(ev.Joined) + len(ev.Left))
 	}
@@ -187,6 +194,9 @@ func (q *eventQueue) takeLocked(count, size int) []messaging.Event {
 }
 
 func (q *eventQueue) isBackloggedLocked() bool {
+	if q.isPatient {
+		return len(q.events) > maxQueuedEvents/2 || q.bytes > maxQueuedBytes/2
+	}
 	return len(q.events) > throttleEvents || q.bytes > throttleBytes
 }
 

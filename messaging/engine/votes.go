@@ -287,6 +287,9 @@ func (e *Engine) publishView() {
 		e.setCmapUint("runtime.votequorum.highest_node_id", 32, uint64(slices.Max(e.countedSet)))
 	}
 	was := e.views.set(v)
+	if !equalViews(was, v) {
+		e.feedView(v)
+	}
 	e.trackDecisiveVote(r)
 	if was.Quorate != v.Quorate {
 		e.announceQuorum(v)

@@ -86,7 +86,7 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 		return fmt.Errorf("%w: the first request on the stream must be a request to join a group", messaging.ErrInvalid)
 	}
 	name := join.GetGroup()
-	isReserved := name == messaging.GroupCIB || name == messaging.GroupController || name == messaging.GroupRecords
+	isReserved := messaging.IsReservedGroup(name)
 	if isReserved && !s.isAdmin(stream.Context()) {
 		return status.Errorf(codes.PermissionDenied, "messaging: group %q is reserved for the cluster; only root and user %s may join it",
 			name, ipc.UserName)
