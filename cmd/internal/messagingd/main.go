@@ -89,6 +89,10 @@ func run(ctx context.Context, env *daemon.Env, cfg engine.Config, locked bool) e
 		releaseMemory(ctx, env.Log, locked)
 		return nil
 	})
+	g.Go(func() error {
+		serveNative(ctx, env, e, node.Allowed(cfg.Cmap))
+		return nil
+	})
 	g.Go(func() error { return node.KeepSocket(ctx, cfg.Cmap, env.Paths.Socket("messagingd")) })
 	g.Go(func() error {
 		env.Ready()
