@@ -6,12 +6,12 @@ package native
 import (
 	"context"
 	"os"
-	"regexp"
 	"strconv"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/lazy"
 	"github.com/quorate/quorate/internal/qb"
 	"github.com/quorate/quorate/messaging"
 )
@@ -23,7 +23,7 @@ const (
 	requestOffset = 16
 )
 
-var bufferPath = regexp.MustCompile(`^(/dev/shm|/run|/var/run)/corosync_zerocopy-[A-Za-z0-9]{6}$`)
+var bufferPath = lazy.Regexp(`^(/dev/shm|/run|/var/run)/corosync_zerocopy-[A-Za-z0-9]{6}$`)
 
 // A zeroCopyBuffer is read with system calls, so the client can do no harm by truncating it.
 type zeroCopyBuffer struct{ *os.File }
@@ -32,7 +32,7 @@ type zeroCopyBuffer struct{ *os.File }
 func (g *cpgClient) openBuffer(_ context.Context, request, _ qb.Message) code {
 	path := request.Text(24, 128)
 	switch {
-	case !bufferPath.MatchString(path):
+	case !bufferPath().MatchString(path):
 		return errInvalidParam
 	case len(g.buffers) >= maxHandles:
 		return errNoMemory
