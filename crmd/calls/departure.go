@@ -30,22 +30,27 @@ type reportedFencing struct {
 // awaitDeparture postpones the reply to a fencing call until the fencing target has left the ring.
 func (b *Book) awaitDeparture(call fenceCall, result fencing.Event) {
 	b.reported = append(b.reported, reportedFencing{call, result, b.Now.Mono})
-	b.CheckDepartures()
+	b.checkReported()
 }
 
 // CheckDepartures replies to each pending fencing call if the target has left the ring, or if the time limit for
-// leaving has expired. Call CheckDepartures after each event.
+// leaving has expired. It also advances the calls of lock managers. Call CheckDepartures after each event.
 func (b *Book) CheckDepartures() {
+	b.checkReported()
+	b.checkFailedCalls()
+}
+
+func (b *Book) checkReported() {
 	b.observeRing()
 	b.reported = slices.DeleteFunc(b.reported, func(r reportedFencing) bool {
 		e := r.result
 		switch {
 		case b.hasDeparted(r.fenceCall):
-			b.reply(r.token, nil)
+			b.replyFencing(r.token, nil)
 		case b.Now.Mono >= r.at+b.LossDetectionLimit():
 			e.Why = "device " + e.Device + " reported success, but the node is still in the ring; " +
 				"check the device, or switch the machine off by hand"
-			b.reply(r.token, fencingError(e))
+			b.replyFencing(r.token, fencingError(e))
 		default:
 			return false
 		}

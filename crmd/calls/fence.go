@@ -121,12 +121,13 @@ func (b *Book) Fenced(e fencing.Event) {
 	if e.State == fencing.StateFailed {
 		err = fencingError(e)
 	}
+	b.noteLateFencing(e)
 	if f, ok := b.fences[e.ID]; ok {
 		delete(b.fences, e.ID)
 		if err == nil && e.Action != "on" && !b.CutsOff(e.Device) {
 			b.awaitDeparture(f, e)
 		} else {
-			b.reply(f.token, err)
+			b.replyFencing(f.token, err)
 		}
 	}
 	if e.Manual() {

@@ -24,6 +24,8 @@ type Book struct {
 	*view.Cluster
 	fences   map[string]fenceCall // keyed by request ID
 	reported []reportedFencing
+	failed   []*failedCall
+	fenced   map[messaging.NodeID]fencedBoot
 	manuals  map[string][]step.Token // keyed by target node
 	clears   map[string]step.Token   // keyed by message ID
 	forgets  map[string]*forgetCall
@@ -63,7 +65,7 @@ func New(c *view.Cluster) *Book {
 	return &Book{
 		Cluster: c, fences: map[string]fenceCall{}, manuals: map[string][]step.Token{}, clears: map[string]step.Token{},
 		forgets: map[string]*forgetCall{}, byID: map[string]string{}, asks: map[string]askCall{},
-		removals: map[step.Token]removal{},
+		removals: map[step.Token]removal{}, fenced: map[messaging.NodeID]fencedBoot{},
 	}
 }
 
@@ -74,6 +76,8 @@ func (b *Book) Call(ev step.Event) bool {
 	switch ev := ev.(type) {
 	case step.Fence:
 		t, begin = ev.Token, requireNodeName(ev.Node, func() error { return b.requestFencing(ev) })
+	case step.FenceFailed:
+		t, begin = ev.Token, func() error { return b.requestFencingOfFailed(ev) }
 	case step.ConfirmFenced:
 		t, begin = ev.Token, requireNodeName(ev.Node, func() error { return b.confirmFenced(ev) })
 	case step.ClearFencing:
@@ -92,7 +96,7 @@ func (b *Book) Call(ev step.Event) bool {
 	default:
 		return false
 	}
-	if len(b.fences)+len(b.reported)+len(b.forgets)+len(b.manuals)+len(b.clears)+len(b.asks)+len(b.removals) >= maxCalls {
+	if len(b.fences)+len(b.failed)+len(b.reported)+len(b.forgets)+len(b.manuals)+len(b.clears)+len(b.asks)+len(b.removals) >= maxCalls {
 		b.reply(t, crmd.ErrBusy)
 	} else if err := begin(); err != nil {
 		b.reply(t, err)
@@ -112,6 +116,7 @@ func requireNodeName(node string, begin func() error) func() error {
 // dropCall drops a call whose caller has stopped waiting.
 func (b *Book) dropCall(t step.Token) {
 	delete(b.removals, t)
+	b.failed = slices.DeleteFunc(b.failed, func(f *failedCall) bool { return f.Token == t })
 	maps.DeleteFunc(b.fences, func(_ string, f fenceCall) bool { return f.token == t })
 	b.reported = slices.DeleteFunc(b.reported, func(r reportedFencing) bool { return r.token == t })
 	maps.DeleteFunc(b.clears, func(_ string, o step.Token) bool { return o == t })

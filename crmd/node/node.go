@@ -112,6 +112,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	cfg.Core.StartStandby, cfg.StartStateDone = start.standby(settings.Get("PCMK_node_start_state")), start.markDone
 	e := newEngine(env, cfg, hidden)
 	lazy.Set(e)
+	defer serveFencing(env, e, cfg.Bus)()
 	running, stopped := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopped()
 	defer context.AfterFunc(ctx, func() { shutDown(running, env, e) })()

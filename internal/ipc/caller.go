@@ -35,6 +35,13 @@ func CallerOf(ctx context.Context, named string) Caller {
 	if !ok {
 		return Caller{Name: "nobody"} // cannot happen: the server rejects requests without credentials
 	}
+	return callerWith(cred, named)
+}
+
+// CallerWith returns the caller that has the given credentials.
+func CallerWith(cred Cred) Caller { return callerWith(cred, "") }
+
+func callerWith(cred Cred, named string) Caller {
 	own := ""
 	daemons, known := daemonsUser()
 	switch {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/dlm"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/auth"
 	"github.com/quorate/quorate/messaging/cpg"
@@ -91,6 +92,9 @@ func (e *Engine) deliver(a *cpg.Deliver) {
 	m.dispatched++
 	m.admitted = true
 	event := a.Event
+	if change, ok := event.(*messaging.ConfigChange); ok && m.group == dlm.Group {
+		e.noteDLMChange(change)
+	}
 	if change, ok := event.(*messaging.ConfigChange); ok && m.session != nil {
 		event = e.describeChange(change)
 	}

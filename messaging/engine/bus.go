@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/quorate/quorate/internal/dlm"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/cmap"
 	"github.com/quorate/quorate/messaging/cpg"
@@ -474,6 +475,7 @@ func isReadOnlyKey(key string) bool {
 		"totem.", "nodelist.", "quorum.", "logging.", "system.", "config.",
 		"internal_configuration.", "runtime.config.", "runtime.members.",
 		"runtime.services.", "runtime.votequorum.", "runtime.totem.", protocolPrefix, "uidgid.config.", statsPrefix,
+		dlm.FailurePrefix,
 	} {
 		if strings.HasPrefix(key, p) {
 			return true

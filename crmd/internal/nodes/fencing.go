@@ -52,6 +52,7 @@ type Report struct {
 	// resources or reset itself.
 	Deadline time.Duration
 
+	at         time.Duration      // when the report arrived
 	controller messaging.MemberID // the node's controller at the time of the report
 	exited     bool               // a controller has exited since the report, so the machine has survived
 	announced  bool               // the DC has announced its Verdict on this report
@@ -76,7 +77,7 @@ func (r *Record) Fence(report Report, now time.Duration) {
 	case report.CutsOff && (!r.hasController() || r.Is(CutOff) && r.controller == r.report.controller):
 		in = cutOffConfirmed
 	}
-	report.controller = r.controller
+	report.controller, report.at = r.controller, now
 	r.report = report
 	r.Apply(in, now)
 	r.isUnverified = false

@@ -52,6 +52,7 @@ type Record struct {
 	report      Report // valid in the states Unconfirmed, CutOff and Fenced
 	late        lateReport
 	returned    Mark          // see [Record.updateReturn]
+	lastEntry   time.Duration // when the node last entered or reentered the ring
 	isUnused    bool          // see [Record.SetUnused]
 	usedAt      time.Duration // see [Record.MayGetResources]
 	usedBoot    string        // the node's boot ID at usedAt

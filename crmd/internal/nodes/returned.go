@@ -22,7 +22,7 @@ func (r *Record) SetUnused(isUnused bool) { r.isUnused = isUnused }
 func (r *Record) updateReturn(in Input, now time.Duration) {
 	switch in {
 	case RingEntered, RingReentered:
-		r.returned = MarkAt(now)
+		r.returned, r.lastEntry = MarkAt(now), now
 	case RingLeft, ControllerJoined, GroupLost:
 		r.returned = Mark{}
 	}

@@ -1,0 +1,226 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package calls
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/messaging"
+)
+
+// This file handles [step.FenceFailed], the request of a lock manager that has lost a peer. The lock manager replays the
+// peer's journal as soon as the call succeeds, and does not repeat a call that has failed. The call therefore succeeds only
+// on a confirmed fencing of the failed incarnation, and keeps waiting for one until its timeout.
+//
+// The cluster normally fences the same node for its own reasons. The call waits for that fencing, and requests its own
+// only if there is none. The evidence consists of node records and ring numbers. Neither the fencing history nor the wall
+// clock has any part in it.
+
+const (
+	timerFailures = "failed nodes"
+	// failureCheckInterval is the resolution of the delays below.
+	failureCheckInterval = time.Second
+	// headStart is how long the cluster gets to begin the fencing of a lost node. Only the cluster's own request applies
+	// priority-fencing-delay.
+	headStart = 5 * time.Second
+	// rejoinGrace is how long the lock manager of a returning node gets to rejoin, which makes the caller hang up.
+	rejoinGrace = time.Minute
+	// A call requests at most maxAttempts fencings. The pause after a failed one grows by attemptPause.
+	maxAttempts  = 3
+	attemptPause = 10 * time.Second
+)
+
+// A failedCall is a [step.FenceFailed] call that is waiting.
+type failedCall struct {
+	step.FenceFailed
+	began time.Duration
+	// isCurrent is set once this controller has caught up with the ring that the caller has seen.
+	isCurrent bool
+	boot      string        // the boot ID of the failed incarnation or a later one, or "" if it is unknown
+	ableSince time.Duration // since when this node has had quorum and a DC
+	attempts  int
+	isAsking  bool          // a fencing request of this call is in progress
+	retryAt   time.Duration // when the next request may be sent
+	failure   error         // why the last request has failed
+	confirmed bool          // a fencing has succeeded that answers this call
+}
+
+// A fencedBoot tracks what has become of a node since its last confirmed fencing.
+type fencedBoot struct {
+	report string // the ID of the fencing operation
+	boot   string // the boot ID that the node had reported last
+	mayRun bool   // a device has only revoked the machine's access
+	joined uint64 // the ring in which the node first returned, or 0
+	// isStale is set if a later incarnation may have failed as well.
+	isStale bool
+}
+
+func (b *Book) requestFencingOfFailed(ev step.FenceFailed) error {
+	if ev.Action != "off" && ev.Action != "reboot" {
+		return fmt.Errorf("%w: unknown fencing action %q; expected off or reboot", crmd.ErrInvalid, ev.Action)
+	}
+	b.failed = append(b.failed, &failedCall{FenceFailed: ev, began: b.Now.Mono, ableSince: b.Now.Mono})
+	return nil
+}
+
+// replyFencing delivers the result of a fencing request, which may have been made on behalf of a [failedCall].
+func (b *Book) replyFencing(t step.Token, err error) {
+	i := slices.IndexFunc(b.failed, func(f *failedCall) bool { return f.Token == t })
+	if i < 0 {
+		b.reply(t, err)
+		return
+	}
+	f := b.failed[i]
+	f.isAsking, f.failure, f.confirmed = false, err, f.confirmed || err == nil
+	f.retryAt = b.Now.Mono + time.Duration(f.attempts)*attemptPause
+}
+
+// noteLateFencing accepts the fencing of a failed incarnation even if the result arrives after the node's next boot.
+func (b *Book) noteLateFencing(e fencing.Event) {
+	if e.State != fencing.StateSuccess || e.Action == "on" || e.BootID == "" {
+		return
+	}
+	for _, f := range b.failed {
+		if n := b.Peers.ByName(e.Target); n != nil && n.ID == f.Node && f.boot == e.BootID && b.Record(n).Outlived(f.boot) {
+			f.confirmed = true
+		}
+	}
+}
+
+// observeFencedNodes updates the records of the nodes that have been fenced.
+func (b *Book) observeFencedNodes() {
+	for _, member := range b.Quorum.Nodes {
+		n := b.Peers.Find(member.ID)
+		if n == nil {
+			continue
+		}
+		r := b.Record(n)
+		f, known := b.fenced[n.ID]
+		if r.IsDisabled() || r.IsBackFromFencing() {
+			if report := r.Report(); !known || f.report != report.Event.ID {
+				f, known = fencedBoot{report: report.Event.ID, boot: r.LastBoot(), mayRun: report.CutsOff || report.NeedsUnfencing}, true
+			}
+		}
+		switch {
+		case !known:
+			continue
+		case !b.HaveQuorum || !b.Quorum.Quorate:
+			f.isStale = true // The node may have run in another partition.
+		case member.Member && f.joined == 0:
+			f.joined = member.JoinedRing
+		case member.JoinedRing != f.joined, !member.Member && !r.IsDisabled() && !r.Is(nodes.Member):
+			f.isStale = true
+		}
+		b.fenced[n.ID] = f
+	}
+}
+
+// joinedRing returns the ring in which a member last joined this node, or 0 if the node is absent.
+func (b *Book) joinedRing(id messaging.NodeID) uint64 {
+	if i := slices.IndexFunc(b.Quorum.Nodes, func(n messaging.Node) bool { return n.ID == id && n.Member }); i >= 0 {
+		return b.Quorum.Nodes[i].JoinedRing
+	}
+	return 0
+}
+
+// isFencedSinceFailure reports whether a confirmed fencing covers the failed incarnation. Either the node is still fenced,
+// or it has returned from its fencing after the failure and has been in the ring ever since.
+func (b *Book) isFencedSinceFailure(f *failedCall, n *peer.Node) bool {
+	r := b.Record(n)
+	if f.confirmed || r.IsDisabled() {
+		return true
+	}
+	fenced, known := b.fenced[n.ID]
+	if !known || fenced.isStale || fenced.joined <= f.FailedIn {
+		return false
+	}
+	// A controller can tell whether the machine has really been reset.
+	return r.Outlived(fenced.boot) || !fenced.mayRun && r.Is(nodes.Booting, nodes.Fenced)
+}
+
+// checkFailedCalls answers or advances each [failedCall].
+func (b *Book) checkFailedCalls() {
+	b.observeFencedNodes()
+	for _, f := range slices.Clone(b.failed) {
+		if isDone, err := b.advance(f); isDone {
+			b.dropCall(f.Token)
+			b.reply(f.Token, err)
+		}
+	}
+	if len(b.failed) > 0 {
+		b.Emit(step.SetTimer{Name: timerFailures, At: b.Now.Mono + failureCheckInterval})
+	}
+}
+
+// advance reports whether the call is over, and returns its result in that case.
+func (b *Book) advance(f *failedCall) (isDone bool, err error) {
+	n := b.Peers.Find(f.Node)
+	if !f.isCurrent && b.HaveQuorum && b.Root != nil && b.Quorum.Ring.Seq >= f.Ring {
+		f.isCurrent = true
+		if n != nil && (b.Record(n).Is(nodes.Lost) || b.Record(n).Working()) {
+			f.boot = b.Record(n).Boot()
+		}
+	}
+	obstacle := "this node's controller is still starting"
+	switch {
+	case !f.isCurrent:
+	case n == nil || n.Name == "":
+		return true, fmt.Errorf("%w: no node has the ID %d", crmd.ErrNoNode, f.Node)
+	case b.isFencedSinceFailure(f, n):
+		return true, nil
+	default:
+		obstacle = b.obstacleTo(f, n)
+	}
+	switch {
+	case b.Now.Mono >= f.began+f.Timeout:
+		timedOut := fmt.Errorf("%w: node %d has not been fenced in time: %s", crmd.ErrFencing, f.Node, cmp.Or(obstacle, "no time is left"))
+		return true, cmp.Or[error](f.failure, &crmd.FenceError{Cause: string(fencing.TimedOut), Err: timedOut})
+	case obstacle == "":
+		b.attempt(f, n)
+	}
+	return false, nil
+}
+
+// obstacleTo returns why the call must not request a fencing now, or "" if it may.
+func (b *Book) obstacleTo(f *failedCall, n *peer.Node) string {
+	now, r := b.Now.Mono, b.Record(n)
+	switch {
+	case !b.MayRunResources():
+		f.ableSince = now
+		return "this node has no quorum"
+	case b.DC == (messaging.MemberID{}):
+		f.ableSince = now
+		return "there is no DC"
+	case f.isAsking, b.Fences.TakesDown(n.Name), r.Is(nodes.Unconfirmed):
+		return "the fencing is still in progress"
+	case f.attempts >= maxAttempts, now < f.retryAt:
+		return "the fencing has failed"
+	case b.joinedRing(n.ID) > f.FailedIn && now < max(f.began, r.EnteredAt())+min(rejoinGrace, f.Timeout/4):
+		return "the node has returned, and may still rejoin the lock manager"
+	case r.Is(nodes.Lost) && now < f.ableSince+min(headStart, f.Timeout/4):
+		return "the cluster is about to fence the node"
+	}
+	return ""
+}
+
+// attempt requests a fencing on behalf of the call.
+func (b *Book) attempt(f *failedCall, n *peer.Node) {
+	action := f.Action
+	if b.Options.Text("stonith-action") != "reboot" {
+		action = "off" // A reboot would switch on a machine that the cluster wants to stay off.
+	}
+	f.attempts, f.isAsking = f.attempts+1, true
+	b.Log(step.Warn, "requesting the fencing of a node that a lock manager has lost", "target", n.Name, "attempt", f.attempts)
+	if err := b.requestFencing(step.Fence{Token: f.Token, Node: n.Name, Action: action, Tag: f.Tag}); err != nil {
+		b.replyFencing(f.Token, err)
+	}
+}
