@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/test/internal/vm"
 )
 
-const packages = "resource-agents fence-agents drbd-utils lvm2 nfs-kernel-server targetcli-fb open-iscsi sg3-utils"
+const packages = "resource-agents fence-agents drbd-utils lvm2 nfs-kernel-server targetcli-fb open-iscsi sg3-utils " +
+	"dlm-controld lvm2-lockd gfs2-utils ocfs2-tools libstonithd26 sbd"
 
 // setUp creates the cluster that the recipes assume. A busy host can starve a guest, so the ring and systemd get long
 // timeouts. Infrequent heartbeats and fewer systemd generators leave more of the emulated processor to the agents.

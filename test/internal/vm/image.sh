@@ -10,6 +10,12 @@ set -eu
 out=$1 root=$1/tree
 shift
 
+# Quorate is unpacked at the first boot. This empty package stands for it, so that apt does not install Debian's corosync.
+mkdir -p -m 755 "$out/placeholder/DEBIAN"
+printf '%s\n' 'Package: quorate-placeholder' 'Version: 1' 'Architecture: all' 'Maintainer: The Quorate authors' \
+	'Provides: corosync, pacemaker' 'Description: stands for Quorate' >"$out/placeholder/DEBIAN/control"
+dpkg-deb --build "$out/placeholder"
+
 apt-config dump Acquire::Check-Valid-Until Acquire::Check-Date Acquire::http Acquire::https >"$out/apt.conf"
 apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) $(COMPONENT)' 'Origin: Debian' 'Identifier: Packages' | sort -u |
 	mmdebstrap --variant=apt --aptopt="$out/apt.conf" --dpkgopt=force-unsafe-io \
@@ -17,6 +23,7 @@ apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) $(COMPONENT)' 'Origin:
 		--dpkgopt='path-exclude=/lib/modules/*/kernel/sound/*' --dpkgopt='path-exclude=/lib/modules/*/kernel/drivers/gpu/*' \
 		--dpkgopt='path-exclude=/lib/modules/*/kernel/drivers/media/*' \
 		--dpkgopt='path-exclude=/lib/modules/*/kernel/drivers/net/wireless/*' \
+		--essential-hook="dpkg --root=\"\$1\" --install '$out/placeholder.deb'" \
 		--include="linux-image-amd64 tiny-initramfs systemd-sysv udev dbus kmod iproute2 procps psmisc e2fsprogs $*" \
 		"$(. /etc/os-release && echo "$VERSION_CODENAME")" "$root" -
 
@@ -34,6 +41,9 @@ printf '%s\n' i6300esb virtio_net virtio_console virtio_rng >etc/modules-load.d/
 
 # Emulation is slow, so a guest starts only what every test needs. A test enables the services that it uses.
 find etc/systemd/system/*.target.wants etc/rc?.d -type l -delete
+rm -rf etc/systemd/system/*.service.requires etc/init.d/o2cb etc/init.d/ocfs2
+# Quorate reads this file too. A test of Debian's sbd moves it back.
+[ ! -e etc/default/sbd ] || mv etc/default/sbd etc/default/sbd.debian
 for unit in getty.target systemd-logind.service systemd-binfmt.service modprobe@drm.service modprobe@efi_pstore.service; do
 	ln -sf /dev/null "etc/systemd/system/$unit"
 done
@@ -61,4 +71,4 @@ ln -s ../lab.service etc/systemd/system/multi-user.target.wants/
 
 mke2fs -q -t ext4 -E lazy_itable_init=0 -d "$root" "$out/root" 3G
 cd "$out"
-rm -rf "$root" apt.conf
+rm -rf "$root" apt.conf placeholder placeholder.deb
