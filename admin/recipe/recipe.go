@@ -15,13 +15,15 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/internal/value"
 )
 
 // A Recipe describes how to configure one kind of service.
 type Recipe struct {
 	Name, Short string
-	Needs       string // what must be set up on the nodes beforehand
-	parts       []part // the service itself, followed by its auxiliary resources
+	Needs       string  // what must be set up on the nodes beforehand
+	parts       []part  // the service itself, followed by its auxiliary resources
+	settings    []Param // the parameters that only writeRelations reads
 	// writeRelations writes the groups, clones and constraints that connect the recipe's primitives.
 	// It is nil if the recipe creates nothing but one primitive.
 	writeRelations func(*builder)
@@ -60,6 +62,9 @@ func unknownNameError(kind, name string, known []string) error {
 	if near := nearest.Word(name, known); near != "" {
 		return fmt.Errorf("unknown %s %s; did you mean %s?", kind, name, near)
 	}
+	if len(known) == 0 {
+		return fmt.Errorf("unknown %s %s; expected none", kind, name)
+	}
 	return fmt.Errorf("unknown %s %s; expected one of %s", kind, name, strings.Join(known, ", "))
 }
 
@@ -82,7 +87,7 @@ func (r Recipe) Params() []Param {
 			list = append(list, param)
 		}
 	}
-	return list
+	return append(list, r.settings...)
 }
 
 // Values parses NAME=VALUE arguments and returns the values, keyed by the parameters' full names.
@@ -122,6 +127,9 @@ func Render(name string, args []string) (string, error) {
 		if !p.optional || slices.ContainsFunc(p.params, func(param Param) bool { return b.values[p.key(param.Name)] != "" }) {
 			wrong = append(wrong, b.primitive(p))
 		}
+	}
+	for _, s := range r.settings {
+		wrong = append(wrong, checkSetting(s, b.values[s.Name]))
 	}
 	if err := errors.Join(wrong...); err != nil {
 		return "", err
@@ -176,6 +184,20 @@ func check(p part, param Param, value string) error {
 		return fmt.Errorf("%s: %q is not an IP address; put the prefix length in cidr_netmask", name, value)
 	case param.Name == "directory" && !strings.HasPrefix(value, "/"):
 		return fmt.Errorf("%s: %q is not an absolute path", name, value)
+	}
+	return nil
+}
+
+// checkSetting checks the value of one of a recipe's settings. A setting is either a Boolean with a default, or an ID.
+func checkSetting(s Param, text string) error {
+	_, isSwitch := value.Bool(s.Default)
+	_, isBool := value.Bool(text)
+	switch {
+	case text == "":
+	case isSwitch && !isBool:
+		return fmt.Errorf("%s: %q is neither true nor false", s.Name, text)
+	case !isSwitch && !validID().MatchString(text):
+		return fmt.Errorf("%s: %q is not a valid ID", s.Name, text)
 	}
 	return nil
 }

@@ -16,8 +16,11 @@ func TestEveryRecipeProducesValidConfiguration(t *testing.T) {
 	const awkward = `/srv/it's "a" b`
 	for _, r := range Scripts() {
 		values := map[string]string{"id": "x", "ip": "192.0.2.7", "virtual-ip:ip": "192.0.2.7"}
+		for _, s := range r.settings {
+			values[s.Name] = s.Default
+		}
 		for _, p := range r.Params() {
-			if values[p.Name] == "" && !strings.HasSuffix(p.Name, ":id") {
+			if _, given := values[p.Name]; !given && !strings.HasSuffix(p.Name, ":id") {
 				values[p.Name] = awkward
 			}
 		}
@@ -33,7 +36,7 @@ func TestEveryRecipeProducesValidConfiguration(t *testing.T) {
 		if faults := schema.Validate(conf.Root(), nil); err != nil || len(faults) > 0 {
 			t.Errorf("%s: %v %v\n%s", r.Name, err, faults, text)
 		}
-		if !strings.Contains(string(document.Compact(conf.Root())), `"`+document.EscapeAttr(awkward)+`"`) {
+		if len(r.parts) > 0 && !strings.Contains(string(document.Compact(conf.Root())), `"`+document.EscapeAttr(awkward)+`"`) {
 			t.Errorf("%s: the parameter value was altered:\n%s", r.Name, text)
 		}
 	}
@@ -50,6 +53,9 @@ func TestRecipesCombineResourcesAndRejectBadParameters(t *testing.T) {
 		"nginx id=w ip=192.0.2.7/24":                     "is not an IP address",
 		"nginx id=w;x ip=192.0.2.7":                      "is not a valid ID",
 		"nginx configfle=x":                              "did you mean configfile?",
+		"gfs2 id=d dlm=perhaps":                          "is neither true nor false",
+		"gfs2 id=d lock-clone=a;b":                       "is not a valid ID",
+		"clvm id=d":                                      "unknown parameter id; expected none",
 		"ngnix":                                          "did you mean nginx?",
 	} {
 		words := strings.Fields(line)
@@ -59,6 +65,38 @@ func TestRecipesCombineResourcesAndRejectBadParameters(t *testing.T) {
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%s: want %q in\n%s", line, want, got)
+		}
+	}
+}
+
+func TestClusterFilesystemsStartAfterTheirLockManagers(t *testing.T) {
+	render := func(line string) string {
+		words := strings.Fields(line)
+		text, err := Render(words[0], words[1:])
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text
+	}
+	const disk = " id=d device=/dev/store/data directory=/srv"
+	for _, c := range []struct{ line, locks, group, first string }{
+		{"ocfs2" + disk, "dlm", "d", "c-dlm"},
+		{"gfs2 vgname=store" + disk, "clvm", "d-vg d", "c-lvmlockd"},
+		{"gfs2 dlm=false" + disk, "", "d", "c-dlm"},
+		{"gfs2 vgname=store lock-clone=c-clvm" + disk, "", "d-vg d", "c-clvm"},
+	} {
+		got := render(c.line)
+		want := []string{"group g-d " + c.group + "\n", "Mandatory: " + c.first + " c-d\n", "inf: c-d " + c.first + "\n"}
+		if c.locks != "" {
+			// A script refuses to change existing objects, so both recipes must write the same ones.
+			want = append(want, render(c.locks))
+		} else if strings.Contains(got, "controld") {
+			t.Errorf("%s: got a second lock manager:\n%s", c.line, got)
+		}
+		for _, text := range want {
+			if !strings.Contains(got, text) {
+				t.Errorf("%s: want %q in\n%s", c.line, text, got)
+			}
 		}
 	}
 }

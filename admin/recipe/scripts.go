@@ -3,9 +3,11 @@
 
 package recipe
 
+import "slices"
+
 // Scripts returns the recipes that "crm script" offers. They are the services of [All], followed by the recipes that
-// add a notification instead of a service.
-func Scripts() []Recipe { return append(All(), mailTo()) }
+// add a lock manager or a notification instead of a service.
+func Scripts() []Recipe { return slices.Concat(All(), lockManagers(), []Recipe{mailTo()}) }
 
 func mailTo() Recipe {
 	mail := part{agent: "ocf:heartbeat:MailTo", ops: ops(10, 10, 10), params: []Param{

@@ -122,6 +122,8 @@ func blockStorage() []Recipe {
 			Needs: "drbd-utils, and a DRBD resource that has completed its initial synchronization",
 			parts: []part{drbd(), disk.asOptional()}, writeRelations: asPromotableClone("promoted-max=1 clone-max=2", fs),
 		},
+		clusterFilesystem("gfs2", "a GFS2", "gfs2-utils"),
+		clusterFilesystem("ocfs2", "an OCFS2", "ocfs2-tools"),
 	}
 }
 
