@@ -121,6 +121,11 @@ func (f filesystem) isShareable() bool {
 	return f.fstype == "gfs2" || f.fstype == "ocfs2" || f.isVirtual() && f.fstype != "zfs" || f.isBindMount()
 }
 
+// disablesLocks reports whether the mount options make GFS2 assume that no other node has mounted it.
+func (f filesystem) disablesLocks() bool {
+	return f.fstype == "gfs2" && strings.Contains(f.options, "lockproto=lock_nolock")
+}
+
 // isReadOnly reports whether the mount options include ro.
 func (f filesystem) isReadOnly() bool {
 	return slices.Contains(strings.Split(f.options, ","), "ro")
@@ -136,6 +141,10 @@ func filesystemValidate(_ context.Context, c *Call) agents.ExitCode {
 		return c.failNotConfigured(
 			"a clone would mount %s on several nodes at once, which corrupts a file system of type %s",
 			f.device, f.fstype)
+	}
+	if instances > 1 && f.disablesLocks() && !c.boolParam("force_clones", false) {
+		return c.failNotConfigured(
+			"a clone would mount %s on several nodes without locks, which corrupts it: remove lockproto=lock_nolock", f.device)
 	}
 	if f.isVirtual() && !f.isBindMount() || f.udevLink() != "" {
 		return agents.OK // the mount command will report any problem with the device

@@ -150,6 +150,12 @@ func TestFilesystemProbeAndStopWorkWithInvalidParameters(t *testing.T) {
 		"the root":      {agents.NotConfigured, map[string]string{"directory": "/", "device": "tmpfs", "fstype": "tmpfs"}},
 		"device absent": {agents.NotInstalled, map[string]string{"directory": dir, "device": "/dev/none", "fstype": "ext4"}},
 		"clone":         {agents.NotConfigured, map[string]string{"directory": dir, "device": "/dev/none", "fstype": "ext4", "CRM_meta_clone_max": "2"}},
+		// A cluster file system may be cloned, so the start gets as far as the missing device.
+		"GFS2 clone":  {agents.NotInstalled, map[string]string{"directory": dir, "device": "/dev/none", "fstype": "gfs2", "CRM_meta_clone_max": "2"}},
+		"OCFS2 clone": {agents.NotInstalled, map[string]string{"directory": dir, "device": "/dev/none", "fstype": "ocfs2", "CRM_meta_clone_max": "2"}},
+		"GFS2 clone without locks": {agents.NotConfigured, map[string]string{
+			"directory": dir, "device": "/dev/none", "fstype": "gfs2", "options": "noatime,lockproto=lock_nolock", "CRM_meta_clone_max": "2",
+		}},
 	} {
 		r := newResource(t, shippedScript, "heartbeat", "Filesystem", c.params)
 		if rc := r.run("start", 0); rc != c.code || r.reason == "" {
