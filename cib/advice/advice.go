@@ -59,6 +59,7 @@ func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
 	c.checkIgnoredFailures()
 	c.checkFencing()
 	c.checkMountPoints()
+	c.checkLockManager()
 	slices.SortStableFunc(c.hints, func(a, b Hint) int { return a.Line - b.Line })
 	return c.hints
 }
