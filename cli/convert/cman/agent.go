@@ -132,10 +132,10 @@ func (c *converter) filesystem(r *plan.Resource, e *etree.Element) {
 		r.Params.Set("fstype", "none", "")
 		r.Params.Set("options", strings.TrimSuffix("bind,"+r.Params.Get("options"), ","), "")
 	case "clusterfs":
-		c.Warnf(c.locationOf(e), "<clusterfs> may fail to mount: GFS2 needs the lock manager dlm, which this cluster does not run")
+		c.clusterFilesystem(r, e)
 	}
 	r.Params.Set("force_unmount", c.flag(e, "force_unmount", false), "")
-	if c.flag(e, "force_fsck", false) {
+	if e.Tag != "clusterfs" && c.flag(e, "force_fsck", false) { // other nodes may have a cluster file system mounted
 		r.Params.Set("run_fsck", "force", "")
 	}
 }

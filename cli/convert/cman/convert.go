@@ -27,12 +27,19 @@ type converter struct {
 	lines  document.Lines
 	read   map[*etree.Element]map[string]bool // the attributes that the conversion has read
 	usedBy map[*etree.Element]string          // maps each shared resource definition to the service that uses it
+	// clusterMounts maps each resource that mounts a cluster file system to its element.
+	clusterMounts map[*plan.Resource]*etree.Element
 }
 
 // Convert converts the cluster.conf in dir. If the conversion fails, the messages in the
 // returned plan say why.
 func Convert(dir fs.FS) *plan.Plan {
-	c := &converter{Plan: &plan.Plan{}, read: map[*etree.Element]map[string]bool{}, usedBy: map[*etree.Element]string{}}
+	c := &converter{
+		Plan:          &plan.Plan{},
+		read:          map[*etree.Element]map[string]bool{},
+		usedBy:        map[*etree.Element]string{},
+		clusterMounts: map[*plan.Resource]*etree.Element{},
+	}
 	if c.parse(dir) {
 		c.convertNodes()
 		c.convertTotem()
@@ -40,6 +47,7 @@ func Convert(dir fs.FS) *plan.Plan {
 		c.convertLogging()
 		c.convertServices()
 		c.convertFencing()
+		c.convertLockManager()
 	}
 	if !c.Refused() {
 		c.warnUnused(c.root)

@@ -51,7 +51,7 @@ func (w *cibWriter) plan(p *Plan) {
 		w.service(s)
 	}
 	for _, r := range p.Clones {
-		w.primitive(document.Add(w.section("resources"), "clone", "id", w.ids.next(r.ID, "clone")), r)
+		w.clone(r, p.Services)
 	}
 	for _, f := range p.Fences {
 		w.primitive(w.section("resources"), &f.Resource)
@@ -127,6 +127,20 @@ func (w *cibWriter) service(s *Service) {
 		}
 		w.add(w.section("constraints"), "one service depends on the other, but they do not have to run on the same node",
 			"rsc_order", "id", w.ids.next(s.ID, "after", s.After), "first", s.After, "then", s.ID, "kind", kind)
+	}
+}
+
+// clone adds the clone of a resource, and the constraints of the services that need it.
+func (w *cibWriter) clone(r *Resource, services []*Service) {
+	id := w.ids.next(r.ID, "clone")
+	w.primitive(document.Add(w.section("resources"), "clone", "id", id), r)
+	for _, s := range services {
+		if s.Needs == r {
+			w.add(w.section("constraints"), "the service needs "+r.ID+" on its node",
+				"rsc_order", "id", w.ids.next(s.ID, "after", id), "first", id, "then", s.ID, "kind", "Mandatory")
+			w.add(w.section("constraints"), "",
+				"rsc_colocation", "id", w.ids.next(s.ID, "with", id), "rsc", s.ID, "with-rsc", id, "score", "INFINITY")
+		}
 	}
 }
 

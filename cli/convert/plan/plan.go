@@ -124,6 +124,7 @@ type Service struct {
 	After     string // the ID of a service that must start before this one
 	Soft      bool   // if true, this service keeps running when the service in After stops
 	Slots     int
+	Needs     *Resource // one of the plan's Clones, which must run on the node before the service starts there
 }
 
 // A Location is a location constraint. If Node is set, the score applies to that node. Otherwise
