@@ -34,8 +34,9 @@ type client struct {
 	d    *drill
 	stop func() // ends the writing, after the current attempt
 
-	mu           sync.Mutex // guards the fields below
-	acknowledged []*vm.Node // the node through which each record was written
+	mu           sync.Mutex  // guards the fields below
+	acknowledged []*vm.Node  // the node through which each record was written
+	times        []time.Time // when each record was acknowledged
 	lastError    error
 	failures     int
 }
@@ -87,6 +88,31 @@ func (c *client) note(n *vm.Node, err error) {
 		return
 	}
 	c.acknowledged = append(c.acknowledged, n)
+	c.times = append(c.times, time.Now())
+}
+
+// A pause is the time between two acknowledgments.
+type pause struct{ from, to time.Time }
+
+func (p pause) length() time.Duration { return p.to.Sub(p.from) }
+
+// longestPause returns the longest of the pauses that ended after the given time.
+func (c *client) longestPause(since time.Time) (longest pause) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i := 1; i < len(c.times); i++ {
+		if p := (pause{c.times[i-1], c.times[i]}); p.to.After(since) && p.length() > longest.length() {
+			longest = p
+		}
+	}
+	return longest
+}
+
+// forgetErrors makes wantNoErrors ignore the writes that have failed so far.
+func (c *client) forgetErrors() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.failures, c.lastError = 0, nil
 }
 
 // awaitWrites waits until a further batch of records has been written through the node.

@@ -6,6 +6,8 @@ package vms
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +21,8 @@ const (
 	// stepTimeout limits each command and each wait. It allows for emulated processors on a busy host.
 	stepTimeout  = 8 * time.Minute
 	pollInterval = 5 * time.Second
+	// logsVariable is the environment variable that names a directory for the guests' logs.
+	logsVariable = "E2E_LOGS"
 )
 
 // A drill is one test's running cluster.
@@ -49,6 +53,9 @@ func newDrill(t *testing.T) *drill {
 		if t.Failed() && d.ctx.Err() == nil {
 			d.logDiagnostics()
 		}
+		if dir := os.Getenv(logsVariable); dir != "" && d.ctx.Err() == nil {
+			d.saveLogs(dir)
+		}
 		if err := d.Close(); err != nil {
 			t.Error(err)
 		}
@@ -67,6 +74,21 @@ func (d *drill) logDiagnostics() {
 	for _, n := range d.Nodes {
 		out, err := n.Run(d.ctx, time.Minute, "timeout 20 crm_mon -1rf; journalctl --no-pager -n 100")
 		d.t.Logf("console of %s:\n%s\nstatus and journal (error: %v):\n%s", n.Name, n.Console(), err, out)
+	}
+}
+
+// saveLogs writes each guest's console and journal to a file in dir.
+func (d *drill) saveLogs(dir string) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		d.t.Error(err)
+		return
+	}
+	for _, n := range d.Nodes {
+		journal, err := n.Run(d.ctx, time.Minute, "journalctl --no-pager -o short-precise")
+		text := fmt.Appendf(nil, "console:\n%s\njournal (error: %v):\n%s", n.Console(), err, journal)
+		if err := os.WriteFile(filepath.Join(dir, d.t.Name()+"."+n.Name), text, 0o644); err != nil {
+			d.t.Error(err)
+		}
 	}
 }
 

@@ -21,6 +21,7 @@ type Lab struct {
 	snapshot *Snapshot
 	workers  sync.WaitGroup // the goroutines that serve the guests' devices
 	closed   atomic.Bool
+	onFence  atomic.Pointer[func(*Node)]
 
 	mu     sync.Mutex
 	events []Event // guarded by mu
@@ -54,6 +55,10 @@ func (l *Lab) record(n *Node, cause Cause) {
 	defer l.mu.Unlock()
 	l.events = append(l.events, Event{n.Name, cause})
 }
+
+// BeforeFencing sets a function that the power switch calls before it switches a guest off. The guest keeps its power,
+// and the fence agent waits, until the function returns.
+func (l *Lab) BeforeFencing(f func(target *Node)) { l.onFence.Store(&f) }
 
 // Node returns the guest with the given name, or nil if there is none.
 func (l *Lab) Node(name string) *Node {
@@ -103,6 +108,9 @@ func (l *Lab) switchPower(action string, target *Node) (result wire.Result) {
 		}
 	case action == "on" || action == "off" || action == "reboot":
 		if action != "on" {
+			if f := l.onFence.Load(); f != nil {
+				(*f)(target)
+			}
 			l.record(target, Fenced)
 			target.stop()
 		}
