@@ -36,13 +36,16 @@ var (
 
 // A Map is a set of typed keys. The zero value is not usable; call [New].
 type Map struct {
-	mu      sync.RWMutex
-	entries map[string]messaging.CmapEntry // guarded by mu
-	watches []*Watch                       // guarded by mu
+	mu        sync.RWMutex
+	entries   map[string]messaging.CmapEntry // guarded by mu
+	watches   []*Watch                       // guarded by mu
+	observers map[*Observer]bool             // guarded by mu
 }
 
 // New returns an empty map.
-func New() *Map { return &Map{entries: map[string]messaging.CmapEntry{}} }
+func New() *Map {
+	return &Map{entries: map[string]messaging.CmapEntry{}, observers: map[*Observer]bool{}}
+}
 
 // Set stores an entry, replacing any entry with the same key, even one of another type.
 func (m *Map) Set(e messaging.CmapEntry) error {
@@ -78,6 +81,7 @@ func (m *Map) setLocked(e messaging.CmapEntry) error {
 		ev = messaging.CmapModified
 	}
 	m.notifyLocked(ev, e)
+	m.tellObserversLocked(old, e)
 	return nil
 }
 
@@ -85,6 +89,7 @@ func (m *Map) deleteLocked(key string) {
 	if e, ok := m.entries[key]; ok {
 		delete(m.entries, key)
 		m.notifyLocked(messaging.CmapDeleted, e)
+		m.tellObserversLocked(e, messaging.CmapEntry{})
 	}
 }
 

@@ -300,6 +300,7 @@ func (e *Engine) tick() {
 			e.cfg.Clock.Wall().UnixMilli(), late.Milliseconds(), (e.cfg.Totem.Token * 8 / 10).Milliseconds())
 	}
 	e.handleLinkActions(acts)
+	e.reportLinks() // a reload may have added or removed links
 	e.applyPathMTUs()
 	e.warnIfTokenOverdue()
 	e.suggestTokenTimeout()
@@ -353,6 +354,7 @@ func (e *Engine) handleLinkActions(as []link.Action) {
 			}
 			e.cfg.Log.Info("link changed", "node", uint32(a.Peer), "link", a.Link, "to", state)
 			e.announce("notice", "KNET", "link: host: %d link: %d is %s", a.Peer, a.Link, state)
+			e.reportLinks()
 		}
 	}
 	if len(down) > 0 {

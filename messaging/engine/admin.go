@@ -14,7 +14,7 @@ import (
 )
 
 // ErrKilled is returned by [Engine.Run] if another node killed this daemon with
-// corosync-cfgtool -k.
+// corosync-cfgtool -k, or through libcfg as dlm_controld does.
 var ErrKilled = fmt.Errorf("%w: another node killed this daemon", messaging.ErrClosed)
 
 // WatchCmap watches the keys that have the given prefix.
@@ -41,7 +41,7 @@ func (b *Bus) KillNode(ctx context.Context, node messaging.NodeID) error {
 func (e *Engine) handleKill(s *cpg.Service, op *operation) {
 	e.cfg.Log.Warn("received a request to kill the messaging daemon of a node", "node", uint32(op.Node), "by", uint32(s.From))
 	if op.Node == e.cfg.Self {
-		e.announce("error", "CFG", "Killed by node %d: killed by cfgtool", s.From)
+		e.announce("error", "CFG", "Killed by node %d: killed by cfgtool or another client of libcfg", s.From)
 		e.fail(fmt.Errorf("%w (node %d)", ErrKilled, s.From))
 	}
 }

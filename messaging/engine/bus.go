@@ -151,6 +151,9 @@ func (e *Engine) addMember(m *member) error {
 	}
 	m.id = e.nextID
 	e.members[m.id] = m
+	if m.isConnection() {
+		e.reportAdded(m.entries)
+	}
 	e.joins++
 	e.submit(submission{body: body, from: m, release: func() { e.joins-- }})
 	return nil
@@ -181,7 +184,10 @@ func (e *Engine) removeMember(m *member) {
 	m.left = true
 	m.bus.removeMember(m)
 	delete(e.members, m.id)
-	e.stats.closed++
+	if m.isConnection() {
+		e.stats.closed++
+		e.reportDeleted(m.entries)
+	}
 }
 
 // endMembers is called when the engine stops. It makes all reads from groups and all pending operations fail with

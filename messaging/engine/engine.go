@@ -98,6 +98,11 @@ type Engine struct {
 	schedMisses []schedMiss       // scheduling delays of this process, newest first
 	fatalErr    error             // a fatal error, which makes Run return
 
+	connections    map[*Connection]bool
+	lastConnection uint64                  // the number of the last connection
+	observers      map[*cmap.Observer]bool // the observers of the statistics
+	reportedLinks  map[linkID]uint64       // the states of the links as the observers know them
+
 	arbitration arbitration
 	rejections  syncRejections
 }
@@ -126,7 +131,7 @@ type engineCounters struct {
 	refused                               uint64 // rejected sync messages
 	tokenLost, membershipChanges          uint64
 	late                                  time.Duration
-	closed                                uint64 // group memberships that have ended
+	closed                                uint64 // connections and group memberships that have ended
 }
 
 // New creates an engine. Call [Engine.Run] to start it.
@@ -144,6 +149,8 @@ func New(cfg Config) (*Engine, error) {
 		members:       map[uint64]*member{},
 		sessions:      map[*Session]bool{},
 		feeds:         map[*ViewFeed]bool{},
+		connections:   map[*Connection]bool{},
+		observers:     map[*cmap.Observer]bool{},
 		waitingByFlow: map[uint64]int{},
 		names:         map[messaging.NodeID]string{cfg.Self: cfg.Name},
 		arrivals:      map[messaging.NodeID]arrival{},

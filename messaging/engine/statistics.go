@@ -45,10 +45,11 @@ type statistic struct {
 	counter bool
 }
 
-// statEntries returns all statistics as cmap entries.
-func (e *Engine) statEntries() []messaging.CmapEntry {
+// statEntries returns the statistics that have the given prefix, and some others. It skips most links and clients
+// for a long prefix, because libcmap reads the keys one by one.
+func (e *Engine) statEntries(prefix string) []messaging.CmapEntry {
 	var out []messaging.CmapEntry
-	for _, s := range e.statistics() {
+	for _, s := range e.statistics(prefix) {
 		v := s.value
 		if s.counter {
 			v -= min(v, e.cleared[s.key])
@@ -59,7 +60,7 @@ func (e *Engine) statEntries() []messaging.CmapEntry {
 		out = append(out, delayEntries(fmt.Sprintf("stats.schedmiss.%d.", i), m.at, m.delay)...)
 	}
 	out = append(out, e.gapEntries()...)
-	out = append(out, e.clientEntries()...)
+	out = append(out, e.clientEntries(prefix)...)
 	slices.SortFunc(out, func(x, y messaging.CmapEntry) int { return strings.Compare(x.Key, y.Key) })
 	return out
 }
@@ -72,7 +73,7 @@ func delayEntries(key string, at time.Time, delay time.Duration) []messaging.Cma
 	}
 }
 
-func (e *Engine) statistics() []statistic {
+func (e *Engine) statistics(prefix string) []statistic {
 	s := e.core.Stats()
 	var out []statistic
 	for key, v := range map[string]uint64{
@@ -93,7 +94,7 @@ func (e *Engine) statistics() []statistic {
 	gauge("srp.mtt_rx_token", 32, uint64(max(s.RotationNanos, 0))/uint64(time.Millisecond))
 	gauge("pg.msg_reserved", 32, uint64(s.QueuedMessages))
 	gauge("pg.msg_queue_avail", 32, uint64(max(e.cfg.Totem.SendQueue-s.QueuedBytes, 0)))
-	gauge("ipcs.global.active", 64, uint64(len(e.members)))
+	gauge("ipcs.global.active", 64, e.countClients())
 	out = append(out, statistic{statsPrefix + "ipcs.global.closed", 64, e.stats.closed, true})
 	out = append(out, e.trafficStatistics()...)
 	if e.cfg.Transport == knetName {
@@ -104,6 +105,10 @@ func (e *Engine) statistics() []statistic {
 		failed = e.wire.Stats().Failed
 	}
 	for _, l := range e.links.States() {
+		key := linkID{l.Peer, l.Link}.prefix()
+		if !overlaps(prefix, key) {
+			continue
+		}
 		up := uint64(0)
 		if l.Up {
 			up = 1
@@ -113,8 +118,7 @@ func (e *Engine) statistics() []statistic {
 			c = p.counts[l.Link]
 			c.recordFailures(failed[transport.Path{Link: l.Link, To: p.addrs[l.Link]}])
 		}
-		prefix := fmt.Sprintf("%sknet.node%d.link%d.", statsPrefix, l.Peer, l.Link)
-		out = append(out, linkStatistics(prefix, up, uint64(e.maxPacketSizeTo(l.Peer, l.Link)), l.Latency, &c)...)
+		out = append(out, linkStatistics(key, up, uint64(e.maxPacketSizeTo(l.Peer, l.Link)), l.Latency, &c)...)
 	}
 	return out
 }
@@ -290,7 +294,7 @@ func (b *Bus) ClearStats(ctx context.Context, part string) error {
 			messaging.ErrInvalid, part, strings.Join(slices.Sorted(maps.Keys(statParts)), ", "))
 	}
 	return b.e.call(ctx, func() {
-		for _, s := range b.e.statistics() {
+		for _, s := range b.e.statistics(statsPrefix) {
 			if slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(s.key, p) }) {
 				b.e.cleared[s.key] = s.value
 			}

@@ -100,7 +100,7 @@ func (b *Bus) Cmap(ctx context.Context, prefix string) ([]messaging.CmapEntry, e
 		return b.e.appendDeviceEntries(out, prefix), nil
 	}
 	var stats []messaging.CmapEntry
-	if err := b.e.call(ctx, func() { stats = b.e.statEntries() }); err != nil {
+	if err := b.e.call(ctx, func() { stats = b.e.statEntries(prefix) }); err != nil {
 		return nil, err
 	}
 	return slices.DeleteFunc(stats, func(s messaging.CmapEntry) bool { return !strings.HasPrefix(s.Key, prefix) }), nil

@@ -6,7 +6,6 @@ package engine
 import (
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"time"
 
@@ -242,33 +241,6 @@ func (e *Engine) publishTriggers() {
 	for _, key := range []string{dumpKey, "runtime.blackbox.dump_state", gatherKey} {
 		e.setCmapStr(key, "no")
 	}
-}
-
-// cpgService is corosync's number for the process group service.
-const cpgService = 2
-
-// clientEntries returns the statistics of each local group member.
-func (e *Engine) clientEntries() []messaging.CmapEntry {
-	var out []messaging.CmapEntry
-	for id, m := range e.members {
-		key := fmt.Sprintf("%sipcs.service%d.%d.0x%x.", statsPrefix, cpgService, m.pid, id)
-		queued := m.queue.len()
-		busy := uint64(0)
-		if queued > 0 {
-			busy = 1
-		}
-		given := m.dispatched - min(uint64(queued), m.dispatched)
-		requests := m.requests.Load()
-		out = append(out, cmap.Str(key+"procname", m.procname),
-			cmap.Uint(key+"requests", 64, requests), cmap.Uint(key+"responses", 64, requests),
-			cmap.Uint(key+"dispatched", 64, given), cmap.Uint(key+"sent", 32, given&(1<<32-1)),
-			cmap.Uint(key+"queued", 32, uint64(queued)),
-			messaging.CmapEntry{Key: key + "queueing", Type: "i32", Value: strconv.FormatUint(busy, 10)},
-			cmap.Uint(key+"flow_control", 32, 0), cmap.Uint(key+"flow_control_count", 64, m.waits.Load()),
-			cmap.Uint(key+"invalid_request", 64, 0), cmap.Uint(key+"overload", 64, 0),
-			cmap.Uint(key+"recv_retries", 64, 0), cmap.Uint(key+"send_retries", 64, 0))
-	}
-	return out
 }
 
 // maxProcname is the longest process name that the kernel stores.

@@ -35,13 +35,15 @@ type server struct {
 	Config
 	policy      ipc.Policy
 	memberships memberships
+	shutdown    shutdownPolls
 }
 
 // A client is one connection to a service.
 type client struct {
 	*qb.Conn
 	*server
-	bus *engine.Bus
+	bus   *engine.Bus
+	stats *engine.Connection
 }
 
 // A service serves a connection until it ends.
@@ -49,8 +51,11 @@ type service func(ctx context.Context, c *client) error
 
 func (s *server) services() map[string]service {
 	return map[string]service{
-		"cpg":    serveCPG,
-		"quorum": serveQuorum,
+		"cpg":        serveCPG,
+		"quorum":     serveQuorum,
+		"votequorum": serveVotequorum,
+		"cmap":       serveCmap,
+		"cfg":        serveCfg,
 	}
 }
 
@@ -60,6 +65,7 @@ func Serve(ctx context.Context, cfg Config) {
 		return cfg.Allowed != nil && cfg.Allowed(c.UID, c.GID, c.Groups)
 	}))}
 	s.memberships.holders = map[membership]*cpgClient{}
+	s.shutdown.trackers = map[*cfgClient]bool{}
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	for name, serve := range s.services() {
@@ -72,14 +78,41 @@ func Serve(ctx context.Context, cfg Config) {
 		transport := &qb.Server{
 			Service: name, Dir: cfg.Dir, Log: cfg.Log, Policy: s.policy, Ready: cfg.Engine.HasRing,
 			MaxMessage: func(int) int { return maxMessage },
-			Handle: func(ctx context.Context, conn *qb.Conn) error {
-				c := &client{Conn: conn, server: s, bus: cfg.Engine.Bus(uint32(conn.Cred.PID))}
-				defer func() { _ = c.bus.Close() }()
-				return serve(ctx, c)
-			},
+			Handle:     func(ctx context.Context, conn *qb.Conn) error { return s.handle(ctx, conn, name, serve) },
 		}
 		wg.Go(func() { transport.Serve(ctx, lis) })
 	}
+}
+
+func (s *server) handle(ctx context.Context, conn *qb.Conn, name string, serve service) (err error) {
+	c := &client{Conn: conn, server: s, bus: s.Engine.Bus(uint32(conn.Cred.PID))}
+	defer func() { _ = c.bus.Close() }()
+	if c.stats, err = c.bus.Connect(name); err != nil {
+		return err
+	}
+	defer c.stats.Close()
+	return serve(ctx, c)
+}
+
+// Next calls [qb.Conn.Next] and counts the request.
+func (c *client) Next(ctx context.Context) (qb.Message, error) {
+	request, err := c.Conn.Next(ctx)
+	if err == nil {
+		c.stats.Requests.Add(1)
+	}
+	return request, err
+}
+
+// Send counts an event and calls [qb.Conn.Send].
+func (c *client) Send(ctx context.Context, parts ...[]byte) error {
+	c.stats.Events.Add(1)
+	return c.Conn.Send(ctx, parts...)
+}
+
+// Queue counts an event and calls [qb.Conn.Queue].
+func (c *client) Queue(ctx context.Context, parts ...[]byte) error {
+	c.stats.Events.Add(1)
+	return c.Conn.Queue(ctx, parts...)
 }
 
 func (c *client) isAdmin() bool { return c.policy.Permits(c.Cred, ipc.AccessAdmin) }
@@ -91,8 +124,11 @@ type call struct {
 	// answerSize is the size of a successful response, or 0 if the response is only a header. The library cannot read a
 	// longer one.
 	answerSize int
+	needsAdmin bool // only root and the daemons' user may make the request
 	// run executes the request and fills in the fields of the response.
 	run func(ctx context.Context, request, response qb.Message) code
+	// runWithTail replaces run if the response ends with data of variable length.
+	runWithTail func(ctx context.Context, request, response qb.Message) ([]byte, code)
 }
 
 // serveCalls answers requests until the connection ends. The table maps the ID of each request to its call.
@@ -111,11 +147,22 @@ func (c *client) serveCalls(ctx context.Context, calls map[uint32]call) error {
 // answer executes one request and sends its response.
 func (c *client) answer(ctx context.Context, calls map[uint32]call, request qb.Message) error {
 	k, known := calls[request.ID()]
-	response := qb.NewMessage(k.response, max(k.answerSize, qb.ResponseHeader), uint32(errInvalidParam))
-	if known && len(request) >= k.size {
-		response.Set32(16, uint32(k.run(ctx, request, response)))
+	response := qb.NewMessage(k.response, max(k.answerSize, qb.ResponseHeader), 0)
+	var tail []byte
+	var result code
+	switch {
+	case !known || len(request) < k.size:
+		c.stats.Invalid.Add(1)
+		result = errInvalidParam
+	case k.needsAdmin && !c.isAdmin():
+		result = errAccess
+	case k.runWithTail != nil:
+		tail, result = k.runWithTail(ctx, request, response)
+	default:
+		result = k.run(ctx, request, response)
 	}
-	return c.Respond(response)
+	c.stats.Responses.Add(1)
+	return c.Respond(response.Set32(8, uint32(len(response)+len(tail))).Set32(16, uint32(result)), tail)
 }
 
 // A code is a value of corosync's type cs_error_t.
@@ -135,6 +182,7 @@ const (
 	errNameTooLong     code = 13
 	errExist           code = 14
 	errInterrupt       code = 16
+	errNameNotFound    code = 17
 	errNotSupported    code = 19
 	errFailedOperation code = 21
 	errTooBig          code = 26
