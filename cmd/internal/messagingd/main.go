@@ -30,7 +30,11 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	name := fs.String("node", os.Getenv("QUORATE_NODE"), "name of this node in the nodelist, if its addresses do not identify it")
 	fs.Bool("f", true, "stay in the foreground (always the case)")
 	version := fs.Bool("v", false, "show the version and exit")
+	openSockets := fs.Bool("open-sockets", false, "open the sockets of corosync's C libraries for the running daemon, and exit")
 	return func(ctx context.Context, env *daemon.Env) error {
+		if *openSockets {
+			return sendSockets(handoverPath(env.Paths), nativeServices[:])
+		}
 		if *version {
 			fmt.Printf("Corosync Cluster Engine, version '%s'\n", node.Version)
 			return nil
@@ -89,8 +93,9 @@ func run(ctx context.Context, env *daemon.Env, cfg engine.Config, locked bool) e
 		releaseMemory(ctx, env.Log, locked)
 		return nil
 	})
+	fromRoot := expectRootSockets(env) // before the daemon is ready, because systemd then starts the sender
 	g.Go(func() error {
-		serveNative(ctx, env, e, node.Allowed(cfg.Cmap))
+		serveNative(ctx, env, e, node.Allowed(cfg.Cmap), fromRoot)
 		return nil
 	})
 	g.Go(func() error { return node.KeepSocket(ctx, cfg.Cmap, env.Paths.Socket("messagingd")) })
