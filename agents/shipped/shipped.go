@@ -63,6 +63,7 @@ func allAgents() []agent {
 		{name: "ifspeed", actions: interfaceSpeed().actions()},
 		{name: "attribute", actions: attributeActions()},
 		{name: "ClusterMon", actions: clusterMonActions()},
+		{name: "controld", actions: controldActions()},
 		{name: "webdemo", actions: webActions()},
 		{name: "fence_quorate_lab", actions: labActions(), fence: true},
 		{name: "fence_quorate_sbd", actions: sbdActions(), fence: true},

@@ -13,9 +13,8 @@ func Unsupported(class, provider, typ string) string {
 			"such as monitor_scripts of ocf:heartbeat:VirtualDomain"
 	case class == "upstart":
 		return "the class upstart is not supported: use systemd:" + typ
-	case class == "ocf" && provider == "pacemaker" && (typ == "controld" || typ == "o2cb"):
-		return "ocf:pacemaker:" + typ + " is not supported, since its daemon needs corosync's own libraries: " +
-			"mount the file system on one node at a time, and share it by NFS"
+	case class == "ocf" && provider == "pacemaker" && typ == "o2cb":
+		return "ocf:pacemaker:o2cb is not supported, because its daemon is obsolete: OCFS2 needs only ocf:pacemaker:controld"
 	}
 	return ""
 }

@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package dlm holds what several daemons need to know about the distributed lock manager's daemon, dlm_controld.
 package dlm
 
 import "strconv"
