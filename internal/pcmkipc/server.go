@@ -24,6 +24,8 @@ type Server struct {
 	// Buffer returns the size of the buffer for a new connection, which limits the length of responses. If it is nil, the
 	// size is [DefaultBuffer].
 	Buffer func() int
+	// Ready reports whether the service accepts new clients. It may be nil.
+	Ready func() bool
 	// Handle serves a connection. Its context ends when the client disconnects.
 	Handle func(ctx context.Context, c *Conn) error
 }
@@ -53,7 +55,7 @@ func (s Server) Start() (stop func()) {
 func (s Server) serve(ctx context.Context, lis *net.UnixListener) {
 	policy := ipc.NewPolicy()
 	server := qb.Server{
-		Service: s.Service, Dir: s.Dir, Log: s.Log, Policy: policy,
+		Service: s.Service, Dir: s.Dir, Log: s.Log, Policy: policy, Ready: s.Ready,
 		MaxMessage: func(int) int {
 			if s.Buffer == nil {
 				return DefaultBuffer
