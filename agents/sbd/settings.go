@@ -139,33 +139,27 @@ func (v Variables) Idle() (lines []string) {
 // variables from sbd's configuration file, and the second holds the SBD variables from Quorate's configuration
 // file.
 //
-// The function also returns warnings for the administrator. Most of the warnings concern settings that do not work
-// because sbd cannot communicate with Quorate's daemons.
+// The function also returns remarks for the administrator, about settings that have no effect or are unsafe.
 func Beside(its, ours Variables) (runs bool, remarks []string) {
 	say := func(when bool, text string) {
 		if when {
 			remarks = append(remarks, text)
 		}
 	}
-	unlessNo := func(name string) bool { return its[name] == "" || value.True(its[name]) }
-	dog := its["SBD_WATCHDOG_DEV"]
+	dog, isWanted := its["SBD_WATCHDOG_DEV"], ours["WATCHDOG_DEVICE"] == DaemonWatchdog
 	switch {
 	case len(ours.Devices()) > 0:
 		say(true, "the sbd daemon is not started, because lrmd itself monitors the disks that SBD_DEVICE lists in "+
 			"/etc/default/quorate")
-	case len(its.Devices()) == 0:
-		say(true, "the sbd daemon is not started, because its diskless mode (no SBD_DEVICE) does not work with Quorate; "+
-			"set the cluster option stonith-watchdog-timeout instead")
+		say(isWanted, "WATCHDOG_DEVICE=sbd leaves lrmd without a watchdog; remove that setting or SBD_DEVICE from /etc/default/quorate")
+	case len(its.Devices()) == 0 && !isWanted:
+		say(true, "the sbd daemon is not started, because lrmd replaces its diskless mode (no SBD_DEVICE) if the cluster option "+
+			"stonith-watchdog-timeout is set; to run sbd instead, set WATCHDOG_DEVICE=sbd in /etc/default/quorate")
 		say(its["SBD_WATCHDOG_TIMEOUT"] != "", "SBD_WATCHDOG_TIMEOUT has no effect: "+
 			"the watchdog timeout is half of stonith-watchdog-timeout, or 5s if that option is negative")
 	default:
-		say(unlessNo("SBD_PACEMAKER"), "SBD_PACEMAKER=yes has no effect: "+
-			"the sbd daemon cannot see the state of this cluster, so it resets any node that loses its SBD disks, "+
-			"even a healthy one; to avoid that, set SBD_DEVICE in /etc/default/quorate "+
-			"so that lrmd watches the disks instead")
-		say(unlessNo("SBD_SYNC_RESOURCE_STARTUP"),
-			"SBD_SYNC_RESOURCE_STARTUP=yes has no effect, because systemd already delays resources until sbd is running; "+
-				"set SBD_SYNC_RESOURCE_STARTUP=no and SBD_PACEMAKER=no")
+		say(len(its.Devices()) > 0 && isWanted, "WATCHDOG_DEVICE=sbd has no effect: "+
+			"with disks, the sbd daemon keeps a node without quorum running, so stonith-watchdog-timeout cannot rely on it")
 		say(dog == "/dev/null", "SBD_WATCHDOG_DEV=/dev/null: without a watchdog, a hung node counts as fenced although it may keep running")
 		return true, remarks
 	}
@@ -173,3 +167,9 @@ func Beside(its, ours Variables) (runs bool, remarks []string) {
 		"SBD_WATCHDOG_DEV has no effect: set WATCHDOG_DEVICE in /etc/default/quorate")
 	return false, remarks
 }
+
+// DaemonWatchdog is the value of WATCHDOG_DEVICE that leaves the watchdog device to a diskless sbd daemon.
+const DaemonWatchdog = "sbd"
+
+// IsOn reports whether a Boolean variable that defaults to yes is on.
+func (v Variables) IsOn(name string) bool { return v[name] == "" || value.True(v[name]) }

@@ -84,11 +84,29 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	env.KillIfHung()
 	env.Ready()
 
+	watcher := startSBDLink(env, cfg, lazy, settings.Get("WATCHDOG_DEVICE"))
+	defer watcher.stop()
+	defer context.AfterFunc(ctx, watcher.service.BeginShutdown)()
+	if err := watcher.awaitWatcher(ctx); err != nil {
+		return err
+	}
 	st, err := awaitIdentity(ctx, env, cfg.Bus)
 	if err != nil {
+		watcher.reportEarlyStop()
 		return nil // The daemon was stopped before it had joined a ring, so there is nothing to leave.
 	}
 	cfg.Core = coreConfig(st, host)
+	if err := control(ctx, env, cfg, below, lazy, settings, hidden); err != nil {
+		return err
+	}
+	watcher.reportCleanStop()
+	return nil
+}
+
+// control creates the engine, and runs it until this node has left the cluster.
+func control(ctx context.Context, env *daemon.Env, cfg engine.Config, below clients, lazy *engine.Lazy,
+	settings envfile.Environment, hidden []string,
+) error {
 	cfg.Core.BootID, cfg.Core.BootAge = bootID(env.Paths), bootAge(env.Paths)
 	lease := &leaseFile{path: filepath.Join(env.Paths.RunDir(), "watchdog-lease"), boot: cfg.Core.BootID, log: env.Log}
 	cfg.Core.Lease, cfg.KeepLease = lease.load(), lease.store
@@ -116,7 +134,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	running, stopped := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopped()
 	defer context.AfterFunc(ctx, func() { shutDown(running, env, e) })()
-	err = e.Run(context.WithoutCancel(ctx))
+	err := e.Run(context.WithoutCancel(ctx))
 	if err == nil || errors.Is(err, local.ErrFenced) || ctx.Err() != nil {
 		start.reset() // The service manager does not restart the controller.
 	}
