@@ -46,7 +46,7 @@ func (s watchedSlots) devicesNotIn(other watchedSlots) []string {
 //
 // Errors are only logged, because a node must be able to start after a broken disk has been replaced.
 func (g *Guard) vacateFormerSlots(ctx context.Context) {
-	if g.isSBDRunning() {
+	if disks.DaemonPID(g.Paths) != 0 {
 		return // The sbd daemon may have taken over the slots.
 	}
 	g.slotsMu.Lock()

@@ -119,7 +119,7 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 		// stay, because the other nodes already rely on it.
 		g.claims[controllerUser] = claim{}
 	}
-	if errors.Is(err, syscall.EBUSY) && g.isSBDRunning() {
+	if errors.Is(err, syscall.EBUSY) && disks.DaemonPID(g.Paths) != 0 {
 		err = errors.New("the sbd daemon is using the watchdog: unset stonith-watchdog-timeout, " +
 			"or move SBD_DEVICE from sbd's configuration file to /etc/default/quorate")
 	}
@@ -206,7 +206,7 @@ func (g *Guard) applyReport(s lrmd.Standing) (watcher string, err error) {
 	switch {
 	case isLate && !s.Left:
 		return "", errSlowDriver
-	case g.watcher == nil && g.isSBDRunning():
+	case g.watcher == nil && disks.DaemonPID(g.Paths) != 0:
 		return "sbd", nil
 	case g.watcher == nil:
 		return "", nil
@@ -260,12 +260,6 @@ func (g *Guard) watcherOfLocked(slot string) string {
 			"remedy", `set SBD_OPTS="-n NAME" in /etc/default/quorate and restart the stack, or correct pcmk_host_map`)
 	}
 	return lrmd.WrongSlot
-}
-
-func (g *Guard) isSBDRunning() bool {
-	pid, _ := os.ReadFile(g.Paths.Abs("/run/sbd.pid")) // if this fails, the next read fails too
-	name, _ := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/comm")
-	return string(name) == "sbd\n"
 }
 
 func (g *Guard) saveLocked() error {
@@ -362,7 +356,7 @@ func (g *Guard) createWatcher(v sbd.Variables, isAdding bool) (sbd.Settings, err
 	case !errors.Is(err, fs.ErrNotExist) && len(v.Devices()) > 0:
 	case len(v.Devices()) == 0:
 		return d.Settings, nil
-	case g.isSBDRunning():
+	case disks.DaemonPID(g.Paths) != 0:
 		g.Log.Warn("not monitoring the SBD disks because the sbd daemon is still running and monitors them",
 			"remedy", "systemctl restart corosync")
 		return d.Settings, nil

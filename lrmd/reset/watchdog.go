@@ -43,7 +43,7 @@ var (
 // A Watchdog resets the machine unless it is fed. It is safe for concurrent use.
 type Watchdog struct {
 	// Root is the node's root directory, as for [Machine]. Device is the path of the
-	// watchdog device or the constant [Software], and defaults to /dev/watchdog.
+	// watchdog device, [Software] or [sbd.DaemonWatchdog], and defaults to /dev/watchdog.
 	Root, Device string
 	Clock        clock.Clock
 	// The Record field is the path of a file that names the armed watchdog device. A restarted executor keeps feeding
@@ -56,6 +56,7 @@ type Watchdog struct {
 	timeout time.Duration // guarded by mu; timeout set on the open device
 	kept    bool          // guarded by mu; systemd's store holds the open device
 	timer   clock.Timer   // guarded by mu
+	daemon  sbdDaemon     // guarded by mu; the sbd daemon that was last found to hold the device
 	// The reliedOn field is set if the cluster already relied on SBD to fence this node when the executor started. The
 	// executor then accepts even an unreliable watchdog driver, because the alternative is to leave the SBD watcher
 	// without any watchdog.
@@ -104,6 +105,8 @@ func (w *Watchdog) Feed(timeout time.Duration) (string, error) {
 	switch {
 	case w.Root != "" && w.Root != "/":
 		return "", ErrRelocated
+	case path == sbd.DaemonWatchdog:
+		return w.feedBesideSBDLocked(timeout)
 	case path == Software:
 		return "a software watchdog, which does not work if the kernel or the executor hangs", w.feedTimerLocked(timeout)
 	}
