@@ -39,6 +39,9 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 			fmt.Printf("Corosync Cluster Engine, version '%s'\n", node.Version)
 			return nil
 		}
+		if err := refuseAbandonedLockspaces(env.Paths); err != nil && !*test {
+			return err
+		}
 		s, err := newConfigBuilder(ctx, env, *file, *name)
 		if err != nil {
 			return err
@@ -50,7 +53,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		}
 		setPriority(env.Log, s.urgency)
 		locked := lockMemory(env.Log)
-		return run(ctx, env, cfg, locked)
+		return explainExit(env, run(ctx, env, cfg, locked))
 	}
 }
 
