@@ -39,17 +39,31 @@ func (c Cluster) command(argv ...string) action {
 	return func(ctx context.Context, node string) error { return c.Fleet.Run(ctx, node, nil, nil, argv...) }
 }
 
+// checkLockspaces is a script that fails if the end of the node's messaging daemon would abandon DLM lockspaces. It
+// disregards those of lvmlockd.service, because a stop of corosync.service stops that unit.
+const checkLockspaces = `[ -d "$QUORATE_ROOT/run/dlm_controld" ] && systemctl --quiet is-active corosync.service || exit 0
+released='^$'
+if systemctl --quiet is-active lvmlockd.service; then released=^lvm_; fi
+used=$(ls "$QUORATE_ROOT/sys/kernel/dlm" 2>/dev/null | grep -v "$released" | paste -s -d ' ')
+[ -z "$used" ] || { echo "these DLM lockspaces are in use: $used" >&2; exit 1; }`
+
 // Stop stops the cluster daemons on the given nodes, in two phases. First all the nodes stop their resources, and
 // only then do they leave the membership. If some nodes left earlier, the remaining nodes could lose quorum while
-// they were still stopping resources.
+// they were still stopping resources. For the same reason, no node leaves if one of them still has DLM lockspaces.
 func (c Cluster) Stop(ctx context.Context, nodes ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, StopPatience)
 	defer cancel()
 	drained := make([]error, len(nodes))
-	_ = remote.Each(nodes, func(i int, node string) error { // errors are reported below
-		drained[i] = c.command("systemctl", "stop", "pacemaker.service")(ctx, node)
-		return nil
+	err := remote.Each(nodes, func(i int, node string) error {
+		if drained[i] = c.command("systemctl", "stop", "pacemaker.service")(ctx, node); drained[i] != nil {
+			return nil // the error is reported below
+		}
+		return c.command("sh", "-c", checkLockspaces)(ctx, node)
 	})
+	if err != nil {
+		return errors.Join(errors.Join(drained...), err, errors.New("only pacemaker.service was stopped, because a node that leaves "+
+			"with DLM lockspaces is fenced: unmount their file systems and deactivate their volume groups, or run crm cluster start"))
+	}
 	return remote.Each(nodes, func(i int, node string) error {
 		if drained[i] != nil {
 			return drained[i]
