@@ -120,9 +120,14 @@ func TestDebiansLibrariesReadTheCIBAndPingTheDaemons(t *testing.T) {
 	}
 
 	// This CIB is larger than the smallest buffer.
-	c.run(n, "sh", "-c", `for i in $(seq 15); do
-		crm_attribute --name padding$i --update "$(head -c 100000 /dev/zero | tr '\0' x)" || exit
-	done`)
+	var padding strings.Builder
+	for i := range 16 {
+		fmt.Fprintf(&padding, `<nvpair id="padding%d" name="padding%[1]d" value="%s"/>`, i, strings.Repeat("x", 70000))
+	}
+	if err := n.WriteFile("/root/padding.xml", 0o644, `<meta_attributes id="large">`+padding.String()+`</meta_attributes>`); err != nil {
+		t.Fatal(err)
+	}
+	c.run(n, "cibadmin", "-C", "-o", "rsc_defaults", "-x", "/root/padding.xml")
 	if out := c.run(n, "pcmkclient", "cib"); !strings.Contains(out, `validate-with="none"`) || !strings.Contains(out, `name="padding15"`) {
 		t.Errorf("root gets %.500s", out)
 	}
