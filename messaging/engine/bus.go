@@ -184,6 +184,9 @@ func (e *Engine) removeMember(m *member) {
 	m.left = true
 	m.bus.removeMember(m)
 	delete(e.members, m.id)
+	if m.group == dlm.Group {
+		e.cfg.Cmap.DeletePrefix(dlm.FailurePrefix) // Only a running dlm_controld keeps these keys current.
+	}
 	if m.isConnection() {
 		e.stats.closed++
 		e.reportDeleted(m.entries)

@@ -12,18 +12,11 @@ import (
 // that the keys are current by the time that it asks for a fencing.
 func (e *Engine) noteDLMChange(change *messaging.ConfigChange) {
 	for _, l := range change.Left {
-		switch {
-		case l.Member.Node == e.cfg.Self:
-			e.cfg.Cmap.DeletePrefix(dlm.FailurePrefix)
-			return
-		case l.Reason != messaging.ReasonLeave:
+		if l.Reason != messaging.ReasonLeave {
 			e.setCmapUint(dlm.FailureKey(uint32(l.Member.Node)), 64, change.Ring.Seq)
 		}
 	}
 	for _, j := range change.Joined {
-		if j.Member.Node == e.cfg.Self {
-			e.cfg.Cmap.DeletePrefix(dlm.FailurePrefix) // Nobody has kept the keys current since the previous daemon.
-		}
 		e.cfg.Cmap.Delete(dlm.FailureKey(uint32(j.Member.Node)))
 	}
 }

@@ -63,7 +63,6 @@ func TestCmapShowsInWhichRingDLMLostAPeer(t *testing.T) {
 			t.Errorf("setting the key returns %v", err)
 		}
 		local.Close()
-		join(1)
-		wantFailed("after a restart of the local daemon")
+		wantFailed("while no local daemon runs")
 	})
 }
