@@ -78,6 +78,8 @@ type Config struct {
 	// Feed feeds the watchdog and returns the watchdog's name. A timeout of 0 disarms the
 	// watchdog.
 	Feed func(ctx context.Context, timeout time.Duration) (string, error)
+	// HoldsLocks reports whether the kernel has DLM lockspaces, which need not belong to any resource. It may be nil.
+	HoldsLocks func() bool
 	// Ping returns nil if a local daemon answers. If Ping is nil, hung daemons go unnoticed.
 	Ping func(context.Context, step.Daemon) error
 	// Remotes connects to remote nodes.

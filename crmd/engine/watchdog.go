@@ -33,7 +33,8 @@ func (e *Engine) feed(x step.Feed) {
 	}
 	ctx, cancel := context.WithTimeout(e.ctx, left)
 	defer cancel()
-	if x.IfQuorate {
+	// DLM trusts watchdog fencing too, so a node with lockspaces is not idle.
+	if x.IfQuorate || x.Timeout > 0 && e.cfg.HoldsLocks != nil && e.cfg.HoldsLocks() {
 		// Do not feed the watchdog unless the messaging daemon confirms quorum. A daemon that
 		// has not formed a ring yet counts as having no quorum, even if this node's watchdog
 		// lease is still valid. The lease is not enough because the DC might run an older

@@ -28,6 +28,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/internal/dlm"
 	"github.com/quorate/quorate/internal/envfile"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/internal/ipc/ping"
@@ -116,6 +117,7 @@ func control(ctx context.Context, env *daemon.Env, cfg engine.Config, below clie
 	}
 	cfg.Fencer = &fencer.Fencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name}
 	cfg.Alert, cfg.Feed = below.executor.Alert, below.executor.Feed
+	cfg.HoldsLocks = func() bool { return len(dlm.Lockspaces(env.Paths)) > 0 }
 	cfg.Vouch = below.executor.Vouch
 	protector, unprotect := realtime.Start(env.Log, env.Paths.Socket("messagingd"))
 	defer unprotect()
