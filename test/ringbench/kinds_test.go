@@ -65,6 +65,14 @@ func compileCorosyncClient(tb testing.TB, image, source, program string) {
 		"-L", lib, "-Wl,--disable-new-dtags,-rpath,"+lib, "-lcpg", "-lquorum"))
 }
 
+// corosyncCommand returns the command that runs the image's corosync on a machine. Corosync loads its ciphers from a
+// fixed path, so the command first adds the image's libraries to the machine's own directory.
+func corosyncCommand(image string) []string {
+	const script = `lib=/usr/lib/x86_64-linux-gnu
+mount -t overlay -o "lowerdir=$lib:$0$lib" overlay "$lib" && exec "$0/usr/sbin/corosync" -f`
+	return []string{"/bin/sh", "-c", script, image}
+}
+
 // corosyncStack describes how to run corosync. It returns nil if corosync is not available.
 func corosyncStack(tb testing.TB) *stackKind {
 	tb.Helper()
@@ -77,7 +85,7 @@ func corosyncStack(tb testing.TB) *stackKind {
 		compileCorosyncClient(tb, image, source, filepath.Join(bin, name))
 	}
 	return &stackKind{
-		name: "corosync", argv: []string{filepath.Join(image, "usr/sbin/corosync"), "-f"}, server: "corosync",
+		name: "corosync", argv: corosyncCommand(image), server: "corosync",
 		cmap: []string{filepath.Join(image, "usr/sbin/corosync-cmapctl")}, quorum: []string{filepath.Join(image, "usr/sbin/corosync-quorumtool")},
 		watch: bin + "/viewwatch", bench: bin + "/cpgbench", lone: bin + "/lonelat",
 		env:  []string{"LD_LIBRARY_PATH=" + filepath.Join(image, "usr/lib/x86_64-linux-gnu")},
