@@ -4,6 +4,7 @@
 package qb
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,8 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // A Client is the client's side of a connection. It exists for tests that must send what libqb never would, or that
@@ -123,17 +126,33 @@ func (c *Client) Event(ctx context.Context) (Message, error) {
 		return nil, ErrClosed
 	}
 	defer context.AfterFunc(ctx, func() { _ = c.socket.SetReadDeadline(time.Now()) })()
-	if _, err := c.socket.Read(make([]byte, 1)); err != nil {
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		return nil, ErrClosed
+	if !c.awaitDoorbell() {
+		return nil, cmp.Or(ctx.Err(), ErrClosed)
 	}
-	return c.rings[2].read(nil, c.size)
+	// Like libqb, take the byte after the event. The server relies on that order to learn that the ring has room.
+	event, err := c.rings[2].read(nil, c.size)
+	if socket, rawErr := c.socket.SyscallConn(); rawErr == nil {
+		_ = socket.Control(func(fd uintptr) { _, _ = unix.Read(int(fd), make([]byte, 1)) }) // the byte is known to be there
+	}
+	return event, err
+}
+
+// awaitDoorbell waits until the socket has a byte, and leaves the byte there. It reports whether there is one.
+func (c *Client) awaitDoorbell() bool {
+	socket, err := c.socket.SyscallConn()
+	if err != nil {
+		return false
+	}
+	var n int
+	return socket.Read(func(fd uintptr) bool {
+		n, _, err = unix.Recvfrom(int(fd), make([]byte, 1), unix.MSG_PEEK)
+		return !errors.Is(err, unix.EAGAIN)
+	}) == nil && n > 0
 }
 
 // poll repeats try while it returns the error "again" and the server still uses the rings.
 func (c *Client) poll(ctx context.Context, again error, try func() error) error {
+	const minPause, maxPause = 50 * time.Microsecond, 50 * time.Millisecond
 	for pause := minPause; ; pause = min(2*pause, maxPause) {
 		var references uint32
 		r := c.rings[0]

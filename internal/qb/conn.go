@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// Nothing tells a writer when a full ring has room again, so it polls with a pause that grows between these limits.
-const minPause, maxPause = 50 * time.Microsecond, 50 * time.Millisecond
+// recheckInterval is how often a writer looks at a full ring if the socket does not wake it first.
+const recheckInterval = 50 * time.Millisecond
 
 // doorbells is the source of the bytes that announce events. Their value does not matter.
 var doorbells [4096]byte
@@ -55,9 +55,13 @@ func (c *Conn) Close() error { return c.socket.Close() }
 func (c *Conn) countRequests() {
 	defer close(c.gone)
 	capacity := int64(dataSize(c.size) / (chunkHeader + RequestHeader))
-	buf := make([]byte, len(doorbells))
+	socket, err := c.socket.SyscallConn()
+	if err != nil {
+		return
+	}
+	reader := &doorbellReader{socket: socket}
 	for {
-		n, err := c.socket.Read(buf)
+		n, err := reader.next()
 		if c.announced.Add(int64(n)) > capacity+1 {
 			c.fault = fmt.Errorf("%w: more requests were announced than the ring can hold", ErrProtocol)
 			return
@@ -129,25 +133,44 @@ func (c *Conn) Send(ctx context.Context, parts ...[]byte) error {
 func (c *Conn) Queue(ctx context.Context, parts ...[]byte) error {
 	c.eventMu.Lock()
 	defer c.eventMu.Unlock()
-	for pause := minPause; ; pause = min(2*pause, maxPause) {
-		err := c.event.write(parts...)
-		if err == nil {
-			c.unannounced++
-		}
-		if !errors.Is(err, errFull) {
-			return err
-		}
-		if err := c.flushLocked(ctx); err != nil {
-			return err
-		}
-		select {
-		case <-time.After(pause):
-		case <-c.gone:
-			return ErrClosed
-		case <-ctx.Done():
-			return ctx.Err()
+	err := c.event.write(parts...)
+	for errors.Is(err, errFull) {
+		if err = c.flushLocked(ctx); err == nil {
+			err = c.writeWhenReadLocked(ctx, parts)
 		}
 	}
+	if err == nil {
+		c.unannounced++
+	}
+	return err
+}
+
+// writeWhenReadLocked writes an event as soon as the client has made room. It returns errFull after recheckInterval.
+//
+// The client does not announce that it has read an event, but it takes the event's byte from the socket afterward. Each
+// time that it has taken the last byte of a flush, Linux reports the socket as writable again. A timer could not replace
+// that signal, because an idle Go program sleeps for at least a millisecond, and a client empties a ring much faster.
+func (c *Conn) writeWhenReadLocked(ctx context.Context, parts [][]byte) error {
+	socket, err := c.socket.SyscallConn()
+	if err != nil || c.socket.SetWriteDeadline(time.Now().Add(recheckInterval)) != nil {
+		return ErrClosed
+	}
+	defer func() { _ = c.socket.SetWriteDeadline(time.Time{}) }() // this fails only on a closed socket
+	// After a timeout, err is still errFull. If the socket was closed, the next call notices that.
+	err = errFull
+	_ = socket.Write(func(uintptr) bool {
+		select {
+		case <-c.gone:
+			err = ErrClosed
+		default:
+			err = c.event.write(parts...)
+		}
+		return !errors.Is(err, errFull)
+	})
+	if errors.Is(err, errFull) && ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return err
 }
 
 // Flush announces the events that [Conn.Queue] has written. It waits while the socket is full.
