@@ -40,6 +40,13 @@ const (
 	throttleTimeout = 100 * time.Millisecond
 )
 
+// These constants pace a session's sending by its reading. While it has more than longQueue unread events or paceBytes
+// unread bytes, a message waits for at most paceTimeout. A short queue stays in the processor's cache.
+const (
+	paceBytes   = 1 << 20
+	paceTimeout = 5 * time.Millisecond
+)
+
 // An eventQueue carries events from the engine to one reader.
 type eventQueue struct {
 	// isPatient delays throttling until the queue is half full. A C program with one thread often sends many messages
@@ -52,6 +59,8 @@ type eventQueue struct {
 	err       error             // guarded by mu; the reason why the queue was closed
 	signal    chan struct{}     // wakes the reader; capacity 1
 	drained   chan struct{}     // signals that the queue is back below the throttling limits; capacity 1
+	// taken is closed when the reader takes its next batch. It is nil unless a sender has asked for it, and is guarded by mu.
+	taken chan struct{}
 }
 
 func newEventQueue() *eventQueue {
@@ -182,6 +191,10 @@ func (q *eventQueue) takeLocked(count, size int) []messaging.Event {
 	crowded := q.isBackloggedLocked()
 	q.events = q.events[n:]
 	q.bytes -= bytes
+	if q.taken != nil {
+		close(q.taken)
+		q.taken = nil
+	}
 	if crowded && !q.isBackloggedLocked() {
 		q.signalDrainedLocked()
 	}
@@ -191,6 +204,18 @@ func (q *eventQueue) takeLocked(count, size int) []messaging.Event {
 		q.wakeLocked()
 	}
 	return out
+}
+
+// nextRead returns a channel that is closed when the reader takes its next batch. It returns nil if the queue is below
+// the pacing limits, or if an earlier call has already returned that channel.
+func (q *eventQueue) nextRead() <-chan struct{} {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.taken != nil || len(q.events) <= longQueue && q.bytes <= paceBytes {
+		return nil
+	}
+	q.taken = make(chan struct{})
+	return q.taken
 }
 
 func (q *eventQueue) isBackloggedLocked() bool {

@@ -105,7 +105,26 @@ func (s *Session) Multicast(ctx context.Context, body []byte) error {
 	if s.member == nil {
 		return fmt.Errorf("%w: the session has not joined a group", messaging.ErrInvalid)
 	}
+	s.pace()
 	return s.member.Multicast(ctx, body)
+}
+
+// pace lets the session's reader catch up before the session sends more. A program with one thread does not read while it
+// sends, so pace waits only once for each batch that the reader takes, and only briefly.
+func (s *Session) pace() {
+	taken := s.queue.nextRead()
+	if taken == nil {
+		return
+	}
+	timeout := s.bus.e.cfg.Clock.NewTimer(paceTimeout)
+	defer timeout.Stop()
+	for ; taken != nil; taken = s.queue.nextRead() {
+		select {
+		case <-taken:
+		case <-timeout.C():
+			return
+		}
+	}
 }
 
 // Leave asks to leave the group. Events keep arriving until the [Departure].
