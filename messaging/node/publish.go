@@ -22,11 +22,28 @@ var configPrefixes = []string{
 	"runtime.config.",
 }
 
+// textKeys lists the numeric settings that corosync stores as strings. The typed functions of libcmap fail on any other
+// type. The types change only here, because nodes compare the parsed entries with those of older releases.
+var textKeys = []string{
+	"quorum.device.net.port", "quorum.device.net.connect_timeout", "quorum.device.heuristics.timeout",
+	"quorum.device.heuristics.sync_timeout", "quorum.device.heuristics.interval", "quorum.disallowed", "totem.max_network_delay_const",
+}
+
 // Publish stores the settings from corosync.conf in cmap, together with the values that are actually in effect.
 // Watchers are not notified of keys whose values stay the same.
 func Publish(c *conf.Config, cfg *engine.Config, m *cmap.Map) error {
 	es := slices.Clone(c.Entries)
+	for i, e := range es {
+		if slices.Contains(textKeys, e.Key) {
+			es[i].Type = "str"
+		}
+	}
 	for i, n := range cfg.Nodes {
+		// DLM and corosync-cfgtool find the nodes by this key, so publish it even if the ID is derived from the address.
+		id := cmap.Uint(fmt.Sprintf("nodelist.node.%d.nodeid", i), 32, uint64(n.ID))
+		if !slices.ContainsFunc(c.Entries, func(e messaging.CmapEntry) bool { return e.Key == id.Key }) {
+			es = append(es, id)
+		}
 		if n.ID == cfg.Self {
 			es = append(es, cmap.Uint("nodelist.local_node_pos", 32, uint64(i)))
 		}
