@@ -45,14 +45,15 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 		io.Errorf("%s\n", err)
 		return exitError
 	}
-	action, arg, only, brief := "", "", "", false
+	action, arg, only, brief, force := "", "", "", false, false
 	for _, o := range opts {
 		switch o.name {
 		case "i":
 			only = o.arg
 		case "b":
 			brief = true
-		case "F": // ignored, because daemons cannot veto a shutdown
+		case "F":
+			force = true
 		case "a", "k":
 			id, ok := parsePositive(o.arg, math.MaxUint32)
 			if !ok {
@@ -68,11 +69,14 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 		io.Printf("%s", cfgtoolUsage)
 		return exitOK
 	}
+	if action == "H" && force {
+		action = "F"
+	}
 	return runCfgtoolAction(ctx, io, action, arg, only, brief)
 }
 
-// runCfgtoolAction runs the action with the given option letter. The arguments only and brief apply to the status of
-// the links.
+// runCfgtoolAction runs the action with the given option letter, of which F stands for -H --force. The arguments only
+// and brief apply to the status of the links.
 func runCfgtoolAction(ctx context.Context, io *cli.IO, action, arg, only string, brief bool) int {
 	// For a reload (-R) or a node kill (-k), print a progress message before contacting the
 	// daemon.
@@ -101,7 +105,9 @@ func runCfgtoolAction(ctx context.Context, io *cli.IO, action, arg, only string,
 	case "R":
 		return c.reload(ctx)
 	case "H":
-		return c.shutdown(ctx)
+		return c.shutdown(ctx, bus.TryShutdown)
+	case "F":
+		return c.shutdown(ctx, bus.Shutdown)
 	case "a":
 		return c.printAddresses(ctx, arg)
 	case "k":
@@ -278,9 +284,14 @@ func separatesNodes(change string) bool {
 	return key == "totem.cluster_name" || key == "totem.ip_version" || strings.HasSuffix(key, ".mcastport")
 }
 
-func (c *cfgtool) shutdown(ctx context.Context) int {
+func (c *cfgtool) shutdown(ctx context.Context, stop func(context.Context) error) int {
 	c.io.Printf("Shutting down corosync\n")
-	if err := c.bus.Shutdown(ctx); err != nil {
+	err := stop(ctx)
+	if errors.Is(err, messaging.ErrAgain) {
+		c.io.Errorf("Could not shutdown (error = CS_ERR_BUSY)\n%s\n", err)
+		return exitError
+	}
+	if err != nil {
 		c.io.Errorf("Could not shutdown (error = %s)\n", csError(err))
 		return exitError
 	}

@@ -207,6 +207,13 @@ func (b *Bus) Shutdown(ctx context.Context) error {
 	return b.err(err)
 }
 
+// TryShutdown is like [Bus.Shutdown], but first asks the programs that track libcfg. It fails with [messaging.ErrAgain]
+// if one of them does not agree.
+func (b *Bus) TryShutdown(ctx context.Context) error {
+	_, err := b.rpc.Shutdown(ctx, &pb.ShutdownRequest{Ask: true})
+	return b.err(err)
+}
+
 // WatchQuorum watches the quorum view.
 func (b *Bus) WatchQuorum(ctx context.Context) (messaging.QuorumWatch, error) {
 	wctx, cancel := context.WithCancel(context.WithoutCancel(ctx))

@@ -46,6 +46,19 @@ func (e *Engine) handleKill(s *cpg.Service, op *operation) {
 	}
 }
 
+// GuardShutdown sets the function that [Bus.TryShutdown] asks for consent.
+func (e *Engine) GuardShutdown(ask func(context.Context) error) { e.askToShutDown.Store(&ask) }
+
+// TryShutdown calls [Bus.Shutdown], unless the function that was passed to [Engine.GuardShutdown] returns an error.
+func (b *Bus) TryShutdown(ctx context.Context) error {
+	if ask := b.e.askToShutDown.Load(); ask != nil {
+		if err := (*ask)(ctx); err != nil {
+			return err
+		}
+	}
+	return b.Shutdown(ctx)
+}
+
 // ReopenLogs closes and reopens the log files.
 func (b *Bus) ReopenLogs(context.Context) error {
 	if b.e.cfg.ReopenLogs == nil {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -48,6 +49,7 @@ type Engine struct {
 	// These fields measure the time spent encrypting and decrypting packets.
 	sealing, opening timing
 	packing          compression
+	askToShutDown    atomic.Pointer[func(context.Context) error]
 
 	// The remaining fields are guarded by the engine's lock (see engineLock).
 	wire           transport.Wire

@@ -66,6 +66,7 @@ func Serve(ctx context.Context, cfg Config) {
 	}))}
 	s.memberships.holders = map[membership]*cpgClient{}
 	s.shutdown.trackers = map[*cfgClient]bool{}
+	cfg.Engine.GuardShutdown(func(ctx context.Context) error { return s.askToShutDown(ctx, nil, shutdownIfAgreed) })
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	for name, serve := range s.services() {

@@ -5,12 +5,14 @@ package native
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"strconv"
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/internal/qb"
+	"github.com/quorate/quorate/messaging"
 )
 
 // These are the modes of a request to shut down.
@@ -98,38 +100,56 @@ func (s *shutdownPolls) end() []int32 {
 	return p.refusers
 }
 
-func (g *cfgClient) tryShutdown(ctx context.Context, request, _ qb.Message) code {
-	mode := request.Uint32(16)
-	if mode > shutdownAtOnce {
-		return errInvalidParam
+// errPollIsOpen reports that another client is asking to shut down.
+var errPollIsOpen = fmt.Errorf("%w: another request to shut down is in progress", messaging.ErrAgain)
+
+// askToShutDown polls the trackers other than the asker, which may be nil. It returns nil if the daemon may shut down.
+func (s *server) askToShutDown(ctx context.Context, asker *cfgClient, mode uint32) error {
+	var gone <-chan struct{}
+	if asker != nil {
+		gone = asker.Gone()
 	}
-	if mode != shutdownAtOnce {
-		poll := g.shutdown.open(g, mode)
-		if poll == nil {
+	poll := s.shutdown.open(asker, mode)
+	if poll == nil {
+		return errPollIsOpen
+	}
+	mayIgnore := false
+	select {
+	case <-poll.done:
+		mayIgnore = mode == shutdownRegardless
+	case <-time.After(s.shutdownTimeout(ctx)):
+		mayIgnore = mode == shutdownRegardless
+	case <-gone:
+	case <-ctx.Done():
+	}
+	refusers := s.shutdown.end()
+	if len(refusers) == 0 || mayIgnore {
+		return nil
+	}
+	s.Log.Warn("not shutting down, because local programs have not agreed; stop them first", "pids", refusers)
+	return fmt.Errorf("%w: the processes %v have not agreed to the shutdown; stop them first, or force the shutdown",
+		messaging.ErrAgain, refusers)
+}
+
+func (g *cfgClient) tryShutdown(ctx context.Context, request, _ qb.Message) code {
+	switch mode := request.Uint32(16); mode {
+	case shutdownIfAgreed, shutdownRegardless:
+		if err := g.askToShutDown(ctx, g, mode); errors.Is(err, errPollIsOpen) {
 			return errExist
-		}
-		isCanceled := false
-		select {
-		case <-poll.done:
-		case <-time.After(g.shutdownTimeout(ctx)):
-		case <-g.Gone():
-			isCanceled = true
-		case <-ctx.Done():
-			isCanceled = true
-		}
-		refusers := g.shutdown.end()
-		if len(refusers) > 0 && (mode == shutdownIfAgreed || isCanceled) {
-			g.Log.Warn("not shutting down, because local programs have not agreed; stop them first", "pids", refusers)
+		} else if err != nil {
 			return errBusy
 		}
+	case shutdownAtOnce:
+	default:
+		return errInvalidParam
 	}
 	g.Log.Info("shutting down at the request of a local program", "pid", g.Cred.PID)
 	g.mustShutDown = true
 	return ok
 }
 
-func (g *cfgClient) shutdownTimeout(ctx context.Context) time.Duration {
-	entries, _ := g.bus.Cmap(ctx, shutdownTimeoutKey)
+func (s *server) shutdownTimeout(ctx context.Context) time.Duration {
+	entries, _ := s.Engine.Bus(0).Cmap(ctx, shutdownTimeoutKey)
 	if len(entries) > 0 && entries[0].Key == shutdownTimeoutKey {
 		if ms, err := strconv.ParseUint(entries[0].Value, 10, 32); err == nil {
 			return time.Duration(ms) * time.Millisecond
@@ -147,11 +167,7 @@ func (g *cfgClient) replyToShutdown(_ context.Context, request, _ qb.Message) co
 	return ok
 }
 
-// startTracking gives the client a veto, so it needs more than read access.
 func (g *cfgClient) startTracking(ctx context.Context, _, _ qb.Message) code {
-	if !g.policy.Permits(g.Cred, ipc.AccessWrite) {
-		return errAccess
-	}
 	if g.tracking.isRunning() {
 		return ok
 	}

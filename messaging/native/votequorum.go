@@ -104,7 +104,16 @@ func (v *votesClient) setExpected(ctx context.Context, request, _ qb.Message) co
 }
 
 func (v *votesClient) setVotes(ctx context.Context, request, _ qb.Message) code {
-	err := v.bus.SetVotes(ctx, v.nodeAt(request, 20), request.Uint32(16))
+	node := messaging.NodeID(request.Uint32(20))
+	if node == 0 {
+		// In this call, 0 stands for the quorum device, whose votes come only from corosync.conf. Without a device,
+		// corosync accepts the call and nothing changes.
+		if v.Engine.View().DeviceVotes > 0 {
+			return errNotSupported
+		}
+		return ok
+	}
+	err := v.bus.SetVotes(ctx, node, request.Uint32(16))
 	if errors.Is(err, messaging.ErrNoNode) {
 		return errNameNotFound
 	}

@@ -31,6 +31,11 @@ type batcher interface {
 	NextBatch(ctx context.Context, count, size int) ([]messaging.Event, error)
 }
 
+// A shutdownAsker is a bus whose other clients may refuse a shutdown.
+type shutdownAsker interface {
+	TryShutdown(ctx context.Context) error
+}
+
 // Limits on one batch of deliveries.
 const (
 	batchEvents = 256
@@ -368,6 +373,9 @@ func (s *service) Dump(ctx context.Context, _ *pb.DumpRequest) (*pb.DumpResponse
 }
 
 // Shutdown makes this node's daemon exit.
-func (s *service) Shutdown(ctx context.Context, _ *pb.ShutdownRequest) (*pb.ShutdownResponse, error) {
+func (s *service) Shutdown(ctx context.Context, req *pb.ShutdownRequest) (*pb.ShutdownResponse, error) {
+	if b, ok := s.shared.(shutdownAsker); ok && req.GetAsk() {
+		return &pb.ShutdownResponse{}, b.TryShutdown(ctx)
+	}
 	return &pb.ShutdownResponse{}, s.shared.Shutdown(ctx)
 }

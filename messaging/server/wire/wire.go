@@ -4,7 +4,10 @@
 package wire
 
 import (
+	"cmp"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"google.golang.org/grpc/codes"
 
@@ -158,14 +161,24 @@ func ToStatus(s *pb.StatusResponse) messaging.Status {
 	return out
 }
 
+// splitText prepares text that may hold any bytes, such as a name that a C program has chosen. A protobuf string must be
+// valid UTF-8, or the whole message fails. Invalid text is therefore returned both repaired and raw.
+func splitText(s string) (valid string, raw []byte) {
+	if utf8.ValidString(s) {
+		return s, nil
+	}
+	return strings.ToValidUTF8(s, "\uFFFD"), []byte(s)
+}
+
 // FromEntry converts a cmap entry to its protobuf form.
 func FromEntry(e messaging.CmapEntry) *pb.CmapEntry {
-	return &pb.CmapEntry{Key: e.Key, Type: e.Type, Value: e.Value}
+	value, raw := splitText(e.Value)
+	return &pb.CmapEntry{Key: e.Key, Type: e.Type, Value: value, RawValue: raw}
 }
 
 // ToEntry converts a cmap entry from its protobuf form.
 func ToEntry(e *pb.CmapEntry) messaging.CmapEntry {
-	return messaging.CmapEntry{Key: e.GetKey(), Type: e.GetType(), Value: e.GetValue()}
+	return messaging.CmapEntry{Key: e.GetKey(), Type: e.GetType(), Value: cmp.Or(string(e.GetRawValue()), e.GetValue())}
 }
 
 // FromChange converts a cmap change to its protobuf form.
@@ -182,7 +195,8 @@ func ToChange(c *pb.CmapChange) messaging.CmapChange {
 func FromGroups(gs []messaging.GroupInfo) *pb.GroupsResponse {
 	out := &pb.GroupsResponse{}
 	for _, g := range gs {
-		p := &pb.Group{Name: g.Name}
+		name, raw := splitText(g.Name)
+		p := &pb.Group{Name: name, RawName: raw}
 		for _, m := range g.Members {
 			p.Members = append(p.Members, &pb.GroupMember{Id: FromMember(m.ID), Pid: m.PID, Addr: m.Addr})
 		}
@@ -195,7 +209,7 @@ func FromGroups(gs []messaging.GroupInfo) *pb.GroupsResponse {
 func ToGroups(r *pb.GroupsResponse) []messaging.GroupInfo {
 	var out []messaging.GroupInfo
 	for _, g := range r.GetGroups() {
-		info := messaging.GroupInfo{Name: g.GetName()}
+		info := messaging.GroupInfo{Name: cmp.Or(string(g.GetRawName()), g.GetName())}
 		for _, m := range g.GetMembers() {
 			info.Members = append(info.Members, messaging.GroupMember{ID: ToMember(m.GetId()), PID: m.GetPid(), Addr: m.GetAddr()})
 		}

@@ -1503,8 +1503,10 @@ type CmapEntry struct {
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// The cmap type name, such as str, u8, u16 or u32.
 	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
-	// The value as text.
-	Value         string `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	// The value as text. Bytes that are not valid UTF-8 are replaced with U+FFFD.
+	Value string `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	// The exact value. It is set only if it is not valid UTF-8.
+	RawValue      []byte `protobuf:"bytes,4,opt,name=raw_value,json=rawValue,proto3" json:"raw_value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1558,6 +1560,13 @@ func (x *CmapEntry) GetValue() string {
 		return x.Value
 	}
 	return ""
+}
+
+func (x *CmapEntry) GetRawValue() []byte {
+	if x != nil {
+		return x.RawValue
+	}
+	return nil
 }
 
 // SetCmapRequest sets a key.
@@ -1904,10 +1913,12 @@ func (x *GroupsResponse) GetGroups() []*Group {
 // Group is one process group.
 type Group struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The group's name.
+	// The group's name. Bytes that are not valid UTF-8 are replaced with U+FFFD.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The group's members, sorted.
-	Members       []*GroupMember `protobuf:"bytes,2,rep,name=members,proto3" json:"members,omitempty"`
+	Members []*GroupMember `protobuf:"bytes,2,rep,name=members,proto3" json:"members,omitempty"`
+	// The exact name. It is set only if it is not valid UTF-8.
+	RawName       []byte `protobuf:"bytes,3,opt,name=raw_name,json=rawName,proto3" json:"raw_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1952,6 +1963,13 @@ func (x *Group) GetName() string {
 func (x *Group) GetMembers() []*GroupMember {
 	if x != nil {
 		return x.Members
+	}
+	return nil
+}
+
+func (x *Group) GetRawName() []byte {
+	if x != nil {
+		return x.RawName
 	}
 	return nil
 }
@@ -2583,9 +2601,11 @@ func (x *DumpResponse) GetPath() string {
 	return ""
 }
 
-// ShutdownRequest has no options.
+// ShutdownRequest asks the daemon to exit.
 type ShutdownRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// If true, the programs that track libcfg may refuse the shutdown.
+	Ask           bool `protobuf:"varint,1,opt,name=ask,proto3" json:"ask,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2618,6 +2638,13 @@ func (x *ShutdownRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use ShutdownRequest.ProtoReflect.Descriptor instead.
 func (*ShutdownRequest) Descriptor() ([]byte, []int) {
 	return file_messaging_v1_messaging_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *ShutdownRequest) GetAsk() bool {
+	if x != nil {
+		return x.Ask
+	}
+	return false
 }
 
 // ShutdownResponse is empty.
@@ -2749,11 +2776,12 @@ const file_messaging_v1_messaging_proto_rawDesc = "" +
 	"\vCmapRequest\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\"A\n" +
 	"\fCmapResponse\x121\n" +
-	"\aentries\x18\x01 \x03(\v2\x17.messaging.v1.CmapEntryR\aentries\"G\n" +
+	"\aentries\x18\x01 \x03(\v2\x17.messaging.v1.CmapEntryR\aentries\"d\n" +
 	"\tCmapEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
-	"\x05value\x18\x03 \x01(\tR\x05value\"?\n" +
+	"\x05value\x18\x03 \x01(\tR\x05value\x12\x1b\n" +
+	"\traw_value\x18\x04 \x01(\fR\brawValue\"?\n" +
 	"\x0eSetCmapRequest\x12-\n" +
 	"\x05entry\x18\x01 \x01(\v2\x17.messaging.v1.CmapEntryR\x05entry\"\x11\n" +
 	"\x0fSetCmapResponse\"/\n" +
@@ -2766,10 +2794,11 @@ const file_messaging_v1_messaging_proto_rawDesc = "" +
 	"\x10SetVotesResponse\"\x0f\n" +
 	"\rGroupsRequest\"=\n" +
 	"\x0eGroupsResponse\x12+\n" +
-	"\x06groups\x18\x01 \x03(\v2\x13.messaging.v1.GroupR\x06groups\"P\n" +
+	"\x06groups\x18\x01 \x03(\v2\x13.messaging.v1.GroupR\x06groups\"k\n" +
 	"\x05Group\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x123\n" +
-	"\amembers\x18\x02 \x03(\v2\x19.messaging.v1.GroupMemberR\amembers\"[\n" +
+	"\amembers\x18\x02 \x03(\v2\x19.messaging.v1.GroupMemberR\amembers\x12\x19\n" +
+	"\braw_name\x18\x03 \x01(\fR\arawName\"[\n" +
 	"\vGroupMember\x12&\n" +
 	"\x02id\x18\x01 \x01(\v2\x16.messaging.v1.MemberIDR\x02id\x12\x10\n" +
 	"\x03pid\x18\x02 \x01(\rR\x03pid\x12\x12\n" +
@@ -2796,8 +2825,9 @@ const file_messaging_v1_messaging_proto_rawDesc = "" +
 	"\x12ReopenLogsResponse\"\r\n" +
 	"\vDumpRequest\"\"\n" +
 	"\fDumpResponse\x12\x12\n" +
-	"\x04path\x18\x01 \x01(\tR\x04path\"\x11\n" +
-	"\x0fShutdownRequest\"\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\"#\n" +
+	"\x0fShutdownRequest\x12\x10\n" +
+	"\x03ask\x18\x01 \x01(\bR\x03ask\"\x12\n" +
 	"\x10ShutdownResponse*\x83\x01\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x0f\n" +
