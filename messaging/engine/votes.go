@@ -334,6 +334,10 @@ func (e *Engine) publishMembers(c *totem.ConfChange) {
 		if j, ok := e.cfg.Cmap.Get(key + "join_count"); ok {
 			_, _ = fmt.Sscan(j.Value, &joins)
 		}
+		if old.Value == "joined" && slices.Contains(c.Joined, id) { // the node has left and returned in one change
+			old.Value = "left"
+			e.setCmap(old)
+		}
 		if old.Value != "joined" {
 			joins++
 		}
