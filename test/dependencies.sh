@@ -4,15 +4,16 @@
 #
 # Usage: dependencies.sh
 #
-# Obtains what the tests need on the machine itself: the Debian packages in e2e/packages.txt, and axe-core. It does
-# nothing if they are present. If it cannot obtain something, it says so and still succeeds, because the tests report
-# what they lack.
+# Obtains what the tests need on the machine itself: the Debian packages in e2e/packages.txt, corosync's tools,
+# which it only unpacks, and axe-core. It does nothing if they are present. If it cannot obtain something, it says so and
+# still succeeds, because the tests report what they lack.
 set -u
 cd "$(dirname "$0")" || exit
 export DEBIAN_FRONTEND=noninteractive
 
 axe_version=4.14.2
-axe=${QUORATE_TEST_SOFTWARE:-/var/tmp/quorate-software}/axe-core
+software=${QUORATE_TEST_SOFTWARE:-/var/tmp/quorate-software}
+axe=$software/axe-core
 
 apt_install() {
 	apt-get -qq -y --no-install-recommends -o DPkg::Lock::Timeout=300 install "$@" >/dev/null
@@ -45,6 +46,11 @@ else
 		;;
 	esac >/dev/null 2>&1
 fi
+
+# Name the libraries too, so that they are unpacked even if this machine has them.
+sh ../internal/testkit/tier/unpack.sh "$software/corosync-tools" corosync corosync-notifyd \
+	libcfg7 libcmap4 libcorosync-common4 libcpg4 libqb100 libquorum5 libvotequorum8 >/dev/null 2>&1 ||
+	echo "apt cannot download corosync's tools into $software, so they cannot be tested against Quorate."
 
 if [ ! -s "$axe/axe.min.js" ]; then
 	(

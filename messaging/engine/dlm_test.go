@@ -56,7 +56,9 @@ func TestCmapShowsInWhichRingDLMLostAPeer(t *testing.T) {
 		}
 		wantFailed("after a new daemon has joined and left")
 		join(3)
-		l.Hub.SetDrop(func(src, dst netip.Addr) bool { return (src == conformance.AddrOf(3)) != (dst == conformance.AddrOf(3)) })
+		l.Hub.SetDrop(func(src, dst netip.Addr) bool {
+			return (src == conformance.AddrOf(3)) != (dst == conformance.AddrOf(3))
+		})
 		wantFailed("after the loss of a node", 3)
 		forged := messaging.CmapEntry{Key: dlm.FailureKey(3), Type: "u64", Value: "1"}
 		if err := bus.SetCmap(t.Context(), forged); !errors.Is(err, messaging.ErrReadOnly) {
