@@ -8,6 +8,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -61,6 +62,7 @@ const (
 const (
 	typeCert    = "CERTIFICATE"
 	typeKey     = "EC PRIVATE KEY"
+	typeAnyKey  = "PRIVATE KEY"
 	typeRequest = "CERTIFICATE REQUEST"
 )
 
@@ -204,7 +206,8 @@ func Import(dir string, signed []byte) (bundle string, err error) {
 	return bundle, writeFile(bundle, b.Bytes(), keyMode)
 }
 
-// ImportBundle installs a bundle that [Import] created on another node.
+// ImportBundle installs a bundle that [Import] created on another node, or one of corosync's that has been converted
+// to PEM.
 func ImportBundle(dir string, bundle []byte) error {
 	if !exists(dir, CAFile) {
 		return fmt.Errorf("%w in %s: import the server's CA certificate first", ErrMissing, dir)
@@ -214,14 +217,16 @@ func ImportBundle(dir string, bundle []byte) error {
 		return fmt.Errorf("%w (if this is a PKCS#12 file from another tool, convert it to PEM first: "+
 			"openssl pkcs12 -nodes -in FILE)", err)
 	}
-	key, err := parseKey(bundle)
+	// Accept any kind of key, because a bundle from corosync's tools has an RSA key.
+	pair, err := tls.X509KeyPair(pem.EncodeToMemory(&pem.Block{Type: typeCert, Bytes: c.Raw}), bundle)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ErrUnusable, err)
 	}
-	if !key.PublicKey.Equal(c.PublicKey) {
-		return fmt.Errorf("%w: the certificate does not match the key", ErrUnusable)
+	raw, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
+	if err != nil {
+		return fmt.Errorf("%w: key: %w", ErrUnusable, err)
 	}
-	return errors.Join(writeKey(dir, nodeKey, key), write(dir, nodeCert, typeCert, c.Raw, certMode))
+	return errors.Join(write(dir, nodeKey, typeAnyKey, raw, keyMode), write(dir, nodeCert, typeCert, c.Raw, certMode))
 }
 
 func newKey() (*ecdsa.PrivateKey, error) {

@@ -4,7 +4,11 @@
 package cert
 
 import (
+	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
 	"net"
@@ -159,5 +163,31 @@ func TestSetupStepsFailWhenRunOutOfOrder(t *testing.T) {
 	}
 	if b, _ := pem.Decode(file(t, first, Request)); b != nil {
 		t.Error("the request is PEM: corosync's server takes DER only")
+	}
+}
+
+func TestBundleWithRSAKeyIsImported(t *testing.T) {
+	server, _, node := setUpCertificates(t)
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: "old"}}, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	signed, err := Sign(server, "old", request, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	raw, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := ImportBundle(node, append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: raw}), file(t, signed)...)); err != nil {
+		t.Fatal(err)
+	}
+	if cfg, err := LoadNode(node); err != nil || !key.Equal(cfg.Certificates[0].PrivateKey) {
+		t.Errorf("the node does not use the bundle's key: %v", err)
 	}
 }
