@@ -108,7 +108,7 @@ func (m *machine) WriteFile(_ context.Context, _, _, text string, _ fs.FileMode)
 func (m *machine) adopt(t *testing.T, from, to string) (said string, err error) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		j := &job{fleet: m, from: from, to: to, nodes: []string{"n1"}, chosen: []string{"n1"}}
+		j := &job{fleet: m, from: from, to: to, device: deviceNone, nodes: []string{"n1"}, chosen: []string{"n1"}}
 		err = options{yes: true}.execute(t.Context(), &cli.IO{Stdout: &out}, j)
 		said = out.String()
 	})
@@ -152,7 +152,7 @@ func TestMigrationSavesMaintenanceModeBeforeStoppingDaemons(t *testing.T) {
 
 func TestBlockedMigrationLeavesClusterUnchanged(t *testing.T) {
 	for _, c := range []struct{ from, to, want string }{
-		{"Dummy", "controld", "lock manager"},
+		{"Dummy", "controld", "these resources must stop: web"},
 		{`granted="true"`, `granted="true" expires="1"`, "ticket site might expire"},
 		{managed, `name="no-quorum-policy" value="suicide"`, "could reset"},
 		{running, `rc-code="7"`, "has pending actions"},

@@ -9,6 +9,10 @@
 // probing. Maintenance mode is turned off only if the scheduler would then take no action.
 //
 // Nothing is rolled back after a failure. The services keep running at every stage, so the user can
-// run the command again, either to finish the migration or to return to the old stack. Package
-// handover analyzes the CIB for the migration.
+// run the command again, either to finish the migration or to return to the old stack. Each temporary
+// change can be found again by such a run. The saved status, which is written first and deleted last,
+// records whether maintenance mode was off. The suspension of watchdog fencing is visible in the CIB, and
+// the replaced handlers of booth are visible in the mount table.
+//
+// Package handover analyzes the CIB for the migration. The script node.sh does the work on each node.
 package adopt

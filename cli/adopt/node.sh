@@ -2,12 +2,29 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Runs one step of quorate adopt on a node. The arguments are VERB PROGRAM STACK, where
-# PROGRAM is the path of quorate and STACK is the stack to migrate to. This is a script
-# because migrating back to Pacemaker removes the program.
+# Runs one step of quorate adopt on a node. The arguments are VERB PROGRAM STACK DEVICE, where
+# PROGRAM is the path of quorate, STACK is the stack to migrate to, and DEVICE is none, plain or
+# tls, depending on the quorum device. This is a script because migrating back to Pacemaker removes
+# the program. It runs with "sh -e", after the other scripts in this directory.
 # Every verb may be repeated.
-verb=$1 program=$2 to=$3
+verb=$1 program=$2 to=$3 device=$4
+shift 4
 export LC_ALL=C DEBIAN_FRONTEND=noninteractive
+
+# This file lists the units to enable at boot. Installing packages changes which units are enabled.
+enabled_units=/var/lib/pacemaker/adopt.units
+
+fail() {
+	echo "$*" >&2
+	exit 1
+}
+
+# setting NAME FILE...: prints the last value of a variable in environment files.
+setting() {
+	variable=$1
+	shift
+	grep -shE "^[[:space:]]*$variable=" "$@" | tail -n 1 | sed 's/^[^=]*=//; s/[[:space:]]*$//' | tr -d "\"'"
+}
 
 packaged() { dpkg-query -S /usr/sbin/quorate >/dev/null 2>&1; }
 
@@ -29,6 +46,7 @@ packages() (
 		find /etc/apt/preferences.d -mindepth 1 -maxdepth 1 ! -name quorate-cli-utils.pref -exec ln -s -t "$preferences" {} +
 		# Pin Quorate's aliases of these packages out instead.
 		names='corosync pacemaker pacemaker-cli-utils'
+		if [ "$device" != none ]; then names="$names corosync-qdevice"; fi
 		printf 'Package: %s\nPin: version *-99\nPin-Priority: -1\n' "$names" >"$preferences/00-quorate-aliases.pref"
 		set -- "$@" -o Dir::Etc::PreferencesParts="$preferences" --allow-downgrades
 		for name in $names; do set -- "$@" "$name$(debian_version "$name" "$preferences")"; done
@@ -52,13 +70,6 @@ tested() {
 	fi
 }
 
-check_sbd() {
-	if ! said=$("$program" sbd beside) && grep -qsiE '^SBD_SYNC_RESOURCE_STARTUP=.?(n|f|off|0)' /etc/default/sbd /etc/sysconfig/sbd; then
-		echo "obstacle sbd may reset the node when Pacemaker stops under running services: set SBD_SYNC_RESOURCE_STARTUP=yes and restart the node"
-	fi
-	echo "$said" | sed -n 's/^./remark &/p'
-}
-
 # check_drop_in FILE: reports the settings of a drop-in that Quorate's units do not support.
 check_drop_in() {
 	keys=$(sed -n '/^[[:space:]]*\[Service\]/,/^[[:space:]]*\[[UI]/s/^[[:space:]]*\([A-Z][A-Za-z0-9]*\)[[:space:]]*=.*/\1=/p' "$1" | sort -u)
@@ -77,8 +88,7 @@ check_for_quorate() {
 	echo "build $("$program" version)"
 	tested "$program" corosync
 	case $(pacemakerd --version 2>/dev/null) in "Pacemaker "[01].*) echo "obstacle Pacemaker is older than 2.0: upgrade it first" ;; esac
-	if systemctl --quiet is-active sbd.service; then check_sbd; fi
-	if systemctl --quiet is-active corosync-notifyd.service; then echo "remark corosync-notifyd will not work: use alerts"; fi
+	check_watchdog_for_quorate
 	grep -shE '^(PCMK_[a-z_]*|COROSYNC_OPTIONS)="?[^"]' /etc/default/pacemaker /etc/default/corosync /etc/sysconfig/pacemaker /etc/sysconfig/corosync |
 		sed -E '/^PCMK_(node_start_state|authkey_location)=/d; s/^([^=]*).*/remark \1 has no effect on the daemons of Quorate/'
 	for file in $(systemctl show -P FragmentPath corosync.service pacemaker.service | grep ^/etc/); do
@@ -92,6 +102,7 @@ check_for_pacemaker() {
 	if [ -e /run/quorate-sbd.json ]; then
 		echo "obstacle lrmd watches SBD disks, which Pacemaker leaves to sbd: move SBD_DEVICE to /etc/default/sbd, enable sbd and restart corosync"
 	fi
+	check_watchdog_for_pacemaker
 	if packaged; then return; fi
 	if [ -x /usr/sbin/pacemakerd.distrib ] && [ -x /usr/sbin/crm_mon.distrib ]; then
 		tested /usr/sbin/corosync.distrib
@@ -100,10 +111,29 @@ check_for_pacemaker() {
 	fi
 }
 
+# check_clients reports the programs and lockspaces that would not survive the stop of the messaging
+# layer. Lockspaces would be abandoned, and the other nodes would fence this one.
+check_clients() {
+	spaces=$(ls /sys/kernel/dlm 2>/dev/null | xargs)
+	if [ -n "$spaces" ]; then
+		echo "obstacle DLM has the lockspaces $spaces: unmount the cluster file systems and stop the shared volume groups"
+	fi
+	corosync-cpgtool 2>/dev/null | awk 'NR > 1 && /^[^ \t]/ {
+		sub(/\\x00$/, "", $1)
+		if ($1 == "dlm:controld")
+			print "obstacle dlm_controld is running: stop its resource or dlm.service, and start it after the migration"
+		else if ($1 !~ /^(crmd(-[a-z]+)?|attrd|cib|stonith-ng|pacemakerd|sbd:cluster|dlm:ls:.*)$/)
+			print "obstacle a program uses the process group " $1 ", and would lose its connection: " \
+				"stop that program, and start it after the migration"
+	}'
+}
+
 check() {
 	if [ "$to" = Quorate ]; then check_for_quorate; else check_for_pacemaker; fi
-	corosync-cpgtool 2>/dev/null | awk 'NR > 1 && /^[^ \t]/ && !/^(crmd(-[a-z]+)?|attrd|cib|stonith-ng|pacemakerd|sbd:cluster)(\\x00)?$/ {
-		print "obstacle a program uses the process group " $1 ", and would lose it: stop that program" }'
+	check_device
+	check_sbd
+	check_clients
+	if systemctl --quiet is-active corosync-notifyd.service; then echo "remark corosync-notifyd will stop: start it after the migration"; fi
 	if packaged; then
 		if said=$(packages --simulate 2>&1); then
 			echo "remark apt will remove $(echo "$said" | awk '$1 == "Remv" { print $2 }' | xargs)"
@@ -122,11 +152,25 @@ has_agent() {
 	esac
 }
 
-switch() {
-	enabled=
+is_enabled() { systemctl --quiet is-enabled "$1" 2>/dev/null; }
+
+units_to_enable() {
 	for unit in corosync.service pacemaker.service; do
-		if systemctl --quiet is-enabled $unit || systemctl --quiet is-enabled quorate.target; then enabled="$enabled $unit"; fi
-	done 2>/dev/null
+		if is_enabled $unit || is_enabled quorate.target; then echo $unit; fi
+	done
+	[ "$device" != none ] || return 0
+	# Quorate starts the quorum device together with the messaging layer.
+	if is_enabled corosync-qdevice.service || { [ "$to" = Pacemaker ] &&
+		{ is_enabled corosync.service || is_enabled pacemaker.service || is_enabled quorate.target; }; }; then
+		echo corosync-qdevice.service
+	fi
+}
+
+switch() {
+	if [ ! -e $enabled_units ]; then
+		units_to_enable >$enabled_units.new
+		mv $enabled_units.new $enabled_units
+	fi
 	if packaged; then
 		packages
 	elif [ "$to" = Quorate ]; then
@@ -134,19 +178,31 @@ switch() {
 	elif [ -x /usr/sbin/quorate ]; then
 		/usr/sbin/quorate install --remove
 	fi
-	rm -f /etc/systemd/system/multi-user.target.wants/quorate.target
-	systemctl disable corosync.service pacemaker.service
-	if [ -n "$enabled" ]; then systemctl enable $enabled; fi
+	enable_units
 }
+
+enable_units() {
+	[ -e $enabled_units ] || return 0
+	rm -f /etc/systemd/system/multi-user.target.wants/quorate.target
+	systemctl disable corosync.service pacemaker.service $device_unit
+	xargs -r systemctl enable <$enabled_units
+	rm $enabled_units
+}
+
+# stop UNIT...: systemctl exits with 5 for a unit that does not exist.
+stop() { for unit; do systemctl stop "$unit" || [ $? = 5 ]; done; }
+
+device_unit=
+if [ "$device" != none ]; then device_unit=corosync-qdevice.service; fi
 
 case $verb in
 look)
 	echo "stack $(installed)"
 	if systemctl --quiet is-active pacemaker.service; then echo runs; fi
+	if [ -n "$(replaced_handlers)" ]; then echo handlers-replaced; fi
 	if [ "$(installed)" != "$to" ]; then check; fi
 	;;
 lacks)
-	shift 3
 	for agent; do has_agent "$agent" || echo "$agent"; done
 	;;
 prepare)
@@ -155,15 +211,29 @@ prepare)
 	mkdir -p /var/backups
 	# tar exits with 1 if a file changed meanwhile.
 	tar -C / -czf "/var/backups/quorate-$(date -u +%Y%m%dT%H%M%SZ).tar.gz" etc/corosync var/lib/pacemaker/cib || [ $? = 1 ]
+	if [ "$device" = tls ] && [ "$(installed)" != "$to" ]; then convert_certificates install; fi
 	;;
-# systemctl exits with 5 for a unit that does not exist.
-stop-manager) systemctl stop pacemaker.service || [ $? = 5 ] ;;
-stop-ring) for unit in corosync.service quorate.target; do systemctl stop $unit || [ $? = 5 ]; done ;;
+clients) check_clients ;;
+leases) for config; do leases "$config"; done ;;
+replace-handlers) replace_handlers "$@" ;;
+restore-handlers) restore_handlers ;;
+device) device_state ;;
+sbd-armed) sbd_armed ;;
+sbd-disks) if sbd_runs && ! sbd_diskless; then echo disks; fi ;;
+stop-sbd) stop_sbd ;;
+stop-manager)
+	stop pacemaker.service &
+	stopping=$!
+	release_pacemakerd $stopping
+	wait $stopping
+	;;
+stop-ring) stop $device_unit corosync.service quorate.target ;;
 switch) switch ;;
 start)
+	enable_units # An interrupted installation of Debian's packages may have started the node.
 	# With the first file, crmd ignores PCMK_node_start_state, which would stop the running services.
 	# The second one tells messagingd that a controller has run on this machine.
 	if [ -d /run/quorate ]; then : >/run/quorate/controller-started && : >>/run/quorate/boot-id; fi
-	systemctl start corosync.service pacemaker.service
+	systemctl start corosync.service $device_unit pacemaker.service
 	;;
 esac

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cli/adopt/handover"
+	"github.com/quorate/quorate/cli/adopt/internal/handover"
 	"github.com/quorate/quorate/cli/remote"
 )
 
@@ -43,26 +43,46 @@ func (s step) run(ctx context.Context) error {
 // the unmigrated nodes that the user has not selected.
 func (j *job) remainingNodes() []string { return without(without(j.nodes, j.done), j.chosen) }
 
+// only returns the nodes if the condition holds. A step without nodes is left out of the plan.
+func only(condition bool, nodes []string) []string {
+	if !condition {
+		return nil
+	}
+	return nodes
+}
+
 func (j *job) plan() []step {
-	one, change := j.nodes[:1], without(j.chosen, j.done)
-	steps := []step{{"save the cluster's files in /var/backups, and fetch any packages", change, j.scriptStep("prepare")}}
-	if j.notStarted {
-		steps = append(steps, step{"save the cluster status and turn on maintenance mode", one, j.enableMaintenance})
+	one, change, last := j.nodes[:1], without(j.chosen, j.done), len(j.remainingNodes()) == 0
+	// The last run starts all nodes, because an interrupted one may have stopped sbd on a node that is otherwise done.
+	start := change
+	if last {
+		start = j.nodes
 	}
 	// Stop the resource managers on all nodes before stopping the messaging layer on any
 	// node. Otherwise a resource manager that is still running would see a node disappear.
-	steps = append(steps,
-		step{"check that the maintenance-mode setting has been written to disk", j.nodes, j.awaitMaintenanceOnDisk},
-		step{"stop " + j.from + "; the services keep running", j.old, j.scriptStep("stop-manager")},
-		step{"stop the messaging layer", j.old, j.scriptStep("stop-ring")},
-		step{"install " + j.to, change, j.scriptStep("switch")},
-		step{"start " + j.to, change, j.scriptStep("start")},
-	)
-	if len(j.remainingNodes()) == 0 {
-		steps = append(steps, step{"wait for the probes, and restore node attributes and tickets", one, j.restoreStatus})
-		if !j.before.Maintenance {
-			steps = append(steps, step{"end maintenance mode, unless that would affect a service", one, j.disableMaintenance})
-		}
+	steps := []step{
+		{"save the cluster's files in /var/backups, and fetch any packages", change, j.scriptStep("prepare")},
+		{"save the cluster status", only(j.notStarted, one), j.saveStatus},
+		{"replace the handlers of booth", only(j.notStarted, j.booth.nodesWithHandlers()), j.replaceHandlers},
+		{"turn on maintenance mode", only(j.notStarted, one), j.enableMaintenance},
+		{"suspend watchdog fencing", only(j.notStarted && j.before.UsesWatchdogs(), one), j.suspendWatchdogs},
+		{"check that the stack can stop safely", only(len(change)+len(j.old) > 0, j.nodes), j.checkSafeToStop},
+		{"stop diskless sbd", j.reporting("diskless"), j.scriptStep("stop-sbd")},
+		{"stop " + j.from + "; the services keep running", j.old, j.scriptStep("stop-manager")},
+		{"stop the messaging layer", j.old, j.scriptStep("stop-ring")},
+		{"install " + j.to, change, j.scriptStep("switch")},
+		{"start " + j.to, start, j.scriptStep("start")},
+	}
+	if last {
+		withHandlers := len(j.booth.nodesWithHandlers())+len(j.reporting("handlers-replaced")) > 0
+		steps = append(steps, []step{
+			{"wait for the quorum device", only(j.device != deviceNone, j.nodes), j.awaitDevice},
+			{"wait for the probes, and restore node attributes and tickets", only(!j.managing, one), j.restoreStatus},
+			{"resume watchdog fencing, and check that the watchdogs are armed", only(j.before.UsesWatchdogs(), one), j.resumeWatchdogs},
+			{"end maintenance mode, unless that would affect a service", only(!j.managing && !j.before.Maintenance, one), j.disableMaintenance},
+			{"restore the handlers of booth", only(withHandlers, j.nodes), j.restoreHandlers},
+			{"delete the saved cluster status", j.nodes, j.deleteStatus},
+		}...)
 	}
 	return slices.DeleteFunc(steps, func(s step) bool { return len(s.nodes) == 0 })
 }
@@ -90,20 +110,28 @@ func maintenanceCommand(value string) []string {
 	return []string{"crm_attribute", "--name=maintenance-mode", "--update=" + value}
 }
 
-func (j *job) enableMaintenance(ctx context.Context, node string) error {
+func (j *job) saveStatus(ctx context.Context, _ string) error {
 	now, err := j.readLiveCIB(ctx) // read the CIB again; it may have changed during the confirmation prompt
+	if err == nil && j.resumed {
+		now, err = now.Continue(j.before)
+	}
 	if err != nil {
 		return err
 	}
-	if now.Maintenance != j.before.Maintenance || len(now.Obstacles()) > 0 {
+	if now.Maintenance != j.before.Maintenance || now.WatchdogTimeout() != j.before.WatchdogTimeout() ||
+		!slices.Equal(now.LeasedTickets(), j.before.LeasedTickets()) || len(now.Obstacles()) > 0 {
 		return errors.New("the cluster has changed since it was checked; run the command again")
 	}
 	j.before = now
-	err = remote.Each(j.nodes, func(_ int, node string) error { return j.fleet.WriteFile(ctx, node, recordFile, now.Text, 0o600) })
-	if err == nil {
-		err = j.runCommands(ctx, node, maintenanceCommand("true"), waitCommand)
-	}
-	if err != nil {
+	return remote.Each(j.nodes, func(_ int, node string) error { return j.fleet.WriteFile(ctx, node, recordFile, now.Text, 0o600) })
+}
+
+func (j *job) deleteStatus(ctx context.Context, node string) error {
+	return j.runCommands(ctx, node, []string{"rm", "-f", recordFile})
+}
+
+func (j *job) enableMaintenance(ctx context.Context, node string) error {
+	if err := j.runCommands(ctx, node, maintenanceCommand("true"), waitCommand); err != nil {
 		return err
 	}
 	// Check that no resource is still managed. In some Pacemaker releases, a resource's
@@ -115,67 +143,96 @@ func (j *job) enableMaintenance(ctx context.Context, node string) error {
 	return err
 }
 
-// awaitMaintenanceOnDisk waits until a node has written maintenance-mode=true to the CIB on its disk. Without that
+// checkSafeToStop waits until a node has written maintenance-mode=true to the CIB on its disk. Without that
 // setting, the old cluster stack would stop the services when the stack shuts down. In addition, the first node to
-// start the new stack would fence all nodes that are not yet running the new stack.
-func (j *job) awaitMaintenanceOnDisk(ctx context.Context, node string) error {
-	return retryUntilSuccess(ctx, func() error {
+// start the new stack would fence all nodes that are not yet running the new stack. The same applies to the suspension
+// of watchdog fencing. checkSafeToStop then checks again for lockspaces, which may have been created since the
+// inspection.
+func (j *job) checkSafeToStop(ctx context.Context, node string) error {
+	err := retryUntilSuccess(ctx, func() error {
 		s, err := j.readStoredCIB(ctx, node, cibFile)
-		if err == nil && !s.Maintenance {
+		switch {
+		case err != nil:
+			return err
+		case !s.Maintenance:
 			return fmt.Errorf("%s: maintenance-mode=true has not been written to %s", node, cibFile)
+		case len(j.old) > 0 && s.TrustsWatchdogs():
+			return fmt.Errorf("%s: watchdog fencing is still in effect according to %s", node, cibFile)
 		}
+		return nil
+	})
+	if err != nil || !slices.Contains(j.old, node) {
 		return err
+	}
+	answer, err := j.runScript(ctx, node, "clients")
+	if found := parseReport(answer)["obstacle"]; len(found) > 0 {
+		return fmt.Errorf("%s: %s", node, found[0])
+	}
+	return err
+}
+
+// converge reads the CIB and runs the commands that changes returns for it, until there are none.
+func (j *job) converge(ctx context.Context, node string, changes func(*handover.State) ([][]string, error)) error {
+	return retryUntilSuccess(ctx, func() error {
+		now, err := j.readLiveCIB(ctx)
+		if err != nil {
+			return err
+		}
+		commands, err := changes(now)
+		if err != nil || len(commands) == 0 {
+			return err
+		}
+		if err := j.runCommands(ctx, node, commands...); err != nil {
+			return err
+		}
+		return fmt.Errorf("this command was run, but its change has not appeared in the CIB: %s", strings.Join(commands[0], " "))
 	})
 }
 
+// restoreStatus restores the tickets before it waits for the probes, because the loss policy of a missing ticket can
+// mark nodes as unclean. It restores the attributes afterward, because the probes set some of them.
 func (j *job) restoreStatus(ctx context.Context, node string) error {
-	var now *handover.State
-	err := retryUntilSuccess(ctx, func() (err error) {
-		if now, err = j.readLiveCIB(ctx); err == nil && len(now.Absent(j.nodes)) > 0 {
-			return fmt.Errorf("these nodes are not online: %s; check the journal on those nodes",
-				strings.Join(now.Absent(j.nodes), ", "))
+	err := j.converge(ctx, node, func(now *handover.State) ([][]string, error) {
+		if absent := now.Unjoined(j.nodes); len(absent) > 0 {
+			return nil, fmt.Errorf("these nodes are not online: %s; check the journal on those nodes", strings.Join(absent, ", "))
 		}
-		return err
+		booth, err := j.askBooth(ctx)
+		return append(now.RestoreTickets(j.before), now.FollowBooth(booth.leases)...), err
 	})
 	if err == nil {
 		err = j.runCommands(ctx, node, waitCommand)
 	}
 	if err == nil {
-		now, err = j.readLiveCIB(ctx)
+		err = j.converge(ctx, node, func(now *handover.State) ([][]string, error) { return now.RestoreAttributes(j.before), nil })
 	}
-	if err == nil {
-		err = j.runCommands(ctx, node, now.Restore(j.before)...)
-	}
-	if err != nil {
+	if err != nil || !j.before.Maintenance {
 		return err
 	}
-	err = retryUntilSuccess(ctx, func() (err error) { // attributes reach the CIB asynchronously
-		if now, err = j.readLiveCIB(ctx); err == nil && len(now.Restore(j.before)) > 0 {
-			return fmt.Errorf("this command was run, but its change has not appeared in the CIB: %s",
-				strings.Join(now.Restore(j.before)[0], " "))
-		}
-		return err
-	})
-	if err != nil {
-		return err
+	now, err := j.readLiveCIB(ctx)
+	if err == nil && len(now.LostTickets(j.before)) > 0 {
+		j.outcome = fmt.Errorf("%w. End maintenance mode at once, because another site may start the same services", j.lostTickets(now))
 	}
-	return remote.Each(j.nodes, func(_ int, node string) error { return j.runCommands(ctx, node, []string{"rm", "-f", recordFile}) })
+	return err
 }
 
+// disableMaintenance ends maintenance mode if that affects no service. It also does so if the site has lost a ticket,
+// because the services that depend on the ticket must then stop without delay.
 func (j *job) disableMaintenance(ctx context.Context, node string) error {
 	now, err := j.readLiveCIB(ctx)
 	switch {
 	case err != nil:
+		return err
+	case len(now.LostTickets(j.before)) > 0:
+		j.outcome = fmt.Errorf("%w. Maintenance mode has ended, so the loss policy applies", j.lostTickets(now))
 	case len(now.Actions()) > 0:
-		err = fmt.Errorf("without maintenance mode, the cluster would\n  %s", strings.Join(now.Actions(), "\n  "))
-	default:
-		err = j.runCommands(ctx, node, maintenanceCommand("false"))
+		j.outcome = fmt.Errorf("%w: without maintenance mode, the cluster would\n  %s\nTo turn off maintenance mode, run: %s",
+			errMaintenanceKept, strings.Join(now.Actions(), "\n  "), strings.Join(maintenanceCommand("false"), " "))
+		if len(j.booth.nodesWithHandlers()) > 0 {
+			j.outcome = fmt.Errorf("%w\nThen run this command again, to restore the handlers of booth", j.outcome)
+		}
+		return nil
 	}
-	if err != nil {
-		return fmt.Errorf("%w: %w\nTo turn off maintenance mode, run: %s",
-			errMaintenanceKept, err, strings.Join(maintenanceCommand("false"), " "))
-	}
-	return nil
+	return j.runCommands(ctx, node, maintenanceCommand("false"))
 }
 
 // retryUntilSuccess repeats a check until it passes. If the check never passes, it returns the

@@ -75,10 +75,7 @@ func (o options) newJob(io *cli.IO, chosen []string) (*job, error) {
 	if len(chosen) == 0 {
 		j.chosen = j.nodes
 	}
-	if conf.Value("quorum.device.model") != "" {
-		j.obstacles = append(j.obstacles, "the quorum device cannot be migrated: run 'crm cluster remove "+
-			"--qdevice', and add it again afterwards")
-	}
+	j.readRingConfig(conf)
 	j.program, err = os.Executable()
 	return j, err
 }
@@ -90,6 +87,9 @@ func (o options) execute(ctx context.Context, io *cli.IO, j *job) error {
 	if j.before == nil {
 		io.Printf("All nodes already have %s.\n", j.to)
 		return nil
+	}
+	if j.resumed {
+		io.Printf("An earlier migration is not complete. This run continues from the nodes' current state.\n")
 	}
 	printList(io, "Differences after the migration", j.remarks)
 	printList(io, "Problems that prevent the migration", j.obstacles)
@@ -109,15 +109,16 @@ func (o options) execute(ctx context.Context, io *cli.IO, j *job) error {
 	}
 	for _, s := range steps {
 		io.Printf("%s\n", s)
-		if err := s.run(ctx); errors.Is(err, errMaintenanceKept) {
-			return fmt.Errorf("all nodes run %s, but %w", j.to, err)
-		} else if err != nil {
+		if err := s.run(ctx); err != nil {
 			return fmt.Errorf("%w\n"+
 				"The services were not stopped, but they might be unmonitored now. Run 'quorate adopt' to finish "+
 				"switching to Quorate, or 'quorate adopt --back' to return to Pacemaker", err)
 		}
 	}
+	printList(io, "Warnings", j.warnings)
 	switch rest := j.remainingNodes(); {
+	case j.outcome != nil:
+		return fmt.Errorf("all nodes run %s, but %w", j.to, j.outcome)
 	case len(rest) > 0:
 		io.Printf("The cluster will not recover from failures until these nodes are migrated too: %s\n", strings.Join(rest, " "))
 	case j.before.Maintenance:

@@ -5,7 +5,6 @@ package handover
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +25,7 @@ type State struct {
 	Maintenance bool
 
 	root   *etree.Element
+	now    time.Time
 	result *sched.Result // the scheduler's result, computed as if maintenance mode were off
 }
 
@@ -38,19 +38,31 @@ func Read(text string, now time.Time) (*State, error) {
 	if faults := schema.Validate(root, lines); len(faults) > 0 {
 		return nil, fmt.Errorf("the CIB is not valid: %v", faults[0])
 	}
-	managed := document.Clone(root)
-	for pair := range document.All(document.Section(managed, "crm_config"), "nvpair") {
+	s := &State{Text: text, Maintenance: options.Read(root, now).Bool("maintenance-mode"), root: root, now: now}
+	s.result, err = s.schedule(nil)
+	return s, err
+}
+
+// schedule runs the scheduler as if maintenance mode were off and the given primitives had target-role=Stopped.
+func (s *State) schedule(stopped []string) (*sched.Result, error) {
+	root := document.Clone(s.root)
+	endMaintenance(root)
+	for _, id := range stopped {
+		setStopped(document.ByID(root, "primitive", id))
+	}
+	up, err := schema.Upgrade(root, schema.Newest())
+	if err != nil {
+		return nil, err
+	}
+	return sched.Schedule(sched.Input{CIB: up.CIB, Now: s.now})
+}
+
+func endMaintenance(root *etree.Element) {
+	for pair := range document.All(document.Section(root, "crm_config"), "nvpair") {
 		if document.Get(pair, "name") == "maintenance-mode" {
 			document.Set(pair, "value", "false")
 		}
 	}
-	up, err := schema.Upgrade(managed, schema.Newest())
-	if err != nil {
-		return nil, err
-	}
-	s := &State{Text: text, Maintenance: options.Read(root, now).Bool("maintenance-mode"), root: root}
-	s.result, err = sched.Schedule(sched.Input{CIB: up.CIB, Now: now})
-	return s, err
 }
 
 // Schema returns the name of the document's schema.
@@ -62,6 +74,15 @@ func (s *State) Absent(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		n := s.result.Cluster.FindNode(name)
 		return n != nil && n.Online && !n.Pending && !n.Unclean
+	})
+}
+
+// Unjoined returns those of the nodes whose controller has not joined the cluster. Unlike [State.Absent], it does not
+// count a node that the scheduler would fence, for example because a ticket has not been restored yet.
+func (s *State) Unjoined(nodes []string) []string {
+	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
+		n := s.result.Cluster.FindNode(name)
+		return n != nil && n.Online && !n.Pending
 	})
 }
 
@@ -94,12 +115,7 @@ func (s *State) Agents() map[string][]string {
 
 // Obstacles lists the problems that prevent a migration between corosync/Pacemaker and Quorate.
 func (s *State) Obstacles() []string {
-	var out []string
-	for _, r := range s.primitives() {
-		if agentName(r) == "ocf:pacemaker:controld" || agentName(r) == "ocf:pacemaker:o2cb" {
-			out = append(out, r.XMLID()+" is a lock manager that needs corosync's own libraries")
-		}
-	}
+	out := s.dlmObstacles()
 	for _, n := range s.result.Cluster.Nodes {
 		if n.Remote && n.Online {
 			out = append(out, n.Name+" is a remote or guest node, "+
@@ -107,68 +123,22 @@ func (s *State) Obstacles() []string {
 				"and replace its daemon after the migration")
 		}
 	}
-	for t := range document.All(s.root, "ticket_state") {
-		if document.Get(t, "granted") == "true" && document.Get(t, "expires") != "" {
-			out = append(out, "ticket "+document.ID(t)+" might expire during the migration, "+
-				"while no cluster stack is running to stop the resources that depend on it: move the ticket to another site first")
-		}
-	}
-	if policy := options.Read(s.root, s.result.Cluster.Now).Text("no-quorum-policy"); policy == "suicide" || policy == "fence" {
+	if policy := options.Read(s.root, s.now).Text("no-quorum-policy"); policy == "suicide" || policy == "fence" {
 		out = append(out, "no-quorum-policy="+policy+" could reset the nodes that stop last: "+
 			"set no-quorum-policy=stop during the migration")
 	}
-	if options.Read(s.root, s.result.Cluster.Now).Duration("stonith-watchdog-timeout") != 0 {
-		out = append(out, "stonith-watchdog-timeout could reset a node and interrupt its services "+
-			"while the node waits for the others to join: set the option to 0 during the migration")
-	}
-	return slices.Compact(out)
+	return out
 }
 
 // Remarks lists the settings that Quorate does not honor.
 func (s *State) Remarks() []string {
 	var out []string
-	for _, p := range options.Problems(s.root, s.result.Cluster.Now) {
-		out = append(out, p.String())
+	for _, p := range options.Problems(s.root, s.now) {
+		if !strings.Contains(p.String(), suspendedPrefix) {
+			out = append(out, p.String())
+		}
 	}
 	return out
-}
-
-// Restore returns commands that copy tickets and transient node attributes, such as promotion
-// scores and fail counts, from an earlier cluster status. Probes cannot rediscover these values.
-// The commands do not overwrite a value that the current status already has.
-func (s *State) Restore(earlier *State) [][]string {
-	var commands [][]string
-	now, then := s.transientAttributes(), earlier.transientAttributes()
-	for _, k := range slices.SortedFunc(maps.Keys(then), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
-		if _, set := now[k]; !set && len(s.Absent(k[:1])) == 0 {
-			commands = append(commands, []string{"attrd_updater", "--node=" + k[0], "--name=" + k[1], "--update=" + then[k]})
-		}
-	}
-	for t := range document.All(earlier.root, "ticket_state") {
-		if document.ByID(s.root, "ticket_state", document.ID(t)) == nil {
-			text := "<status><tickets>" + string(document.Compact(t)) + "</tickets></status>"
-			commands = append(commands, []string{"cibadmin", "--modify", "--scope=status", "--xml-text=" + text})
-		}
-	}
-	return commands
-}
-
-// stackAttributes are the node attributes that are valid only until the cluster daemons
-// stop. They are not restored after a migration.
-var stackAttributes = []string{"#feature-set", "shutdown", "terminate", "probe_complete"}
-
-// transientAttributes returns the transient attributes by node and name.
-func (s *State) transientAttributes() map[[2]string]string {
-	values := map[[2]string]string{}
-	for node := range document.All(s.root, "node_state") {
-		for pair := range document.All(node, "nvpair") {
-			name, value := document.Get(pair, "name"), document.Get(pair, "value")
-			if value != "" && !slices.Contains(stackAttributes, name) {
-				values[[2]string{document.Get(node, "uname"), name}] = value
-			}
-		}
-	}
-	return values
 }
 
 func (s *State) primitives() []*status.Resource {
