@@ -54,6 +54,7 @@ const (
 	Unfenceable   Code = "unfenceable"
 	Watchdog      Code = "watchdog"
 	SBD           Code = "sbd"
+	DLM           Code = "dlm"
 	Blocked       Code = "blocked"
 	ServiceDown   Code = "service-down"
 	Duplicate     Code = "service-duplicate"
@@ -69,7 +70,7 @@ const (
 // Codes lists all codes. Causes come before their usual consequences, and findings of equal severity have this order.
 func Codes() []Code {
 	return []Code{
-		Unchecked, Daemon, NodeUnclean, NodeOffline, Link, NoQuorum, QuorumDevice, Disk, NoFencing, FenceDevice, Unfenceable,
+		Unchecked, DLM, Daemon, NodeUnclean, NodeOffline, Link, NoQuorum, QuorumDevice, Disk, NoFencing, FenceDevice, Unfenceable,
 		Watchdog, SBD, ServiceDown, Duplicate, Blocked, AgentMissing, Failure, Token, Clock, Certificate, RingConfig, Authkey,
 		Standby, Maintenance, LeftoverBan, Discarded, Configuration,
 	}

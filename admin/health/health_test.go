@@ -98,6 +98,12 @@ func TestEachFaultOfAMachineGivesOneFinding(t *testing.T) {
 		"replaced key":         {func(m machines) { m[2].Ring.Keys["runtime.totem.key_file"] = "differs" }, "WARNING authkey node3 .*restart: differs"},
 		"recent pause":         {func(m machines) { m[1].Ring.Keys["stats.token_gap.0.delay"] = "900.0" }, "WARNING token node2"},
 		"old pause":            {func(m machines) { m[1].Ring.Keys["stats.token_gap.worst.delay"] = "900.0" }, ""},
+		"abandoned lockspace": {func(m machines) {
+			m[1].AbandonedLockspaces, m[1].Silent = []string{"web"}, []string{"messagingd"}
+		}, `CRITICAL dlm node2 .*\(web\).*reset.*Next: stonith_admin --reboot node2`},
+		"no fencing library": {func(m machines) {
+			m[0].DLMCannotFence, m[2].DLMCannotFence = true, true
+		}, "CRITICAL dlm DLM on node1 and node3 .*libstonithd26"},
 		"one cable": {func(m machines) {
 			disconnect(m[0], 3, 1)
 			disconnect(m[1], 3, 1)

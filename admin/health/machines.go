@@ -30,13 +30,18 @@ func (c *checker) checkMachines() {
 			continue
 		}
 		reports = append(reports, m)
-		if len(m.Silent) > 0 {
+		if len(m.AbandonedLockspaces) > 0 {
+			// This explains why daemons are down, and starting them would not help.
+			c.add(Critical, DLM, []string{m.Node}, "%s has abandoned DLM lockspaces (%s), and must be reset, or fenced from another node",
+				m.Node, list(m.AbandonedLockspaces)).next("stonith_admin --reboot", m.Node)
+		} else if len(m.Silent) > 0 {
 			c.reportDaemons(m.Node, m.Silent)
 		}
 		for _, d := range m.Disks {
 			c.checkDisk(m.Node, d)
 		}
 	}
+	c.checkDLMFencing(reports)
 	c.checkClocks(reports)
 	c.checkCertificates(reports)
 	c.checkRingConfigs(reports)
@@ -49,6 +54,19 @@ func (c *checker) reportDaemons(node string, names []string) {
 		f.next("systemctl start pacemaker; journalctl -e -u 'quorate-*'").On = node
 	} else {
 		f.next("systemctl status", "quorate-"+names[0]).On = node
+	}
+}
+
+func (c *checker) checkDLMFencing(reports []machine.Report) {
+	var nodes []string
+	for _, m := range reports {
+		if m.DLMCannotFence {
+			nodes = append(nodes, m.Node)
+		}
+	}
+	if len(nodes) > 0 {
+		c.add(Critical, DLM, nodes, "DLM on %s cannot request fencing without libstonithd, so the loss of a node would block all its locks",
+			list(nodes)).next("apt install libstonithd26").On = nodes[0]
 	}
 }
 

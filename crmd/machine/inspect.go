@@ -59,6 +59,7 @@ func Inspect(ctx context.Context, root string, bus messaging.Bus) Report {
 		r.Config = hex.EncodeToString(digest[:])
 	}
 	r.Disks, r.Certificates = inspectDisks(tree), inspectCertificates(tree)
+	r.AbandonedLockspaces, r.DLMCannotFence = inspectDLM(tree)
 	return r
 }
 

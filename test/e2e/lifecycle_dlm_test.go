@@ -64,6 +64,7 @@ func TestNodeStaysOutIfExpelledOrIfStandInLockspaceIsAbandoned(t *testing.T) {
 		t.Errorf("the daemon started although a lockspace is abandoned: %v", r)
 	}
 	c.run(n, "corosync", "-t")
+	c.awaitLine(n, "quorate check", `node2 has abandoned DLM lockspaces \(web\)`)
 }
 
 func TestStopOfCorosyncWaitsForStandInDLM(t *testing.T) {
