@@ -29,7 +29,7 @@ const (
 // preempts a client as soon as the client has sent one request, and that switch costs more than the request itself.
 //
 // A pause only delays a client that waits for the outcome of each request. The coalescer therefore backs off
-// exponentially while its pauses collect nothing.
+// exponentially while its pauses collect less than a full batch.
 type coalescer struct {
 	last    time.Time // when the previous requests arrived
 	backoff int       // the number of wakeups that were to be skipped after the last pause
@@ -52,7 +52,7 @@ func (c *coalescer) shouldPause(now time.Time, n int) bool {
 
 // collected records the number of requests that arrived during a pause.
 func (c *coalescer) collected(n int) {
-	if n > 0 {
+	if n >= fullBatch {
 		c.backoff = 0
 		return
 	}

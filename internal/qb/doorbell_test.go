@@ -19,6 +19,7 @@ func TestCoalescerPausesOnlyWhilePausesCollectRequests(t *testing.T) {
 	}{
 		{name: "stream", gap: coalescePause, arrived: 1, collected: 50, least: wakeups - 1, most: wakeups},
 		{name: "client waits for each answer", gap: coalescePause, arrived: 1, least: wakeups / (maxSkipped + 1), most: 20},
+		{name: "client sends pairs", gap: coalescePause, arrived: 1, collected: 1, least: wakeups / (maxSkipped + 1), most: 20},
 		{name: "occasional requests", gap: 2 * streamGap, arrived: 1, collected: 50},
 		{name: "daemon is already behind", gap: coalescePause, arrived: fullBatch, collected: 50},
 	} {
