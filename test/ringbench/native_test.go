@@ -98,8 +98,11 @@ func (c toolchain) nativeStacks(tb testing.TB) (ours, theirs stackKind) {
 		env:  []string{"LD_LIBRARY_PATH=" + filepath.Join(image, "usr/lib/x86_64-linux-gnu")},
 		conf: ours.conf,
 	}
-	// Give Quorate corosync's default token timeout, so that a busy machine disturbs both rings equally.
-	return withTotem(ours, "token", "3000"), withTotem(withTotem(theirs, "crypto_hash", "sha256"), "crypto_cipher", "aes256")
+	// Both get the same configuration. It has corosync's default token timeout, which suits a busy machine.
+	for _, option := range [][2]string{{"token", "3000"}, {"crypto_cipher", "aes256"}, {"crypto_hash", "sha256"}} {
+		ours, theirs = withTotem(ours, option[0], option[1]), withTotem(theirs, option[0], option[1])
+	}
+	return ours, theirs
 }
 
 // startRing starts the daemons on n new machines, and waits until they have formed a ring.

@@ -48,7 +48,9 @@ var volatileClientOutput = []struct {
 }{
 	{regexp.MustCompile(`(?m)^node\d:\d+ \d{4}-.*\n`), ""}, // testcpg's timestamps
 	{regexp.MustCompile(`(node/pid:? \d)/\d+`), "$1/PID"},
-	{regexp.MustCompile(`pid \d{4,}`), "pid PID"},
+	{regexp.MustCompile(`, pid: \d+|pid \d{4,}`), "pid PID"},
+	{regexp.MustCompile(`(called for \d)/\d+`), "$1/SEQ"},
+	{regexp.MustCompile(`(Old|New) value: \d+`), "$1 value: COUNT"},
 	{regexp.MustCompile(`(ring ?id *=? \(?\d)\.[0-9a-f]+`), "$1.SEQ"},
 	{regexp.MustCompile(`(?m)^ +\d: Member$`), "NODE: Member"}, // corosync's order depends on which node answered first
 	{regexp.MustCompile(`mtu: [1-9]\d*`), "mtu: SOME"}, // the stacks' packet headers differ in size
