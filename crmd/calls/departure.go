@@ -33,13 +33,8 @@ func (b *Book) awaitDeparture(call fenceCall, result fencing.Event) {
 	b.checkReported()
 }
 
-// CheckDepartures replies to each pending fencing call if the target has left the ring, or if the time limit for
-// leaving has expired. It also advances the calls of lock managers. Call CheckDepartures after each event.
-func (b *Book) CheckDepartures() {
-	b.checkReported()
-	b.checkFailedCalls()
-}
-
+// checkReported replies to each pending fencing call if the target has left the ring, or if the time limit for
+// leaving has expired.
 func (b *Book) checkReported() {
 	b.observeRing()
 	b.reported = slices.DeleteFunc(b.reported, func(r reportedFencing) bool {

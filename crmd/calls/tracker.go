@@ -104,6 +104,13 @@ func (b *Book) Call(ev step.Event) bool {
 	return true
 }
 
+// CheckDepartures replies to the fencing calls that wait for a node to leave the ring or to be fenced, if that has happened
+// or their time has run out. Call it after each event.
+func (b *Book) CheckDepartures() {
+	b.checkReported()
+	b.checkFailedCalls()
+}
+
 // requireNodeName returns the given handler if the node name is set. Otherwise it returns a handler that fails,
 // because an empty name would be taken to mean all nodes.
 func requireNodeName(node string, begin func() error) func() error {
@@ -111,29 +118,6 @@ func requireNodeName(node string, begin func() error) func() error {
 		return begin
 	}
 	return func() error { return fmt.Errorf("%w: the node name is empty", crmd.ErrInvalid) }
-}
-
-// dropCall drops a call whose caller has stopped waiting.
-func (b *Book) dropCall(t step.Token) {
-	delete(b.removals, t)
-	b.failed = slices.DeleteFunc(b.failed, func(f *failedCall) bool { return f.Token == t })
-	maps.DeleteFunc(b.fences, func(_ string, f fenceCall) bool { return f.token == t })
-	b.reported = slices.DeleteFunc(b.reported, func(r reportedFencing) bool { return r.token == t })
-	maps.DeleteFunc(b.clears, func(_ string, o step.Token) bool { return o == t })
-	for id, f := range b.forgets {
-		if f.token == t {
-			delete(b.forgets, id)
-			maps.DeleteFunc(b.byID, func(_, call string) bool { return call == id })
-		}
-	}
-	maps.DeleteFunc(b.asks, func(_ string, a askCall) bool { return a.token == t })
-	for target, list := range b.manuals {
-		if list = slices.DeleteFunc(list, func(o step.Token) bool { return o == t }); len(list) == 0 {
-			delete(b.manuals, target)
-		} else {
-			b.manuals[target] = list
-		}
-	}
 }
 
 // NodeGone fails the requests that are waiting for an answer from a node that has left.
