@@ -43,7 +43,7 @@ func (e *Engine) report(old, current messaging.CmapEntry) {
 	}
 }
 
-// reportAdded tells the observers of new statistics. It computes them only if there is an observer.
+// reportAdded reports new statistics to the observers. It computes them only if there is an observer.
 func (e *Engine) reportAdded(entries func() []messaging.CmapEntry) {
 	if len(e.observers) > 0 {
 		for _, entry := range entries() {
@@ -91,7 +91,7 @@ func (e *Engine) linkStates() map[linkID]uint64 {
 	return states
 }
 
-// reportLinks tells the observers how the links have changed since the last call.
+// reportLinks reports to the observers how the links have changed since the last call.
 func (e *Engine) reportLinks() {
 	if len(e.observers) == 0 {
 		return

@@ -199,7 +199,7 @@ func (m *cmapClient) continueIteration(_ context.Context, request, response qb.M
 	}
 	entry, rest := rest[len(rest)-1], rest[:len(rest)-1]
 	if len(rest) < cap(rest)/4 {
-		rest = append([]messaging.CmapEntry(nil), rest...) // free the keys that maxIterated does not count any more
+		rest = append([]messaging.CmapEntry(nil), rest...) // free the keys that were returned, which maxIterated ignores
 	}
 	m.iterations[handle] = rest
 	kind, value := encodeValue(entry)

@@ -216,7 +216,7 @@ func (s *voteSender) describeVoters(view messaging.QuorumView) qb.Message {
 		pairs = append(pairs, uint32(id), stateOf(view, id))
 	}
 	if slices.Contains(view.Flags, "Qdevice") {
-		pairs = append(pairs, 0, 0) // corosync gives the device no state either
+		pairs = append(pairs, 0, 0) // the device has no state, as in corosync
 	}
 	m := qb.NewMessage(votersEvent, 48+4*len(pairs), uint32(ok)).Set32(24, flag(view.Quorate)).Set64(32, s.cookie)
 	for i, n := range pairs {
