@@ -95,7 +95,7 @@ func (c *Client) Send(ctx context.Context, request []byte) error {
 	return c.Announce(1)
 }
 
-// Announce tells the server that n more requests are in the ring, whether or not that is true.
+// Announce signals to the server that n more requests are in the ring, whether or not that is true.
 func (c *Client) Announce(n int) error {
 	if _, err := c.socket.Write(make([]byte, n)); err != nil {
 		return ErrClosed

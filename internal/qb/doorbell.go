@@ -75,7 +75,7 @@ func (r *doorbellReader) next() (int, error) {
 	err := r.socket.Read(func(fd uintptr) bool {
 		n, errno = r.read(fd)
 		if n > 0 && r.coalescer.shouldPause(time.Now(), n) {
-			// A timer is no substitute, because every byte would wake the thread that waits for it.
+			// A timer would not help, because every byte would wake the thread that waits for it.
 			pause := unix.NsecToTimespec(int64(coalescePause))
 			_, _, _ = unix.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&pause)), 0, 0) // a signal only shortens the pause
 			more, _ := r.read(fd)                                                                // the next call reports a failure

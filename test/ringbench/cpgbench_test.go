@@ -27,15 +27,15 @@ func BenchmarkLibcpg(b *testing.B) {
 			group := newCPUCgroup(b, "ringbench", map[string]string{"cpu.shares": "200000"})
 			rings := [2]*bareLab{startRing(b, ours, nodes), startRing(b, theirs, nodes)}
 			rings[0].group, rings[1].group = group, group
+			if nodes == 1 {
+				b.Run("idle", func(b *testing.B) { compareIdleClients(b, rings, tools.compile(b, "peer/recorder.c")) })
+			}
 			for _, senders := range slices.Compact([]int{1, nodes}) {
 				for _, size := range []int{100, 1000, 100_000} {
 					b.Run(fmt.Sprintf("senders=%d/%dB", senders, size), func(b *testing.B) {
 						compareRates(b, rings, func(l *bareLab) runResult { return l.runCpgbench(b, cpgbench, senders, size) })
 					})
 				}
-			}
-			if nodes == 1 {
-				b.Run("idle", func(b *testing.B) { compareIdleClients(b, rings, tools.compile(b, "peer/recorder.c")) })
 			}
 		})
 	}

@@ -38,7 +38,7 @@ var testClients = []testClient{
 	{name: "testquorummodel", run: runQuorumModel, want: []string{"quorate   1", "num members        = 3  1 2 3"}},
 	{name: "testcfg", run: runToEnd, want: []string{"Node Status for nodeid 1", "connected: 1", "denying corosync shutdown", "exit 0"}},
 	// This program changes the votes, so it comes last.
-	{name: "testvotequorum1", run: runVotequorum, want: []string{"total votes      3", "highest expected 5", "expected_votes = 5"}},
+	{name: "testvotequorum1", run: runVotequorum, want: []string{"total votes      3", "quorum           3", "expected_votes = 5"}},
 }
 
 // volatileClientOutput lists what may differ between two runs of a test client.
@@ -53,7 +53,7 @@ var volatileClientOutput = []struct {
 	{regexp.MustCompile(`(Old|New) value: \d+`), "$1 value: COUNT"},
 	{regexp.MustCompile(`(ring ?id *=? \(?\d)\.[0-9a-f]+`), "$1.SEQ"},
 	{regexp.MustCompile(`(?m)^ +\d: Member$`), "NODE: Member"}, // corosync's order depends on which node answered first
-	{regexp.MustCompile(`mtu: [1-9]\d*`), "mtu: SOME"}, // the stacks' packet headers differ in size
+	{regexp.MustCompile(`mtu: [1-9]\d*`), "mtu: SOME"},         // the stacks' packet headers differ in size
 }
 
 // TestCorosyncTestClientsBehaveAsOnCorosync builds the test programs in corosync's source, and compares their output on
@@ -192,12 +192,14 @@ func runQuorumModel(t *testing.T, nodes []*bareNode, program string) []string {
 // also sets the votes of node 0, which changes nothing in a cluster without a quorum device.
 func runVotequorum(t *testing.T, nodes []*bareNode, program string) []string {
 	t.Helper()
-	watcher := nodes[0].startClient(t, program)
+	watcher := nodes[2].startClient(t, program)
 	watcher.awaitText(1, "Waiting for votequorum events")
 	changer := nodes[1].startClient(t, program, "5", "2")
 	changer.awaitText(1, "expected_votes = 5")
 	watcher.awaitText(1, "expected_votes = 5")
 	later := nodes[2].startClient(t, program)
 	later.awaitText(3, ": Member")
-	return slices.Concat(watcher.stop(), changer.stop(), later.stop())
+	// Corosync answers before it has recalculated the quorum, so only the later run is sure to show the new one.
+	isRacy := func(line string) bool { return strings.HasPrefix(line, "votequorum   ") }
+	return slices.Concat(watcher.stop(), slices.DeleteFunc(changer.stop(), isRacy), later.stop())
 }
