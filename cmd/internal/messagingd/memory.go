@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/realtime"
 )
 
@@ -48,6 +49,7 @@ func lockMemory(log *slog.Logger) bool {
 func releaseMemory(ctx context.Context, log *slog.Logger, locked bool) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
+		daemon.CollectRarely()
 	}
 	t := time.NewTicker(releaseInterval)
 	defer t.Stop()
