@@ -127,7 +127,7 @@ var purePackages = []string{
 	"admin/health", "admin/check", "admin/preview", "admin/resource", "admin/node", "internal/sensitive", "pengine/decisions", "internal/release",
 	"console/view", "console/form", "console/plan",
 	"cli/crm/boothconf", "cli/crm/health", "admin/recipe", "cli/crm/ringconf", "cli/crm/timeline",
-	"cli/adopt/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
+	"cli/adopt/handover", "cli/adopt/internal/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
 }
 
 // ioPackages lists the packages that a pure state machine may not import. math/rand/v2 is not
