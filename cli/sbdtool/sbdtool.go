@@ -72,6 +72,10 @@ func (t *tool) run(ctx context.Context, words []string) error {
 		return t.checkCoexistence()
 	}
 	s, err := disks.Configured(t.Paths, sbd.SplitDevices(strings.Join(t.devices, ";")))
+	if words[0] == "await" && s.Node != "" && len(s.Devices) == 0 {
+		t.Printf("no need to wait for fencing: sbd has no disks\n")
+		return nil
+	}
 	if err != nil {
 		return exit.Errorf(exit.Config, "%v", err)
 	}
