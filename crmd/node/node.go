@@ -85,7 +85,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	env.KillIfHung()
 	env.Ready()
 
-	watcher := startSBDLink(env, cfg, lazy, settings.Get("WATCHDOG_DEVICE"))
+	watcher := startSBDLink(env, cfg, below, lazy, settings.Get("WATCHDOG_DEVICE"))
 	defer watcher.stop()
 	defer context.AfterFunc(ctx, watcher.service.BeginShutdown)()
 	if err := watcher.awaitWatcher(ctx); err != nil {

@@ -14,7 +14,9 @@ import (
 
 	"github.com/quorate/quorate/agents/sbd"
 	"github.com/quorate/quorate/agents/sbd/disks"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/engine"
+	"github.com/quorate/quorate/crmd/internal/cibro"
 	"github.com/quorate/quorate/crmd/internal/pacemakerd"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/internal/daemon"
@@ -34,7 +36,8 @@ const (
 type sbdLink struct {
 	env     *daemon.Env
 	service *pacemakerd.Service
-	stop    func()
+	// These functions close the sockets. They may be called more than once.
+	stopPings, stopCIB func()
 	// holdsWatchdog is set if watchdog fencing depends on sbd.
 	holdsWatchdog bool
 	// pid is the process ID of an sbd daemon that is configured to watch the cluster, or 0.
@@ -44,19 +47,23 @@ type sbdLink struct {
 	isRestart bool
 }
 
-// startSBDLink opens the socket that sbd pings. The caller must call stop.
-func startSBDLink(env *daemon.Env, cfg engine.Config, controller *engine.Lazy, watchdogDevice string) *sbdLink {
+// startSBDLink opens the sockets that sbd uses. The caller must call [sbdLink.stop].
+func startSBDLink(env *daemon.Env, cfg engine.Config, below clients, controller *engine.Lazy, watchdogDevice string) *sbdLink {
 	check := func(ctx context.Context) error {
 		// A node can do without its scheduler and transition engine, because another node can be the DC.
 		_, err := cfg.Bus.Status(ctx)
 		return errors.Join(err, controller.Health(ctx), cfg.Ping(ctx, step.CIBDaemon), cfg.Ping(ctx, step.ExecutorDaemon))
 	}
-	l := &sbdLink{env: env, service: pacemakerd.New(check, env.Clock.Wall), stop: func() {}}
+	l := &sbdLink{env: env, service: pacemakerd.New(check, env.Clock.Wall), stopPings: func() {}, stopCIB: func() {}}
 	dir, ok := qb.DirFor(env.Paths)
 	if !ok {
 		return l
 	}
-	l.stop = pcmkipc.Server{Service: pacemakerd.Socket, Dir: dir, Log: env.Log, Ready: l.service.Accepts, Handle: l.service.Handle}.Start()
+	reader := cibro.Service{Store: func(user string) cib.Store { return below.store.As(user) }}
+	l.stopCIB = pcmkipc.Server{Service: cibro.Socket, Dir: dir, Log: env.Log, Buffer: reader.Buffer, Handle: reader.Handle}.Start()
+	l.stopPings = pcmkipc.Server{
+		Service: pacemakerd.Socket, Dir: dir, Log: env.Log, Ready: l.service.Accepts, Handle: l.service.Handle,
+	}.Start()
 	l.holdsWatchdog = watchdogDevice == sbd.DaemonWatchdog
 	its, _ := disks.Theirs(env.Paths) // If the file is unreadable, sbd's defaults are the best guess.
 	if its.IsOn("SBD_PACEMAKER") {
@@ -65,6 +72,11 @@ func startSBDLink(env *daemon.Env, cfg engine.Config, controller *engine.Lazy, w
 	seen, _ := os.ReadFile(l.marker()) // The file is usually missing.
 	l.isRestart = string(seen) == strconv.Itoa(l.pid)
 	return l
+}
+
+func (l *sbdLink) stop() {
+	l.stopCIB()
+	l.stopPings()
 }
 
 // marker returns the path of a file that names the sbd daemon that has watched this node since the stack started.
@@ -130,7 +142,7 @@ func (l *sbdLink) reportCleanStop() {
 	t := l.env.Clock.NewTimer(lastPingTimeout)
 	defer t.Stop()
 	select {
-	case <-l.service.CompleteShutdown():
+	case <-l.service.CompleteShutdown(l.stopCIB):
 		l.env.Log.Info("told sbd that this node has stopped cleanly")
 	case <-t.C():
 		l.env.Log.Error("cannot tell sbd that this node has stopped cleanly; without disks, sbd may reset the node")

@@ -21,7 +21,7 @@ import (
 //go:embed testdata/pcmkclient.py
 var pcmkClient string
 
-// installPacemakerClients gives the nodes Debian's dlm_stonith and Pacemaker libraries, and the script pcmkclient.
+// installPacemakerClients copies Debian's dlm_stonith and Pacemaker libraries, and the script pcmkclient, to the nodes.
 func (c *cluster) installPacemakerClients(packages string) {
 	c.t.Helper()
 	files := map[string]string{"/usr/local/sbin/dlm_stonith": filepath.Join(packages, "usr/sbin/dlm_stonith")}

@@ -12,12 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/engine"
 	"github.com/quorate/quorate/cib/server"
-	"github.com/quorate/quorate/cmd/internal/cibro"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/internal/paths"
-	"github.com/quorate/quorate/internal/pcmkipc"
-	"github.com/quorate/quorate/internal/qb"
 	"github.com/quorate/quorate/internal/realtime"
 	"github.com/quorate/quorate/messaging/client"
 )
@@ -55,10 +52,6 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		lis, err := ipc.Listen(env.Paths.Socket("cibd"))
 		if err != nil {
 			return err
-		}
-		if dir, ok := qb.DirFor(env.Paths); ok {
-			service := cibro.Service{Store: e}
-			defer pcmkipc.Server{Service: cibro.Socket, Dir: dir, Log: env.Log, Buffer: service.Buffer, Handle: service.Handle}.Start()()
 		}
 		env.SetHealth(e.Check)
 		env.Ready()

@@ -45,7 +45,9 @@ type Service struct {
 
 	mu       sync.Mutex
 	state    string        // guarded by mu
-	isOver   bool          // sbd has been sent stateComplete; guarded by mu
+	watchers int           // the number of connections from sbd; guarded by mu
+	isEnding bool          // CompleteShutdown has been called; guarded by mu
+	isOver   bool          // the last watcher has connected; guarded by mu
 	lastGood int64         // when the last successful check began, in Unix time; guarded by mu
 	checking chan struct{} // closed when the running check has ended, or nil; guarded by mu
 }
@@ -70,17 +72,24 @@ func (s *Service) BeginShutdown() {
 	}
 }
 
-// CompleteShutdown makes later pings report a clean stop. It returns a channel that is closed once sbd has been sent
-// that state and has disconnected.
-func (s *Service) CompleteShutdown() <-chan struct{} {
+// CompleteShutdown makes later pings report a clean stop. It returns a channel that is closed once sbd has disconnected.
+//
+// It first calls closeCIB, which must end sbd's connection to the CIB. With that connection open, sbd 1.5's watcher
+// crashes when it learns of the stop, and the node is reset. Without SBD_SYNC_RESOURCE_STARTUP, the watcher may take
+// the end of that connection for the clean stop, and disconnect before it is told.
+func (s *Service) CompleteShutdown(closeCIB func()) <-chan struct{} {
+	s.mu.Lock()
+	s.isEnding, s.isOver = true, s.watchers > 0
+	s.mu.Unlock()
+	closeCIB()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.state = stateComplete
 	return s.reported
 }
 
-// Accepts reports whether new connections should be accepted. After a clean stop, sbd starts a new watcher at once. If
-// that watcher could connect, it might find the node online in the CIB, and would then reset it when the daemons exit.
+// Accepts reports whether new connections should be accepted. After a clean stop, sbd starts a new watcher at once. That
+// watcher must wait for the next controller, instead of being told of this stop again.
 func (s *Service) Accepts() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -90,9 +99,9 @@ func (s *Service) Accepts() bool {
 // A session is the state of one connection.
 type session struct {
 	*Service
-	isAdmin  bool
-	knowsEnd bool // the client is sbd, and has been sent stateComplete
-	checks   sync.WaitGroup
+	isAdmin bool
+	isSBD   bool
+	checks  sync.WaitGroup
 }
 
 // Handle serves a connection until ctx ends.
@@ -122,7 +131,13 @@ func (s *Service) Handle(ctx context.Context, c *pcmkipc.Conn) error {
 
 func (s *session) end() {
 	s.checks.Wait()
-	if s.knowsEnd {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.isSBD {
+		return
+	}
+	s.watchers--
+	if s.isEnding {
 		s.noteReported()
 	}
 }
@@ -136,9 +151,8 @@ func (s *session) answer(ctx context.Context, xml []byte) ([]byte, error) {
 	if task := document.Get(req, "crm_task"); task != "ping" {
 		return nil, fmt.Errorf("pacemakerd: the request %q is not supported; use systemctl to control the daemons", task)
 	}
-	isSBD := s.isAdmin && strings.Contains(document.Get(req, "crm_sys_from"), "sbd")
-	if isSBD {
-		s.noteWatched()
+	if !s.isSBD && s.isAdmin && strings.Contains(document.Get(req, "crm_sys_from"), "sbd") {
+		s.addWatcher()
 	}
 	select {
 	case <-s.startCheck(ctx):
@@ -146,9 +160,6 @@ func (s *session) answer(ctx context.Context, xml []byte) ([]byte, error) {
 	}
 	s.mu.Lock()
 	state, lastGood := s.state, s.lastGood
-	if isSBD && state == stateComplete {
-		s.isOver, s.knowsEnd = true, true
-	}
 	s.mu.Unlock()
 	if state == stateComplete {
 		lastGood = s.now().Unix() // Without a timestamp, sbd ignores the state.
@@ -158,6 +169,16 @@ func (s *session) answer(ctx context.Context, xml []byte) ([]byte, error) {
 	document.Add(document.Add(reply, "crm_xml"), "ping_response", "crm_subsystem", "pacemakerd", "result", "ok",
 		"pacemakerd_state", state, "crm-timestamp", strconv.FormatInt(lastGood, 10))
 	return document.Compact(reply), nil
+}
+
+// addWatcher records that the client is sbd.
+func (s *session) addWatcher() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isSBD = true
+	s.watchers++
+	s.isOver = s.isOver || s.isEnding
+	s.noteWatched()
 }
 
 // startCheck starts a check of the daemons unless one is running, and returns a channel that is closed when it has ended.

@@ -88,7 +88,7 @@ func TestOnlySBDStartsTheNodeAndLearnsOfItsStop(t *testing.T) {
 	if state, _ := ping(t, tool, toolPing); state != stateStopping {
 		t.Errorf("got the state %s during the shutdown", state)
 	}
-	reported := service.CompleteShutdown()
+	reported := service.CompleteShutdown(func() {})
 	service.BeginShutdown()
 	ping(t, tool, toolPing)
 	ping(t, impostor, sbdPing)
@@ -106,6 +106,21 @@ func TestOnlySBDStartsTheNodeAndLearnsOfItsStop(t *testing.T) {
 	sbd.end()
 	if !isClosed(reported) {
 		t.Error("the stop does not count as reported")
+	}
+}
+
+func TestSBDLosesTheCIBBeforeItLearnsOfTheStop(t *testing.T) {
+	service := New(func(context.Context) error { return nil }, time.Now)
+	sbd := &session{Service: service, isAdmin: true}
+	ping(t, sbd, sbdPing)
+	reported := service.CompleteShutdown(func() {
+		if state, _ := ping(t, sbd, sbdPing); state == stateComplete || service.Accepts() {
+			t.Errorf("while the CIB is open, the state is %s, and new watchers are accepted = %t", state, service.Accepts())
+		}
+		sbd.end() // as without SBD_SYNC_RESOURCE_STARTUP
+	})
+	if !isClosed(reported) {
+		t.Error("the service waits for a watcher that has left")
 	}
 }
 

@@ -136,7 +136,7 @@ type arguments struct {
 
 func argumentsOf(req *etree.Element) arguments {
 	a := arguments{timeout: defaultTimeout}
-	a.options, _ = strconv.ParseUint(document.Get(req, "st_callopt"), 10, 32) // Missing options are no options.
+	a.options, _ = strconv.ParseUint(document.Get(req, "st_callopt"), 10, 32) // An error leaves all options unset.
 	if seconds, err := strconv.ParseInt(document.Get(req, "st_timeout"), 10, 32); err == nil && seconds > 0 {
 		a.timeout = min(time.Duration(seconds)*time.Second, maxTimeout)
 	}

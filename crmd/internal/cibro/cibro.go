@@ -40,19 +40,17 @@ const (
 	unsupportedOptions = 0x02 | 0x20 | 0x40
 )
 
-// A Store provides a view of the CIB for each user.
-type Store interface {
-	As(u acl.User) cib.Store
-}
-
 // A Service answers the requests of libcib.
-type Service struct{ Store Store }
+type Service struct {
+	// Store returns the CIB as the named user sees it.
+	Store func(user string) cib.Store
+}
 
 // Buffer returns the size of the buffer for a new connection.
 func (s Service) Buffer() int {
 	ctx, cancel := context.WithTimeout(context.Background(), sizeTimeout)
 	defer cancel()
-	res, _ := s.Store.As(acl.User{Name: acl.Daemons}).Do(ctx, cib.Request{Op: cib.OpQuery}) // After an error, the minimum applies.
+	res, _ := s.Store(acl.Daemons).Do(ctx, cib.Request{Op: cib.OpQuery}) // After an error, the minimum applies.
 	return min(max(growthFactor*len(res.Output), minBuffer), maxBuffer)
 }
 
@@ -70,7 +68,7 @@ func (s Service) Handle(ctx context.Context, c *pcmkipc.Conn) error {
 	defer wg.Wait()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	sess := &session{store: s.Store.As(acl.User(ipc.CallerWith(c.Cred()))), queried: make(chan struct{}, 1)}
+	sess := &session{store: s.Store(ipc.CallerWith(c.Cred()).Name), queried: make(chan struct{}, 1)}
 	unsubscribe := func() {}
 	sess.subscribe = func(isOn bool) {
 		unsubscribe()
@@ -111,7 +109,7 @@ func (s *session) answer(ctx context.Context, xml []byte, wantsResponse bool) ([
 		return nil, fmt.Errorf("cibro: parse a request: %w", err)
 	}
 	op := document.Get(req, "cib_op")
-	options, _ := strconv.ParseUint(document.Get(req, "cib_callopt"), 10, 32) // Missing options are no options.
+	options, _ := strconv.ParseUint(document.Get(req, "cib_callopt"), 10, 32) // An error leaves all options unset.
 	reply := document.New("cib-reply", "t", "cib", "cib_op", op, "cib_callid", document.Get(req, "cib_callid"))
 	var errno syscall.Errno
 	var data []byte
@@ -176,7 +174,7 @@ func withoutSchema(text []byte) []byte {
 	return slices.Concat(text[:at[0]], []byte(` validate-with="none"`), text[at[1]:])
 }
 
-// notify tells the client about changes until ctx ends or the watch fails.
+// notify sends notifications until ctx ends or the watch fails.
 func (s *session) notify(ctx context.Context, send func(context.Context, []byte) error) error {
 	w, err := s.store.Watch(ctx)
 	if err != nil {

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/document"
 )
 
@@ -27,7 +26,7 @@ type fakeStore struct {
 	changes chan struct{}
 }
 
-func (s *fakeStore) As(acl.User) cib.Store { return s }
+func (s *fakeStore) as(string) cib.Store { return s }
 
 func (s *fakeStore) Do(context.Context, cib.Request) (cib.Result, error) {
 	return cib.Result{Output: []byte(s.text)}, s.err
@@ -94,7 +93,7 @@ func TestRefusalsAreAnsweredAndFailuresEndTheConnection(t *testing.T) {
 
 func TestBufferLeavesRoomForTheCIBToGrow(t *testing.T) {
 	for size, want := range map[int]int{10: minBuffer, minBuffer: growthFactor * minBuffer} {
-		if got := (Service{&fakeStore{text: strings.Repeat("x", size)}}).Buffer(); got != want {
+		if got := (Service{(&fakeStore{text: strings.Repeat("x", size)}).as}).Buffer(); got != want {
 			t.Errorf("a CIB of %d bytes gets a buffer of %d, want %d", size, got, want)
 		}
 	}
@@ -106,7 +105,9 @@ func TestNotificationsWaitForTheClientAndMissNoChange(t *testing.T) {
 		s := newSession(store)
 		var sent atomic.Int32
 		ended := make(chan error)
-		go func() { ended <- s.notify(t.Context(), func(context.Context, []byte) error { sent.Add(1); return nil }) }()
+		go func() {
+			ended <- s.notify(t.Context(), func(context.Context, []byte) error { sent.Add(1); return nil })
+		}()
 		wantAfter := func(d time.Duration, want int32) {
 			t.Helper()
 			<-time.After(d) // simulated time

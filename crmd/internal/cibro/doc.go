@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package cibro serves Pacemaker's socket cib_ro, through which sbd reads the CIB with libcib.
+// Package cibro serves Pacemaker's socket cib_ro, through which sbd reads the CIB with libcib. The controller serves it on
+// behalf of the CIB daemon, because sbd must lose this connection before it learns of a clean stop.
 //
 // A client can query the whole CIB or one section, as far as the ACLs allow, and can ask to be notified of changes. All
 // other requests are refused.
