@@ -73,7 +73,7 @@ func summarizeRecipe(r recipe.Recipe) jsonObject {
 
 // describeRecipe returns a recipe's summary, with one step that holds all of its parameters.
 func describeRecipe(r recipe.Recipe) jsonObject {
-	var params []jsonObject
+	params := []jsonObject{} // a recipe without parameters has an empty list, not null
 	for _, p := range r.Params() {
 		param := jsonObject{"name": p.Name, "shortdesc": p.Short, "longdesc": "", "required": p.Required, "type": "string"}
 		if p.Default != "" {
