@@ -111,10 +111,12 @@ check_for_pacemaker() {
 	fi
 }
 
+lockspaces() { ls /sys/kernel/dlm 2>/dev/null | xargs; }
+
 # check_clients reports the programs and lockspaces that would not survive the stop of the messaging
 # layer. Lockspaces would be abandoned, and the other nodes would fence this one.
 check_clients() {
-	spaces=$(ls /sys/kernel/dlm 2>/dev/null | xargs)
+	spaces=$(lockspaces)
 	if [ -n "$spaces" ]; then
 		echo "obstacle DLM has the lockspaces $spaces: unmount the cluster file systems and stop the shared volume groups"
 	fi
@@ -227,7 +229,11 @@ stop-manager)
 	release_pacemakerd $stopping
 	wait $stopping
 	;;
-stop-ring) stop $device_unit corosync.service quorate.target ;;
+stop-ring)
+	# Stopping the resource managers can take minutes, so the earlier check may be out of date.
+	[ -z "$(lockspaces)" ] || fail "DLM has the lockspaces $(lockspaces): unmount the cluster file systems and stop the shared volume groups"
+	stop $device_unit corosync.service quorate.target
+	;;
 switch) switch ;;
 start)
 	enable_units # An interrupted installation of Debian's packages may have started the node.

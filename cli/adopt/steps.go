@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -118,7 +119,12 @@ func (j *job) saveStatus(ctx context.Context, _ string) error {
 	if err != nil {
 		return err
 	}
+	booth, err := j.askBooth(ctx) // boothd may have moved to a node whose handlers the plan does not replace
+	if err != nil {
+		return err
+	}
 	if now.Maintenance != j.before.Maintenance || now.WatchdogTimeout() != j.before.WatchdogTimeout() ||
+		!maps.EqualFunc(booth.handlers, j.booth.handlers, slices.Equal) ||
 		!slices.Equal(now.LeasedTickets(), j.before.LeasedTickets()) || len(now.Obstacles()) > 0 {
 		return errors.New("the cluster has changed since it was checked; run the command again")
 	}
@@ -126,7 +132,12 @@ func (j *job) saveStatus(ctx context.Context, _ string) error {
 	return remote.Each(j.nodes, func(_ int, node string) error { return j.fleet.WriteFile(ctx, node, recordFile, now.Text, 0o600) })
 }
 
+// deleteStatus keeps the status while booth's handlers stay replaced. A later run would otherwise take maintenance mode
+// for the user's own setting, leave it on, and restore the handlers although they might fail in that mode.
 func (j *job) deleteStatus(ctx context.Context, node string) error {
+	if errors.Is(j.outcome, errMaintenanceKept) && len(j.booth.nodesWithHandlers())+len(j.reporting("handlers-replaced")) > 0 {
+		return nil
+	}
 	return j.runCommands(ctx, node, []string{"rm", "-f", recordFile})
 }
 
