@@ -60,6 +60,7 @@ type fencedBoot struct {
 	boot   string // the boot ID that the node had reported last
 	mayRun bool   // a device has only revoked the machine's access
 	joined uint64 // the ring in which the node first returned, or 0
+	limit  uint64 // the fencing covers only the failures in earlier rings
 	// isStale is set if a later incarnation may have failed as well.
 	isStale bool
 }
@@ -79,13 +80,11 @@ func (b *Book) observeFencedNodes() {
 		if n == nil {
 			continue
 		}
-		r := b.Record(n)
-		f, known := b.fenced[n.ID]
-		if r.IsDisabled() || r.IsBackFromFencing() {
-			if report := r.Report(); !known || f.report != report.Event.ID {
-				f, known = fencedBoot{report: report.Event.ID, boot: r.LastBoot(), mayRun: report.CutsOff || report.NeedsUnfencing}, true
-			}
+		if member.Member {
+			b.observePresence(n, member)
 		}
+		r := b.Record(n)
+		f, known := b.lastFencing(n)
 		switch {
 		case !known:
 			continue
@@ -100,6 +99,23 @@ func (b *Book) observeFencedNodes() {
 	}
 }
 
+// lastFencing returns the record of a node's last confirmed fencing, which it creates if that fencing is new.
+func (b *Book) lastFencing(n *peer.Node) (f fencedBoot, known bool) {
+	r := b.Record(n)
+	f, known = b.fenced[n.ID]
+	if !r.IsDisabled() && !r.IsBackFromFencing() || known && f.report == r.Report().Event.ID {
+		return f, known
+	}
+	report := r.Report()
+	limit := b.coverageLimit(n.ID, report.Event)
+	if known && report.Event.Joined && f.joined == 0 {
+		limit = min(limit, f.limit) // The request has shared the previous operation, so no device has run again.
+	}
+	f = fencedBoot{report: report.Event.ID, boot: r.LastBoot(), mayRun: report.CutsOff || report.NeedsUnfencing, limit: limit}
+	b.fenced[n.ID] = f
+	return f, true
+}
+
 // joinedRing returns the ring in which a member last joined this node, or 0 if the node is absent.
 func (b *Book) joinedRing(id messaging.NodeID) uint64 {
 	if i := slices.IndexFunc(b.Quorum.Nodes, func(n messaging.Node) bool { return n.ID == id && n.Member }); i >= 0 {
@@ -112,11 +128,15 @@ func (b *Book) joinedRing(id messaging.NodeID) uint64 {
 // or it has returned from its fencing after the failure and has been in the ring ever since.
 func (b *Book) isFencedSinceFailure(f *failedCall, n *peer.Node) bool {
 	r := b.Record(n)
-	if f.confirmed || r.IsDisabled() {
+	fenced, known := b.lastFencing(n)
+	switch {
+	case f.confirmed:
 		return true
-	}
-	fenced, known := b.fenced[n.ID]
-	if !known || fenced.isStale || fenced.joined <= f.FailedIn {
+	case !known, f.FailedIn >= fenced.limit:
+		return false
+	case r.IsDisabled():
+		return true
+	case fenced.isStale, fenced.joined <= f.FailedIn:
 		return false
 	}
 	// A controller can tell whether the machine has really been reset.

@@ -4,9 +4,11 @@
 package calls
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 )
@@ -21,6 +23,20 @@ func (b *Book) replyFencing(t step.Token, err error) {
 	f := b.failed[i]
 	f.isAsking, f.failure, f.confirmed = false, err, f.confirmed || err == nil
 	f.retryAt = b.Now.Mono + time.Duration(f.attempts)*attemptPause
+}
+
+// checkSelfFencing returns an error if a successful result answers a [failedCall], but relies on a reset that the
+// target has not promised. Another attempt would have the same result, so the call makes none.
+func (b *Book) checkSelfFencing(t step.Token, e fencing.Event) error {
+	i := slices.IndexFunc(b.failed, func(f *failedCall) bool { return f.Token == t })
+	if i < 0 || b.failed[i].FailedIn < b.selfFencingLimit(b.failed[i].Node, e) {
+		return nil
+	}
+	b.failed[i].attempts = maxAttempts
+	err := fmt.Errorf("%w: %s had no controller, so it may not have reset itself; switch it off, and run stonith_admin --confirm %[2]s",
+		crmd.ErrFencing, e.Target)
+	b.Log(step.Error, "the lock manager stays blocked", "why", err.Error())
+	return err
 }
 
 // noteLateFencing accepts the fencing of a failed incarnation even if the result arrives after the node's next boot.

@@ -124,6 +124,9 @@ func (b *Book) Fenced(e fencing.Event) {
 	b.noteLateFencing(e)
 	if f, ok := b.fences[e.ID]; ok {
 		delete(b.fences, e.ID)
+		if err == nil {
+			err = b.checkSelfFencing(f.token, e)
+		}
 		if err == nil && e.Action != "on" && !b.CutsOff(e.Device) {
 			b.awaitDeparture(f, e)
 		} else {

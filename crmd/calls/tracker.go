@@ -26,6 +26,7 @@ type Book struct {
 	reported []reportedFencing
 	failed   []*failedCall
 	fenced   map[messaging.NodeID]fencedBoot
+	presence map[messaging.NodeID]presence
 	manuals  map[string][]step.Token // keyed by target node
 	clears   map[string]step.Token   // keyed by message ID
 	forgets  map[string]*forgetCall
@@ -65,7 +66,7 @@ func New(c *view.Cluster) *Book {
 	return &Book{
 		Cluster: c, fences: map[string]fenceCall{}, manuals: map[string][]step.Token{}, clears: map[string]step.Token{},
 		forgets: map[string]*forgetCall{}, byID: map[string]string{}, asks: map[string]askCall{},
-		removals: map[step.Token]removal{}, fenced: map[messaging.NodeID]fencedBoot{},
+		removals: map[step.Token]removal{}, fenced: map[messaging.NodeID]fencedBoot{}, presence: map[messaging.NodeID]presence{},
 	}
 }
 
