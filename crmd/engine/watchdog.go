@@ -34,12 +34,12 @@ func (e *Engine) feed(x step.Feed) {
 	ctx, cancel := context.WithTimeout(e.ctx, left)
 	defer cancel()
 	// DLM trusts watchdog fencing too, so a node with lockspaces is not idle.
-	if x.IfQuorate || x.Timeout > 0 && e.cfg.HoldsLocks != nil && e.cfg.HoldsLocks() {
+	if x.IfQuorate || e.holdsLocks() {
 		// Do not feed the watchdog unless the messaging daemon confirms quorum. A daemon that
 		// has not formed a ring yet counts as having no quorum, even if this node's watchdog
 		// lease is still valid. The lease is not enough because the DC might run an older
 		// release, which does not wait for leases to expire.
-		if st, err := e.cfg.Bus.Status(ctx); err != nil || !st.View.Quorate {
+		if !e.confirmsQuorum(ctx) {
 			e.cfg.Log.Error("not feeding the watchdog because this node may be running resources without quorum",
 				"resets_within", x.Timeout)
 			return
@@ -50,6 +50,22 @@ func (e *Engine) feed(x step.Feed) {
 	if err == nil { // Save the lease only if the watchdog was really fed.
 		e.keepLease(x.Lease)
 	}
+}
+
+func (e *Engine) holdsLocks() bool { return e.cfg.HoldsLocks != nil && e.cfg.HoldsLocks() }
+
+// confirmsQuorum reports whether the messaging daemon answers that this node has quorum.
+func (e *Engine) confirmsQuorum(ctx context.Context) bool {
+	st, err := e.cfg.Bus.Status(ctx)
+	return err == nil && st.View.Quorate
+}
+
+// leavesLocksUnseen reports whether this node has lockspaces, and the other nodes may miss its exit. They then keep
+// relying on the node to reset itself.
+func (e *Engine) leavesLocksUnseen() bool {
+	ctx, cancel := context.WithTimeout(e.ctx, feedLimit)
+	defer cancel()
+	return e.holdsLocks() && !e.confirmsQuorum(ctx)
 }
 
 // isUnanswered reports whether a call to the executor has failed in a way that leaves its effect unknown.
@@ -66,6 +82,10 @@ func (e *Engine) keepLease(l step.Lease) {
 func (e *Engine) disarm() {
 	e.feeding.Lock()
 	defer e.feeding.Unlock()
+	if e.leavesLocksUnseen() {
+		e.cfg.Log.Error("not disarming the watchdog, because this node has DLM lockspaces and no quorum")
+		return
+	}
 	defer e.keepLease(step.Lease{})
 	ctx, cancel := context.WithTimeout(e.ctx, stopTimeout)
 	defer cancel()
@@ -115,6 +135,7 @@ func (e *Engine) releaseSBDWatcher(detached bool) {
 	if !e.vouching.watched {
 		return
 	}
+	detached = detached || e.leavesLocksUnseen()
 	if _, err := e.cfg.Vouch(ctx, lrmd.Standing{Left: true, Detached: detached}); err != nil {
 		e.cfg.Log.Error("cannot tell the SBD watcher that this node is leaving", "error", err.Error())
 	}
