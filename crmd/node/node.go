@@ -116,7 +116,8 @@ func control(ctx context.Context, env *daemon.Env, cfg engine.Config, below clie
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}),
 	}
 	cfg.Fencer = &fencer.Fencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name}
-	cfg.Alert, cfg.Feed = below.executor.Alert, below.executor.Feed
+	cfg.Alert = below.executor.Alert
+	cfg.Feed = requireNameKnownToSBD(env, settings.Get("WATCHDOG_DEVICE"), cfg.Core.Name, below.executor.Feed)
 	cfg.HoldsLocks = func() bool { return len(dlm.Lockspaces(env.Paths)) > 0 }
 	cfg.Vouch = below.executor.Vouch
 	protector, unprotect := realtime.Start(env.Log, env.Paths.Socket("messagingd"))
