@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,10 +26,11 @@ type Conn struct {
 	// Cred identifies the client process.
 	Cred ipc.Cred
 
-	socket                     *net.UnixConn
+	socket                     *stream
 	size                       int
 	requests, responses, event *ring
 	buffer                     []byte // the last request
+	turn                       Turn   // of the goroutine that calls Next
 
 	announced atomic.Int64  // the number of requests that the client has announced, and Next has not returned yet
 	arrived   chan struct{} // signals that announced has risen; capacity 1
@@ -55,11 +55,7 @@ func (c *Conn) Close() error { return c.socket.Close() }
 func (c *Conn) countRequests() {
 	defer close(c.gone)
 	capacity := int64(dataSize(c.size) / (chunkHeader + RequestHeader))
-	socket, err := c.socket.SyscallConn()
-	if err != nil {
-		return
-	}
-	reader := &doorbellReader{socket: socket}
+	reader := &doorbellReader{stream: c.socket}
 	for {
 		n, err := reader.next()
 		if c.announced.Add(int64(n)) > capacity+1 {
@@ -82,6 +78,7 @@ func (c *Conn) Next(ctx context.Context) (Message, error) {
 	for c.announced.Load() == 0 {
 		select {
 		case <-c.arrived:
+			c.turn.Begin()
 		case <-c.gone:
 			if c.announced.Load() == 0 {
 				return nil, ErrClosed
@@ -90,6 +87,7 @@ func (c *Conn) Next(ctx context.Context) (Message, error) {
 			return nil, ctx.Err()
 		}
 	}
+	c.turn.Yield()
 	select {
 	case <-c.gone:
 		if c.fault != nil {
@@ -151,14 +149,13 @@ func (c *Conn) Queue(ctx context.Context, parts ...[]byte) error {
 // time that it has taken the last byte of a flush, Linux reports the socket as writable again. A timer could not replace
 // that signal, because an idle Go program sleeps for at least a millisecond, and a client empties a ring much faster.
 func (c *Conn) writeWhenReadLocked(ctx context.Context, parts [][]byte) error {
-	socket, err := c.socket.SyscallConn()
-	if err != nil || c.socket.SetWriteDeadline(time.Now().Add(recheckInterval)) != nil {
+	if c.socket.setWriteDeadline(time.Now().Add(recheckInterval)) != nil {
 		return ErrClosed
 	}
-	defer func() { _ = c.socket.SetWriteDeadline(time.Time{}) }() // this fails only on a closed socket
+	defer func() { _ = c.socket.setWriteDeadline(time.Time{}) }() // this fails only on a closed socket
 	// After a timeout, err is still errFull. If the socket was closed, the next call notices that.
-	err = errFull
-	_ = socket.Write(func(uintptr) bool {
+	err := errFull
+	_ = c.socket.writable.await(func() bool {
 		select {
 		case <-c.gone:
 			err = ErrClosed
@@ -187,17 +184,17 @@ func (c *Conn) flushLocked(ctx context.Context) error {
 	// Setting a deadline fails only on a closed socket, and the write then fails too.
 	interrupted := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
-		_ = c.socket.SetWriteDeadline(time.Now())
+		_ = c.socket.setWriteDeadline(time.Now())
 		close(interrupted)
 	})
 	defer func() {
 		if !stop() {
 			<-interrupted
-			_ = c.socket.SetWriteDeadline(time.Time{})
+			_ = c.socket.setWriteDeadline(time.Time{})
 		}
 	}()
 	for c.unannounced > 0 {
-		n, err := c.socket.Write(doorbells[:min(c.unannounced, len(doorbells))])
+		n, err := c.socket.write(doorbells[:min(c.unannounced, len(doorbells))])
 		c.unannounced -= n
 		if err != nil {
 			return cmp.Or(ctx.Err(), ErrClosed)

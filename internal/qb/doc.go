@@ -18,4 +18,7 @@
 //
 // Each connection has a goroutine for its handler, and one that reads the socket. An idle connection uses no processor
 // time. One goroutine at a time may call [Conn.Next]. The other methods of [Conn] are safe for concurrent use.
+//
+// No goroutine sleeps while it holds a processor, and one that a client keeps busy gives the processor up regularly; see
+// [Turn].
 package qb

@@ -4,10 +4,7 @@
 package qb
 
 import (
-	"io"
-	"syscall"
 	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -62,43 +59,21 @@ func (c *coalescer) collected(n int) {
 
 // A doorbellReader reads the bytes that announce a client's requests.
 type doorbellReader struct {
-	socket    syscall.RawConn
+	stream    *stream
 	coalescer coalescer
 	buffer    [len(doorbells)]byte
 }
 
-// next waits for announcements, and returns their number. Its system calls bypass the Go scheduler, which would wake
-// its monitor thread for each of them. They do not block, apart from the short pause.
+// next waits for announcements, and returns their number, which may be positive even with an error.
 func (r *doorbellReader) next() (int, error) {
-	var n int
-	var errno syscall.Errno
-	err := r.socket.Read(func(fd uintptr) bool {
-		n, errno = r.read(fd)
-		if n > 0 && r.coalescer.shouldPause(time.Now(), n) {
-			// A timer would not help, because every byte would wake the thread that waits for it.
-			pause := unix.NsecToTimespec(int64(coalescePause))
-			_, _, _ = unix.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&pause)), 0, 0) // a signal only shortens the pause
-			more, _ := r.read(fd)                                                                // the next call reports a failure
-			r.coalescer.collected(more)
-			n += more
-		}
-		return errno != unix.EAGAIN
-	})
-	switch {
-	case err != nil:
-		return 0, err
-	case errno != 0:
-		return 0, errno
-	case n == 0:
-		return 0, io.EOF
+	n, err := r.stream.read(r.buffer[:])
+	if err != nil || !r.coalescer.shouldPause(time.Now(), n) {
+		return n, err
 	}
-	return n, nil
-}
-
-func (r *doorbellReader) read(fd uintptr) (int, syscall.Errno) {
-	n, _, errno := unix.RawSyscall(unix.SYS_READ, fd, uintptr(unsafe.Pointer(&r.buffer)), uintptr(len(r.buffer)))
-	if errno != 0 {
-		return 0, errno
+	if err := r.stream.pause(coalescePause); err != nil {
+		return n, err
 	}
-	return int(n), 0
+	more, _ := r.stream.socket.transfer(unix.SYS_READ, r.buffer[:]) // the next call reports a failure
+	r.coalescer.collected(more)
+	return n + more, nil
 }

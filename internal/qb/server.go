@@ -175,7 +175,14 @@ func (s *Server) connect(ctx context.Context, socket *net.UnixConn, cred ipc.Cre
 	if err != nil {
 		return err
 	}
-	c := &Conn{Cred: cred, socket: socket, size: s.MaxMessage(asked), arrived: make(chan struct{}, 1), gone: make(chan struct{})}
+	stream, err := newStream(socket)
+	if err != nil {
+		_, _ = socket.Write(refusalOf(syscall.EMFILE)) // the connection ends either way
+		return fmt.Errorf("qb: cannot watch the socket: %w", err)
+	}
+	defer func() { _ = stream.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = stream.Close() })()
+	c := &Conn{Cred: cred, socket: stream, size: s.MaxMessage(asked), arrived: make(chan struct{}, 1), gone: make(chan struct{})}
 	answer := NewMessage(handshakeID, handshakeResponse, 0).Set32(transportOffset, sharedMemory).Set32(maxMessageOffset, uint32(c.size))
 	dir, err := os.MkdirTemp(s.Dir, directoryPrefix(s.Service))
 	if err == nil {
@@ -194,7 +201,7 @@ func (s *Server) connect(ctx context.Context, socket *net.UnixConn, cred ipc.Cre
 		defer (*r).release()
 		answer.SetText(ringPathsOffset+i*pathSize, pathSize, path)
 	}
-	if _, err := socket.Write(answer); err != nil || socket.SetDeadline(time.Time{}) != nil {
+	if _, err := socket.Write(answer); err != nil || socket.Close() != nil {
 		return ErrClosed
 	}
 	go c.countRequests()
