@@ -6,6 +6,7 @@ package messaging
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -88,9 +89,16 @@ const (
 	GroupRecords    = "crmd-records"
 )
 
-// IsReservedGroup reports whether a process group is one that the cluster itself uses.
+// IsReservedGroup reports whether a process group is one that the cluster itself uses. That includes the groups of DLM,
+// sbd and Pacemaker's daemons, whose names end in a zero byte. These programs take any member for one of their own. DLM,
+// for example, has a node fenced if a member on that node fails.
 func IsReservedGroup(name string) bool {
-	return name == GroupCIB || name == GroupController || name == GroupRecords
+	switch name {
+	case GroupCIB, GroupController, GroupRecords, "dlm:controld\x00", "sbd:cluster\x00",
+		"attrd\x00", "cib\x00", "crmd\x00", "pacemakerd\x00", "stonith-ng\x00":
+		return true
+	}
+	return strings.HasPrefix(name, "dlm:ls:")
 }
 
 // A Bus is the interface of a node's messaging daemon for local clients. It is safe for

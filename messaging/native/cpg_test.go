@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/dlm"
 	"github.com/quorate/quorate/internal/qb"
 	"github.com/quorate/quorate/messaging"
 )
@@ -243,7 +244,11 @@ func TestIterationListsASnapshotOfTheGroups(t *testing.T) {
 func TestOnlyAdministratorsMayJoinTheClustersGroups(t *testing.T) {
 	c := startCluster(t, 1, nil)
 	bus := c.Nodes[1].Bus
-	for group, want := range map[string]code{"crmd": errAccess, "cib": errAccess, "crmd\x00": ok} {
+	for group, want := range map[string]code{
+		"crmd": errAccess, "cib": errAccess, dlm.Group: errAccess, "dlm:ls:data\x00": errAccess, "sbd:cluster\x00": errAccess,
+		"attrd\x00": errAccess, "cib\x00": errAccess, "crmd\x00": errAccess, "pacemakerd\x00": errAccess, "stonith-ng\x00": errAccess,
+		"asterisk": ok, "crmd-records\x00": ok,
+	} {
 		session, err := bus.OpenSession(t.Context())
 		if err != nil {
 			t.Fatal(err)
