@@ -27,8 +27,9 @@ const (
 	keyChangeEvent = 9
 	// maxTracks limits the tracks of one connection. corosync-notifyd needs one for each link to each node.
 	maxTracks = 2048
-	// maxChanges limits the changes that wait for one connection. A client that falls further behind is disconnected.
-	maxChanges = 1 << 16
+	// These limit the changes that wait for one connection, and the size of their values. A client that falls further
+	// behind is disconnected.
+	maxChanges, maxChangeBytes = 1 << 16, 64 << 20
 	// pollInterval is how often a tracked counter is read, as in corosync.
 	pollInterval = 1500 * time.Millisecond
 )
@@ -73,6 +74,7 @@ type trackSet struct {
 	mu         sync.Mutex
 	tracks     []*track    // guarded by mu
 	changes    []keyChange // guarded by mu
+	bytes      int         // guarded by mu; the size of the values in changes
 	count      uint64      // guarded by mu; the number of changes that were ever queued
 	overflowed bool        // guarded by mu
 }
@@ -87,10 +89,11 @@ func (s *trackSet) wake() {
 func (s *trackSet) queue(old, current messaging.CmapEntry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.overflowed = s.overflowed || len(s.changes) >= maxChanges; s.overflowed {
+	if s.overflowed = s.overflowed || len(s.changes) >= maxChanges || s.bytes >= maxChangeBytes; s.overflowed {
 		s.changes = nil
 	} else {
 		s.changes = append(s.changes, keyChange{old, current})
+		s.bytes += len(old.Value) + len(current.Value)
 		s.count++
 	}
 	s.wake()
@@ -103,7 +106,7 @@ func (s *trackSet) take() (tracks []*track, changes []keyChange, first uint64, e
 	if s.overflowed {
 		return nil, nil, 0, messaging.ErrCutOff
 	}
-	changes, s.changes = s.changes, nil
+	changes, s.changes, s.bytes = s.changes, nil, 0
 	return slices.Clone(s.tracks), changes, s.count - uint64(len(changes)), nil
 }
 
@@ -195,6 +198,7 @@ func (m *cmapClient) startTracking(ctx context.Context) (err error) {
 // sendChanges sends the events of all tracks until ctx ends.
 func (m *cmapClient) sendChanges(ctx context.Context, set *trackSet) error {
 	var poll <-chan time.Time // nil while no track is polled, so that an idle client costs nothing
+	var turn qb.Turn
 	for {
 		isDue := false
 		select {
@@ -206,6 +210,7 @@ func (m *cmapClient) sendChanges(ctx context.Context, set *trackSet) error {
 		}
 		tracks, changes, first, err := set.take()
 		for i, change := range changes {
+			turn.Yield()
 			for _, t := range tracks {
 				if err == nil && first+uint64(i) >= t.since && t.matches(change) {
 					err = m.sendChange(ctx, t, change)
@@ -214,6 +219,7 @@ func (m *cmapClient) sendChanges(ctx context.Context, set *trackSet) error {
 		}
 		for _, t := range tracks {
 			if err == nil && t.isPolled && isDue {
+				turn.Yield()
 				err = m.poll(ctx, t)
 			}
 			if t.isPolled && poll == nil {

@@ -60,6 +60,7 @@ type eventWriter struct {
 
 func (g *cpgClient) sendEvents(ctx context.Context) error {
 	w := &eventWriter{cpgClient: g, members: map[messaging.MemberID]uint32{}}
+	var turn qb.Turn
 	for {
 		events, err := g.session.Next(ctx, batchBytes)
 		if errors.Is(err, messaging.ErrClosed) {
@@ -71,8 +72,23 @@ func (g *cpgClient) sendEvents(ctx context.Context) error {
 		if err == nil {
 			err = g.Flush(ctx)
 		}
-		// If the client has disconnected, keep discarding its events, so that they do not delay its last messages.
-		if err != nil && !errors.Is(err, qb.ErrClosed) {
+		if errors.Is(err, qb.ErrClosed) {
+			return g.discardEvents(ctx)
+		}
+		if err != nil {
+			return err
+		}
+		turn.Yield()
+	}
+}
+
+// discardEvents drops the events of a client that has disconnected, so that they do not delay its last messages. They
+// cannot be translated any more, because the writer has missed some of them, perhaps even the client's own join.
+func (g *cpgClient) discardEvents(ctx context.Context) error {
+	for {
+		if _, err := g.session.Next(ctx, batchBytes); errors.Is(err, messaging.ErrClosed) {
+			return nil
+		} else if err != nil {
 			return err
 		}
 	}
