@@ -5,6 +5,7 @@ package qb
 
 import (
 	"cmp"
+	"errors"
 	"io"
 	"net"
 	"os"
@@ -119,7 +120,7 @@ func (d descriptor) transfer(call uintptr, b []byte) (n int, err error) {
 func (d descriptor) transferWhenReady(epoll descriptor, call uintptr, b []byte) (n int, err error) {
 	interrupted := epoll.await(func() bool {
 		n, err = d.transfer(call, b)
-		return err != error(unix.EAGAIN)
+		return !errors.Is(err, unix.EAGAIN)
 	})
 	return n, cmp.Or(interrupted, err)
 }
