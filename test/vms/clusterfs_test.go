@@ -16,12 +16,20 @@ import (
 	"github.com/quorate/quorate/test/internal/vm"
 )
 
+// preallocate creates all of the GFS2 drill's files and blocks in advance. When Linux replays a journal, it adds the
+// failed node's allocations to the counters that df shows, but does not lock them. An update can then be lost, and
+// fsck.gfs2 would report that. The file's data is journaled instead, so that the records still depend on the replay.
+const preallocate = `touch note
+chattr +j ` + sharedFile + `
+dd status=none if=/dev/zero of=` + sharedFile + ` bs=64K count=128 conv=notrunc,fsync
+echo 1 | tee /sys/fs/gfs2/*/statfs_sync`
+
 func TestGFS2KeepsRecordsThroughPowerCutPartitionAndReboot(t *testing.T) {
 	d := newDrill(t)
 	page := d.openPage("recipes/gfs2")
 	page.run("Starting the lock managers")
 	page.run("Creating the file system")
-	fs := d.startClusterFS("Replaying journal")
+	fs := d.startClusterFS("Replaying journal", preallocate)
 
 	fs.lose(d.node2, func() { page.run("Testing a failure") })
 	d.wantEvents(fenced(d.node2))
@@ -48,7 +56,7 @@ func TestOCFS2KeepsRecordsThroughPowerCut(t *testing.T) {
 	page := d.openPage("recipes/ocfs2")
 	page.run("Starting the lock manager")
 	page.run("Creating the file system")
-	fs := d.startClusterFS("Begin replay journal")
+	fs := d.startClusterFS("Begin replay journal", "")
 
 	fs.lose(d.node2, func() { page.run("Testing a failure") })
 	fs.stopWriters()
@@ -78,10 +86,11 @@ type fencingTimes struct{ requested, done time.Time }
 // recordNumber returns the position in the shared file of a node's nth record. Nodes are numbered from 0.
 func (fs *clusterFS) recordNumber(node, nth int) int { return (nth-1)*len(fs.d.Nodes) + node + 1 }
 
-func (d *drill) startClusterFS(replay string) *clusterFS {
+// startClusterFS creates the shared file, runs the script prepare in the mount point, and starts the writers.
+func (d *drill) startClusterFS(replay, prepare string) *clusterFS {
 	d.t.Helper()
 	fs := &clusterFS{d: d, replay: replay, writers: map[*vm.Node]*client{}}
-	d.run(d.node1, fmt.Sprintf("cd /srv/data; mountpoint .; mkdir client; touch %s; sync -f .", sharedFile))
+	d.run(d.node1, fmt.Sprintf("cd /srv/data; mountpoint .; mkdir client; touch %s\n%s\nsync -f .", sharedFile, prepare))
 	for i, n := range d.Nodes {
 		fs.writers[n] = d.startClient(func(nth int) string { return writeRecord(fs.recordNumber(i, nth), "of="+sharedFile) }, n)
 	}
