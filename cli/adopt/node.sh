@@ -88,6 +88,7 @@ check_for_quorate() {
 	echo "build $("$program" version)"
 	tested "$program" corosync
 	case $(pacemakerd --version 2>/dev/null) in "Pacemaker "[01].*) echo "obstacle Pacemaker is older than 2.0: upgrade it first" ;; esac
+	echo "timeouts $(for key in token consensus; do corosync-cmapctl -g runtime.config.totem.$key 2>/dev/null | sed -n 's/.* = //p'; done | xargs)"
 	check_watchdog_for_quorate
 	grep -shE '^(PCMK_[a-z_]*|COROSYNC_OPTIONS)="?[^"]' /etc/default/pacemaker /etc/default/corosync /etc/sysconfig/pacemaker /etc/sysconfig/corosync |
 		sed -E '/^PCMK_(node_start_state|authkey_location)=/d; s/^([^=]*).*/remark \1 has no effect on the daemons of Quorate/'

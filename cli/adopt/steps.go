@@ -63,6 +63,7 @@ func (j *job) plan() []step {
 	// node. Otherwise a resource manager that is still running would see a node disappear.
 	steps := []step{
 		{"save the cluster's files in /var/backups, and fetch any packages", change, j.scriptStep("prepare")},
+		{"write corosync's timeouts into corosync.conf", only(j.notStarted, j.reporting("timeouts")), j.keepTimeouts},
 		{"save the cluster status", only(j.notStarted, one), j.saveStatus},
 		{"replace the handlers of booth", only(j.notStarted, j.booth.nodesWithHandlers()), j.replaceHandlers},
 		{"turn on maintenance mode", only(j.notStarted, one), j.enableMaintenance},
