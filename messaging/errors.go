@@ -26,6 +26,8 @@ var (
 	ErrNoKey = errors.New("messaging: no such key")
 	// ErrNoNode means that a node does not exist.
 	ErrNoNode = errors.New("messaging: no such node")
+	// ErrStale means that evidence came too late: the node has been heard again, or has already left the ring.
+	ErrStale = errors.New("messaging: the silence that the evidence is about has ended")
 	// ErrInvalid means that an argument is out of range.
 	ErrInvalid = errors.New("messaging: invalid argument")
 )

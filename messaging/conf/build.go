@@ -307,6 +307,8 @@ func (b *builder) assignTotem(k Key) {
 		if isYes(k.Value) {
 			c.Timers.CancelHoldOnRetransmit.Value = 1
 		}
+	case "port_closed_evidence":
+		c.IgnoreClosedPorts = !isYes(k.Value)
 	case "clear_node_high_bit":
 		c.ClearHighBit = isYes(k.Value)
 	case "netmtu":

@@ -88,16 +88,18 @@ type Config struct {
 	ProbeEvery  Number
 	Compression Compression
 	// DSCP is the differentiated services code point of outgoing packets.
-	DSCP       int
-	Timers     Timers
-	Interfaces map[int]Interface // by link number
-	Nodes      []NodeConf        // in the order of the file
-	Quorum     Quorum
-	Logging    Logging
-	StateDir   string // "" is the default path
-	SchedRR    bool
-	Priority   string      // system.priority: a number, min or max; "" means max
-	Access     []Principal // additional users and groups that may use the daemon
+	DSCP int
+	// IgnoreClosedPorts is set by "port_closed_evidence: no".
+	IgnoreClosedPorts bool
+	Timers            Timers
+	Interfaces        map[int]Interface // by link number
+	Nodes             []NodeConf        // in the order of the file
+	Quorum            Quorum
+	Logging           Logging
+	StateDir          string // "" is the default path
+	SchedRR           bool
+	Priority          string      // system.priority: a number, min or max; "" means max
+	Access            []Principal // additional users and groups that may use the daemon
 
 	Entries  []messaging.CmapEntry // for cmap, in the order of the file
 	Warnings []Warning

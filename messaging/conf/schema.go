@@ -91,6 +91,7 @@ var schema = sync.OnceValue(func() map[string]map[string]rule {
 				enum:      dscpNames(),
 				enumError: "Invalid ip_dscp. Should be 0 to 63, cs0 to cs7, af11 to af43 or ef",
 			},
+			"port_closed_evidence":            yesno,
 			"block_unlisted_ips":              yesno,
 			"cancel_token_hold_on_retransmit": yesno,
 			"clear_node_high_bit":             yesno, "nodeid": number("u32", 1, 1<<32-1), "threads": u32, "vsftype": text,

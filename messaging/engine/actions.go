@@ -127,12 +127,14 @@ func (e *Engine) onConfChange(c *totem.ConfChange) {
 		e.arbitration.lost = e.arbitration.lost || slices.ContainsFunc(c.Left,
 			func(id messaging.NodeID) bool { return !slices.Contains(c.LeftClean, id) })
 		e.announceLost(c)
+		e.noteDepartures(c)
 		return
 	}
 	e.stats.membershipChanges++
 	e.onRingFormed()
 	e.announceMembership(c)
 	e.ring, e.ringSet, e.protocol = c.Ring, slices.Clone(c.Members), c.Version
+	e.updateMonitoredMembers()
 	for _, id := range c.Joined {
 		e.arrivals[id] = arrival{ring: c.Ring.Seq}
 	}
@@ -300,6 +302,7 @@ func (e *Engine) tick() {
 			e.cfg.Clock.Wall().UnixMilli(), late.Milliseconds(), (e.cfg.Totem.Token * 8 / 10).Milliseconds())
 	}
 	e.handleLinkActions(acts)
+	e.publishSilences()
 	e.reportLinks() // a reload may have added or removed links
 	e.applyPathMTUs()
 	e.warnIfTokenOverdue()
@@ -339,6 +342,10 @@ func (e *Engine) handleLinkActions(as []link.Action) {
 		case *link.PeerDown:
 			e.cfg.Log.Warn("peer silent", "node", uint32(a.Peer), "reason", a.Why)
 			down = append(down, a.Peer)
+		case *link.PeerGone:
+			e.noteEvidence(finding{a.Peer, a.Source, a.Detail})
+		case *link.PeerResumed:
+			e.reportPause(a)
 		case *link.PeerUp:
 			e.cfg.Log.Info("peer is reachable", "node", uint32(a.Peer))
 			e.step(&totem.SuspectCleared{Node: a.Peer})

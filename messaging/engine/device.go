@@ -203,6 +203,9 @@ func (e *Engine) releaseSync() {
 		Name:        e.cfg.Name,
 		Stamp:       e.reload.core.Stamp(),
 		Unused:      e.cfg.IsUnused != nil && e.cfg.IsUnused(),
+
+		KnowsEvidence: true,
+		Findings:      e.detection.findings(),
 	})
 	if err != nil {
 		e.fail(err)

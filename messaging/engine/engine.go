@@ -107,6 +107,7 @@ type Engine struct {
 
 	arbitration arbitration
 	rejections  syncRejections
+	detection   detection
 }
 
 // A peer is another node, either from the nodelist or discovered by multicast.
@@ -115,6 +116,7 @@ type peer struct {
 	addrs  map[int]netip.AddrPort
 	limit  [maxLinks]int // largest UDP payload on each link, or 0 if unlimited
 	faults [maxLinks]linkFault
+	pauses pauseRecord
 	parts  assembly
 	hellos int           // number of hellos sent in the current period
 	since  time.Duration // start of the current period
@@ -161,6 +163,7 @@ func New(cfg Config) (*Engine, error) {
 		rejections:    syncRejections{known: map[messaging.NodeID]bool{}},
 	}
 	e.views.init()
+	e.detection.init()
 	e.traffic.gaps.Clear(cfg.Clock.Now())
 	e.packing.packer.Store(cfg.Packer)
 	e.ringMTU = cfg.Totem.MTU

@@ -348,7 +348,7 @@ func TestMetricsDescribeNodeState(t *testing.T) {
 			t.Errorf("%s is %v (%v), want %v", name, v, ok, want)
 		}
 	}
-	if len(got) != 35 {
+	if len(got) != 37 {
 		t.Errorf("%d metrics, want one for each description", len(got))
 	}
 }

@@ -54,6 +54,8 @@ var metricHelp = map[string]metric{
 	"ring_membership_changes_total":       {"Rings formed.", nil},
 	"ring_consensus_timeouts_total":       {"Consensus timeouts, after which unresponsive nodes are excluded.", nil},
 	"ring_process_pauses_total":           {"Long pauses in which this process was not scheduled.", nil},
+	"ring_member_pauses_total":            {"Long silences from which the peer recovered in time.", []string{"node_id"}},
+	"ring_member_last_pause_seconds":      {"Length of the latest silence from which the peer recovered.", []string{"node_id"}},
 	"ring_queued_bytes":                   {"Bytes waiting to be sent.", nil},
 	"quorum_quorate":                      {"1 if this partition is quorate.", nil},
 	"quorum_votes":                        {"Votes by kind.", []string{"type"}},
@@ -98,6 +100,7 @@ type snapshot struct {
 	size            int
 	recorded        time.Duration
 	events          uint64
+	pauses          map[string]pauseRecord // by node ID
 }
 
 // Collect implements [prometheus.Collector]. It sends no metrics if the engine does not
@@ -118,6 +121,10 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		s.groups, s.members = e.groups.Count()
 		s.ring, s.rep, s.size = e.ring.Seq, uint32(e.ring.Rep), len(e.ringSet)
 		s.recorded, s.events = e.recordedSpan()
+		s.pauses = map[string]pauseRecord{}
+		for id, p := range e.peers {
+			s.pauses[strconv.FormatUint(uint64(id), 10)] = pauseRecord{count: p.pauses.count, last: p.pauses.last}
+		}
 		e.stats.late = 0
 	})
 	if err != nil {
@@ -133,6 +140,10 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	c.collectVotes(gauge)
 	for i, l := range s.links {
 		gauge("link_up", b2f(l.Up), strconv.FormatUint(uint64(l.Peer), 10), strconv.Itoa(l.Link), s.addrs[i])
+	}
+	for id, p := range s.pauses {
+		count("ring_member_pauses_total", p.count, id)
+		gauge("ring_member_last_pause_seconds", p.last.Seconds(), id)
 	}
 	refused := e.guard.Refused()
 	for _, r := range auth.Reasons {

@@ -17,7 +17,7 @@ type portKeeper interface{ KeepPorts(keep bool) }
 // The peers therefore always wait for at least Link.RefusedSilence. In a cluster without fencing, this node needs that
 // time to stop its resources, because the peers start the same resources once they have declared this node dead.
 func (e *Engine) keepPortsIfUseful() {
-	e.keepPorts(e.cfg.Link.NodeLimit > e.cfg.Link.RefusedSilence)
+	e.keepPorts(max(e.cfg.Link.NodeLimit, e.cfg.Link.Tolerance) > e.cfg.Link.RefusedSilence)
 }
 
 func (e *Engine) keepPorts(keep bool) {

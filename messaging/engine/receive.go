@@ -54,6 +54,8 @@ func (e *Engine) Receive(batch []transport.Packet) {
 		}
 		if o.NewBoot {
 			e.cfg.Log.Info("a peer's daemon has started or restarted", "node", uint32(o.From), "addr", p.Src.Addr().String())
+			id := o.From
+			e.post(func() { e.noteNewBoot(id) })
 		}
 		// A peer counts as up only after the handshake is complete in both directions.
 		// Before that, the peer would drop our packets, possibly including a commit token.

@@ -60,6 +60,7 @@ func (e *Engine) statEntries(prefix string) []messaging.CmapEntry {
 		out = append(out, delayEntries(fmt.Sprintf("stats.schedmiss.%d.", i), m.at, m.delay)...)
 	}
 	out = append(out, e.gapEntries()...)
+	out = append(out, e.pauseEntries()...)
 	out = append(out, e.clientEntries(prefix)...)
 	slices.SortFunc(out, func(x, y messaging.CmapEntry) int { return strings.Compare(x.Key, y.Key) })
 	return out
@@ -309,6 +310,9 @@ func (b *Bus) ClearStats(ctx context.Context, part string) error {
 		}
 		if part == "totem" || part == "all" {
 			b.e.traffic.gaps.Clear(b.e.cfg.Clock.Now())
+			for _, p := range b.e.peers {
+				p.pauses.recent = nil
+			}
 		}
 	})
 }

@@ -31,6 +31,10 @@ type syncPayload struct {
 	Stamp reload.Stamp
 	// Unused is the result of [Config.IsUnused].
 	Unused bool `codec:",omitempty"`
+	// KnowsEvidence is false in older releases; see [link.Core.SetMembers].
+	KnowsEvidence bool `codec:",omitempty"`
+	// Findings holds the evidence on which this node has removed members since the last synchronization.
+	Findings []finding `codec:",omitempty"`
 }
 
 // maxName limits the length of the name that a node reports for itself.
@@ -92,6 +96,7 @@ func decodeMsgpack(b []byte, v any) error {
 // onSynced processes the sync messages of all members after a membership change.
 func (e *Engine) onSynced(s *cpg.Synced) {
 	infos, stamps := map[messaging.NodeID]quorum.Info{}, map[messaging.NodeID]reload.Stamp{}
+	payloads := map[messaging.NodeID]*syncPayload{}
 	e.arbitration.denied = false
 	for id, b := range s.Extras {
 		var x syncPayload
@@ -100,7 +105,7 @@ func (e *Engine) onSynced(s *cpg.Synced) {
 			continue
 		}
 		e.onSyncAccepted(id)
-		infos[id], stamps[id] = x.Info, x.Stamp
+		infos[id], stamps[id], payloads[id] = x.Info, x.Stamp, &x
 		e.arrivals[id] = arrival{ring: e.arrivals[id].ring, isUnused: x.Unused}
 		if len(x.Name) <= maxName {
 			e.names[id] = x.Name
@@ -111,6 +116,7 @@ func (e *Engine) onSynced(s *cpg.Synced) {
 				x.ConfVersion, e.cfg.ConfVersion)
 		}
 	}
+	e.adoptFindings(payloads)
 	e.arbitration.lease.View()
 	e.arbitration.stayed = slices.Clone(s.Members)
 	e.countedRing, e.countedSet = s.Ring, slices.Clone(s.Members)

@@ -20,6 +20,11 @@ type Config struct {
 	// token timeout. A pause or network outage therefore makes a peer count as dead only if it is long enough to break
 	// the ring anyway.
 	NodeLimit time.Duration
+	// Tolerance replaces NodeLimit if it is longer. It applies only in a uniform ring; see [Core.SetMembers].
+	Tolerance time.Duration
+	// IgnoreRefusals gives a peer the whole timeout despite "port unreachable" errors. It too applies only in a uniform
+	// ring.
+	IgnoreRefusals bool
 	// Refusals is the number of consecutive "port unreachable" errors after which a peer's
 	// daemon is assumed to be dead. Any packet from the peer resets the count.
 	Refusals int

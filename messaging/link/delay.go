@@ -112,7 +112,7 @@ func (c *Core) tickDelayCheck(out []Action) []Action {
 			prompt++
 		case !ps.up:
 			ps.wasPrompt = false
-		case c.fastestLink(id).lateFor >= c.cfg.NodeLimit:
+		case c.fastestLink(id).lateFor >= c.extraWait():
 			hasLate, hasLateNewcomer = true, hasLateNewcomer || !ps.wasPrompt
 		}
 	}

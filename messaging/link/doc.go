@@ -9,6 +9,8 @@
 // packet loss or long delays have the same effect; see [Config.CheckLoss] and [Config.MaxDelay]. The ring can then
 // exclude the peer immediately instead of waiting for the consensus timeout.
 //
+// The caller can end the wait for a silent member by reporting evidence that the member is gone; see [Core.Gone].
+//
 // Silence is measured by adding up the intervals between the ticks of this process. If a tick is late, at most
 // twice the normal interval is added. As a result, a process that was paused for five seconds does not declare its
 // peers dead when it resumes. A peer is never reported down before its first packet has arrived.

@@ -14,7 +14,7 @@ import (
 )
 
 // An Action is one output of the link monitor: *SendBeat, *PeerDown, *PeerUp, *LinkChange,
-// *SendGroup or *GroupChange.
+// *SendGroup, *GroupChange, *PeerGone or *PeerResumed.
 type Action interface{ action() }
 
 // SendBeat requests a heartbeat to a peer on one link. If Size is set, the packet must
@@ -81,10 +81,11 @@ type path struct {
 }
 
 type peerState struct {
-	links []int // ascending
-	paths [MaxLinks]*path
-	up    bool
-	check lossCheck
+	links     []int // ascending
+	paths     [MaxLinks]*path
+	up        bool
+	check     lossCheck
+	suspicion suspicion
 	// The field named steady is how long packets from the peer have been arriving without a long gap; see
 	// [Core.believesDeafness].
 	steady time.Duration
@@ -106,7 +107,12 @@ type peerState struct {
 
 // A Core monitors the links to all peers. It is not safe for concurrent use.
 type Core struct {
-	cfg   Config
+	// cfg holds the settings that are in force. They differ from the configured ones if the ring is uniform.
+	cfg, configured Config
+	members         []messaging.NodeID // see [Core.SetMembers]
+	isUniform       bool
+	lastPeriod      uint64 // the number of the latest period of silence
+
 	sizes []int
 	peers map[messaging.NodeID]*peerState
 	order []messaging.NodeID
@@ -132,7 +138,7 @@ func New(cfg Config) (*Core, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	return &Core{cfg: cfg, sizes: probeSizesUpTo(cfg.MTU), peers: map[messaging.NodeID]*peerState{}}, nil
+	return &Core{cfg: cfg, configured: cfg, sizes: probeSizesUpTo(cfg.MTU), peers: map[messaging.NodeID]*peerState{}}, nil
 }
 
 // Add registers a link to a peer. The link number must be less than MaxLinks.
@@ -171,6 +177,7 @@ func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 	if p == nil {
 		return nil
 	}
+	out := c.endSilence(peer)
 	stale := p.silence != 0 && !c.isRecentlyHeard(p)
 	if stale && ps.up && p.silence >= c.cfg.NodeLimit-c.maxNormalSilence() && c.peerSilence(peer) == p.silence {
 		c.returned = c.maxNormalSilence()
@@ -178,9 +185,8 @@ func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 	p.silence, p.refusals = 0, 0
 	ps.check.wasHeard = true
 	if p.up && ps.up && !stale {
-		return nil
+		return out
 	}
-	var out []Action
 	if !p.up {
 		p.up, p.in, p.trips = true, quality{}, roundTrips{}
 		if !ps.up {
@@ -299,7 +305,7 @@ func (c *Core) Refused(peer messaging.NodeID, link int) []Action {
 		return nil
 	}
 	p.refusals++
-	return c.checkTimeouts(peer, nil)
+	return c.checkTimeouts(peer, c.actOnEvidence(nil))
 }
 
 // Tick advances time. Call it every cfg.Tick(), after passing in all packets that have
@@ -326,6 +332,8 @@ func (c *Core) Tick(now time.Duration) []Action {
 	out = c.tickLossCheck(step, out)
 	out = c.tickDelayCheck(out)
 	wereUp := len(c.order) - len(c.Down())
+	c.tickSuspicions()
+	out = c.actOnEvidence(out)
 	for _, id := range c.order {
 		out = c.checkTimeouts(id, out)
 	}
@@ -377,7 +385,7 @@ func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval()
 // node 2 might hear one peer again slightly earlier than the other.
 //
 // If the second peer is really dead, it causes a delay only until its own silence reaches
-// Config.NodeLimit.
+// Config.NodeLimit. [Core.extraWait] limits the delay too.
 func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) bool {
 	odd := c.unusualSilence()
 	isInDoubt := func(other messaging.NodeID) bool {
@@ -386,14 +394,15 @@ func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) b
 	if slices.ContainsFunc(c.order, isInDoubt) {
 		return true // Wait only until the other peer's loss check has ended.
 	}
-	if silence >= 2*c.cfg.NodeLimit-odd {
+	if silence >= c.cfg.NodeLimit+c.extraWait()-odd {
 		return false
 	}
 	if c.returned > 0 {
 		return true
 	}
 	for _, other := range c.order {
-		if s := c.peerSilence(other); other != id && c.peers[other].up && s < c.cfg.NodeLimit && s >= odd {
+		s := c.peerSilence(other)
+		if left := c.cfg.NodeLimit - s; other != id && c.peers[other].up && s >= odd && left > 0 && left <= c.extraWait() {
 			return true
 		}
 	}
@@ -429,24 +438,34 @@ func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 		switch {
 		case heard && p.silence >= c.cfg.limit(l), !refused && p.silence >= c.cfg.NodeLimit && !c.shouldDelayPeerDown(id, p.silence):
 			why = fmt.Sprintf("silent for %d ms", p.silence.Milliseconds())
-		case refused && p.silence >= c.cfg.RefusedSilence:
-			why = "its kernel refuses packets, so the node's daemon is not running"
+		case c.isRefused(p) && (!ps.up || !c.hasEvidence(id)):
+			// Another link stays up. The last links of a peer are left to actOnEvidence.
 		default:
 			any = true
 			continue
 		}
-		p.up, p.hearsUs, p.wellUs, p.refusals, p.group.hearsUs = false, false, false, 0, false
-		out = append(out, &LinkChange{id, l, false})
+		out = append(out, markLinkDown(id, p))
 	}
 	if ps.up && !any {
-		ps.up = false
-		ps.check = lossCheck{isOpen: ps.isUnproven}
-		out = append(out, &PeerDown{id, why})
+		out = append(out, c.markPeerDown(id, why))
 	}
 	if len(ps.links) > 1 {
 		c.reroute(ps)
 	}
 	return out
+}
+
+func markLinkDown(id messaging.NodeID, p *path) Action {
+	p.up, p.hearsUs, p.wellUs, p.refusals, p.group.hearsUs = false, false, false, 0, false
+	return &LinkChange{id, p.link, false}
+}
+
+// markPeerDown declares a peer down that has no link left.
+func (c *Core) markPeerDown(id messaging.NodeID, why string) Action {
+	ps := c.peers[id]
+	ps.up, ps.suspicion = false, suspicion{}
+	ps.check = lossCheck{isOpen: ps.isUnproven}
+	return &PeerDown{id, why}
 }
 
 // Up reports whether a peer counts as up. The peer must be heard on at least one link, and must not have been

@@ -16,7 +16,8 @@ func (c *Core) Reconfigure(cfg Config) error {
 		return err
 	}
 	resized := cfg.MTU != c.cfg.MTU
-	c.cfg, c.sizes = cfg, probeSizesUpTo(cfg.MTU)
+	c.configured, c.sizes = cfg, probeSizesUpTo(cfg.MTU)
+	c.applyConfig()
 	for _, ps := range c.peers {
 		for _, l := range ps.links {
 			if p := ps.paths[l]; resized {

@@ -94,7 +94,7 @@ func effectiveTimerEntries(c *conf.Config, cfg *engine.Config) []messaging.CmapE
 		{"cancel_token_hold_on_retransmit", bit(t.NoHoldOnRetransmit)},
 		{"block_unlisted_ips", bit(c.BlockUnlisted)},
 		{"link_down_timeout", cfg.Link.Limit.Milliseconds()},
-		{"node_down_timeout", cfg.Link.NodeLimit.Milliseconds()},
+		{"node_down_timeout", max(cfg.Link.NodeLimit, cfg.Link.Tolerance).Milliseconds()},
 		{"heartbeat_interval", cfg.Link.Interval.Milliseconds()},
 	} {
 		out = append(out, cmap.Uint("runtime.config.totem."+e.key, 32, uint64(max(e.n, 0))))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/messaging/conf"
+	"github.com/quorate/quorate/messaging/engine"
 	"github.com/quorate/quorate/messaging/link"
 	"github.com/quorate/quorate/messaging/totem"
 )
@@ -27,12 +28,32 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 		l.Tuned[n] = linkTuning(f, &l)
 	}
 	l.NodeLimit = max(c.Timers.NodeDown.Millis(link.NodeLimit(t.Token, l)), l.Limit)
+	l.IgnoreRefusals = c.IgnoreClosedPorts
+	if c.Timers.Consensus.Set && !c.Timers.NodeDown.Set {
+		// corosync tolerates a pause of token + consensus. The margin is the same as in link.NodeLimit.
+		l.Tolerance = t.Token + t.Consensus + link.NodeLimit(0, link.Config{Interval: l.Interval, Tuned: l.Tuned})
+	}
 	// Run path MTU discovery even if knet_mtu is set. Without discovery, one node might keep sending packets that
 	// are too large for the network. The other nodes would fail to receive those packets and would leave the ring,
 	// although they are healthy.
 	l.MTU = min(cmp.Or(c.KnetMTU, c.NetMTU), link.MaxMTU)
 	l.ProbeEvery = time.Duration(c.ProbeEvery.Or(uint64(link.DefaultProbeEvery/time.Second))) * time.Second
 	return l
+}
+
+// leaseHolds is the part of the quorum lease that is not available for waiting for a silent node, in token hold times.
+// An idle ring holds the two tokens from which the lease counts, and may hold the two that renew it in the next ring.
+const leaseHolds = 4
+
+// fitToleranceToLease shortens the wait for a silent node if the other nodes' quorum leases would expire during it.
+func fitToleranceToLease(s Source, cfg *engine.Config) {
+	reserve := leaseHolds*tokenHoldTime(cfg) + cfg.Device.Failover
+	if l := &cfg.Link; cfg.Lease > 0 && l.Tolerance > max(cfg.Lease-reserve, l.NodeLimit) {
+		needed := l.Tolerance + reserve
+		l.Tolerance = max(cfg.Lease-reserve, l.NodeLimit)
+		s.Log.Warn("quorum.lease is too short to wait token + consensus for a silent node; raise it to tolerate such pauses",
+			"lease", cfg.Lease, "needed", needed.Round(time.Millisecond), "tolerated", l.Tolerance.Round(time.Millisecond))
+	}
 }
 
 // linkTuning converts an interface section of corosync.conf to settings for the link monitor. Quorate sends heartbeats

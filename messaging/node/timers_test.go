@@ -113,3 +113,32 @@ func TestCompressionFollowsConfiguration(t *testing.T) {
 		}
 	}
 }
+
+func TestExplicitConsensusExtendsTolerance(t *testing.T) {
+	const margin = 416 * time.Millisecond // one heartbeat interval and two ticks
+	for lines, want := range map[string]time.Duration{
+		" token: 3000\n":                                             0,
+		" token: 3000\n consensus: 6000\n":                           9*time.Second + margin,
+		" token: 3000\n consensus: 6000\n node_down_timeout: 4000\n": 0,
+	} {
+		if cfg, _ := buildTestConfig(t, lines); cfg.Link.Tolerance.Truncate(time.Millisecond) != want || cfg.Link.IgnoreRefusals {
+			t.Errorf("%q: the tolerance is %s, want %s", lines, cfg.Link.Tolerance, want)
+		}
+	}
+	if cfg, log := buildTestConfig(t, " port_closed_evidence: no\n"); !cfg.Link.IgnoreRefusals || strings.Contains(log, "unknown key") {
+		t.Errorf("port_closed_evidence has no effect: %s", log)
+	}
+}
+
+func TestToleranceEndsBeforeQuorumLease(t *testing.T) {
+	for lease, isShortened := range map[time.Duration]bool{0: false, 9500 * time.Millisecond: true, 12 * time.Second: false} {
+		cfg, _ := buildTestConfig(t, " token: 3000\n consensus: 6000\n")
+		var log strings.Builder
+		full := cfg.Link.Tolerance
+		cfg.Lease = lease
+		fitToleranceToLease(Source{Log: slog.New(slog.NewTextHandler(&log, nil))}, &cfg)
+		if (cfg.Link.Tolerance < full) != isShortened || strings.Contains(log.String(), "too short") != isShortened {
+			t.Errorf("lease %s: the tolerance is %s, and the log says %q", lease, cfg.Link.Tolerance, &log)
+		}
+	}
+}

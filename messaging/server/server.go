@@ -61,6 +61,9 @@ func Methods() ipc.MethodTable {
 		pb.Bus_ReopenLogs_FullMethodName:       ipc.AccessAdmin,
 		pb.Bus_Dump_FullMethodName:             ipc.AccessAdmin,
 		pb.Bus_Shutdown_FullMethodName:         ipc.AccessAdmin,
+
+		pb.Detector_WatchSilence_FullMethodName: ipc.AccessAdmin,
+		pb.Detector_ReportGone_FullMethodName:   ipc.AccessAdmin,
 	}
 }
 
@@ -68,7 +71,11 @@ func Methods() ipc.MethodTable {
 // process.
 func New(open func(pid uint32) Bus, log *slog.Logger, options ...ipc.Option) *ipc.Server {
 	s := ipc.NewServer(Methods(), wire.Errors(), log, options...)
-	pb.RegisterBusServer(s, &service{open: open, shared: open(0), isAdmin: s.Administers})
+	shared := open(0)
+	pb.RegisterBusServer(s, &service{open: open, shared: shared, isAdmin: s.Administers})
+	if d, ok := shared.(messaging.Detector); ok {
+		pb.RegisterDetectorServer(s, &detectorService{detector: d})
+	}
 	return s
 }
 

@@ -17,6 +17,7 @@ func FuzzControl(f *testing.F) {
 		if n := segmentSize(oob, whole); n < 1 {
 			t.Fatalf("packets of %d bytes", n)
 		}
+		senderOfError(oob)
 		if size, ok := parseError(oob); size < 0 || size > maxSize || !ok && size > 0 {
 			t.Fatalf("a path for %d bytes: %v", size, ok)
 		}

@@ -229,26 +229,28 @@ const maxErrors = 64
 type icmpError struct {
 	dst  netip.Addr
 	size int
+	// isDoubtful is set if a "port unreachable" error says nothing about the peer; see [RefusalVerifier].
+	isDoubtful bool
 }
 
 // drainErrors reads up to maxErrors entries from a socket's error queue, and reports
 // whether there may be more. It skips all errors other than "port unreachable" and
 // "message too long".
-func drainErrors(c *net.UDPConn) (out []icmpError, more bool) {
-	rc, err := c.SyscallConn()
+func (u *UDP) drainErrors(s *socket) (out []icmpError, more bool) {
+	rc, err := s.conn.SyscallConn()
 	if err != nil {
 		return nil, false
 	}
 	_ = rc.Control(func(fd uintptr) {
 		oob, data := make([]byte, 512), make([]byte, 64)
 		for range maxErrors {
-			_, n, _, to, err := unix.Recvmsg(int(fd), data, oob, unix.MSG_ERRQUEUE|unix.MSG_DONTWAIT)
+			quoted, n, _, to, err := unix.Recvmsg(int(fd), data, oob, unix.MSG_ERRQUEUE|unix.MSG_DONTWAIT)
 			if err != nil {
 				return
 			}
 			dst, ok := sockAddr(to)
 			if size, told := parseError(oob[:n]); ok && told {
-				out = append(out, icmpError{dst, size})
+				out = append(out, icmpError{dst, size, size == 0 && !u.isCredible(s, dst, oob[:n], data[:quoted])})
 			}
 		}
 		more = true
@@ -275,9 +277,7 @@ func parseError(oob []byte) (size int, ok bool) {
 		return 0, false
 	}
 	for _, m := range ms {
-		v4 := m.Header.Level == unix.SOL_IP && m.Header.Type == unix.IP_RECVERR
-		v6 := m.Header.Level == unix.SOL_IPV6 && m.Header.Type == unix.IPV6_RECVERR
-		if !v4 && !v6 || len(m.Data) < 12 {
+		if !isExtendedError(m.Header) || len(m.Data) < 12 {
 			continue
 		}
 		remote := m.Data[4] == unix.SO_EE_ORIGIN_ICMP || m.Data[4] == unix.SO_EE_ORIGIN_ICMP6

@@ -439,11 +439,14 @@ var longAgo = time.Unix(1, 0)
 // reportErrors passes each distinct error in the socket's error queue to the
 // handler, and reports whether there were any errors.
 func (u *UDP) reportErrors(s *socket) (found bool) {
-	said := s.drainDistinctErrors()
+	said := u.drainDistinctErrors(s)
 	for _, a := range said {
-		if a.size != 0 {
+		switch verifier, verifies := u.handler.(RefusalVerifier); {
+		case a.size != 0:
 			u.handler.TooBig(s.cfg.Link, a.dst, a.size)
-		} else {
+		case verifies && a.isDoubtful:
+			verifier.Rejected(s.cfg.Link, a.dst)
+		default:
 			u.handler.Refused(s.cfg.Link, a.dst)
 		}
 	}
@@ -457,12 +460,12 @@ func (s *socket) awaitErrorDrain() {
 }
 
 // drainDistinctErrors drains the error queue and returns the distinct errors.
-func (s *socket) drainDistinctErrors() (said []icmpError) {
+func (u *UDP) drainDistinctErrors(s *socket) (said []icmpError) {
 	s.drainMu.Lock()
 	defer s.drainMu.Unlock()
 	known := map[icmpError]bool{}
 	for range maxDrains {
-		as, more := drainErrors(s.conn)
+		as, more := u.drainErrors(s)
 		for _, a := range as {
 			if !known[a] {
 				known[a] = true

@@ -68,6 +68,8 @@ var methods = [...]method{
 	{"reload.Follow", (*reload.Core).Follow},
 
 	{"lease.Extend", (*quorum.Lease).Extend},
+	{"links.SetMembers", (*link.Core).SetMembers},
+	{"links.Gone", (*link.Core).Gone},
 }
 
 // ringEvent is the first byte of a record that holds an event for the Totem state machine. All other records describe
@@ -301,6 +303,16 @@ func (l *Links) Beat(now time.Duration, peer messaging.NodeID, n int, b link.Bea
 // Refused calls [link.Core.Refused] and records the call.
 func (l *Links) Refused(peer messaging.NodeID, n int) []link.Action {
 	return recordCall(l.t, l.t.now(), "links.Refused", func() []link.Action { return l.Core.Refused(peer, n) }, peer, n)
+}
+
+// SetMembers calls [link.Core.SetMembers] and records the call.
+func (l *Links) SetMembers(members []messaging.NodeID, isUniform bool) {
+	recordVoidCall(l.t, l.t.now(), "links.SetMembers", func() { l.Core.SetMembers(members, isUniform) }, members, isUniform)
+}
+
+// Gone calls [link.Core.Gone] and records the call.
+func (l *Links) Gone(e messaging.Evidence) bool {
+	return recordCall(l.t, l.t.now(), "links.Gone", func() bool { return l.Core.Gone(e) }, e)
 }
 
 // TooBig calls [link.Core.TooBig] and records the call.

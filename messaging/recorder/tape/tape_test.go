@@ -124,6 +124,8 @@ func (l *testNode) makeAllCalls() {
 	rule := quorum.Rule{ID: quorum.RuleID{Ring: ring.Seq, Step: 1}, Expected: 2, Voters: map[messaging.NodeID]uint32{1: 1, 2: 1}}
 	v.Proposed(1, rule)
 	v.Confirmed(1, rule.ID)
+	l.links.SetMembers(members, true)
+	l.links.Gone(messaging.Evidence{Node: 2, Period: 1, Source: messaging.EvidencePowerOff})
 	v.Left(members[1:])
 	v.Update(2, quorum.Info{Votes: 2})
 	v.WindowExpired()
@@ -230,9 +232,9 @@ func TestAllMutatingCallsAreRecorded(t *testing.T) {
 		texts[name] = true
 	}
 	quiet := map[string]string{
-		"votes":  "CheckExpected CheckVotes DeviceAlive DeviceDecides Hopeless Info IsDeviceUnconfirmed KeepsQuorum PeersMayShrink Result",
+		"votes":  "CheckExpected CheckVotes DeviceAlive DeviceDecides Hopeless Info IsDeviceUnconfirmed KeepsQuorum PeersMayShrink Result Voters",
 		"lease":  "Margin On Until Valid",
-		"links":  "Alive Choose Down GroupSettled Late MTU Reached Route SafeMTU Settled States Up Uses",
+		"links":  "Alive Choose Down GroupSettled Late MTU NodeLimit Reached Route SafeMTU Settled Silences States Up Uses",
 		"reload": "Catching Open Stamp Wants",
 	}
 	known := map[string]bool{}

@@ -32,6 +32,7 @@ func Errors() ipc.ErrorTable {
 		{Err: messaging.ErrNoKey, Code: codes.NotFound, Reason: "NO_KEY"},
 		{Err: messaging.ErrNoNode, Code: codes.NotFound, Reason: "NO_NODE"},
 		{Err: messaging.ErrInvalid, Code: codes.InvalidArgument, Reason: "INVALID"},
+		{Err: messaging.ErrStale, Code: codes.FailedPrecondition, Reason: "STALE"},
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 // newLongTokenCluster starts three nodes with the ring timeouts that are common on cloud machines. The DC is node1,
 // and the service runs on the given node.
 func newLongTokenCluster(t *testing.T, home int) *cluster {
-	c := newCluster(t, 3, "token: 30000", "consensus: 36000")
+	c := newCluster(t, 3, "token: 30000")
 	c.start(1)
 	c.awaitFirstDC()
 	c.start(2, 3)

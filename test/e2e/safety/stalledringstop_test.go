@@ -17,7 +17,7 @@ import (
 func TestSuccessfulStopDoesNotGetDCFencedWhileRingWaitsForPeer(t *testing.T) {
 	withControl(t, func(t *testing.T, faulty bool) {
 		c := newClusterWithArbiter(t, 2, currentPrograms(t))
-		c.editRingFiles("token: 3000", "token: 30000\nconsensus: 36000", 1, 2)
+		c.editRingFiles("token: 3000", "token: 30000", 1, 2)
 		for n := 1; n <= 2; n++ {
 			c.write(name(n)+"/usr/sbin/fence_controller", 0o755, strings.ReplaceAll(controllerAgent, "@DIR@", c.dir))
 		}
