@@ -32,6 +32,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	version := fs.Bool("v", false, "show the version and exit")
 	openSockets := fs.Bool("open-sockets", false, "open the sockets of corosync's C libraries for the running daemon, and exit")
 	return func(ctx context.Context, env *daemon.Env) error {
+		defer closeKeptPorts(env.Log) // once the ring's sockets have been opened, there are none left
 		if *openSockets {
 			return sendSockets(handoverPath(env.Paths), nativeServices[:])
 		}
@@ -101,6 +102,7 @@ func run(ctx context.Context, env *daemon.Env, cfg engine.Config, locked bool) e
 		serveNative(ctx, env, e, node.Allowed(cfg.Cmap), fromRoot)
 		return nil
 	})
+	g.Go(func() error { return followPauseTolerance(ctx, env.Log, cfg.Cmap) })
 	g.Go(func() error { return node.KeepSocket(ctx, cfg.Cmap, env.Paths.Socket("messagingd")) })
 	g.Go(func() error {
 		env.Ready()
