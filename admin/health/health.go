@@ -44,6 +44,7 @@ const (
 	NodeOffline   Code = "node-offline"
 	Link          Code = "link"
 	Token         Code = "token"
+	Pause         Code = "pause"
 	Disk          Code = "disk"
 	Clock         Code = "clock"
 	Certificate   Code = "certificate"
@@ -71,7 +72,7 @@ const (
 func Codes() []Code {
 	return []Code{
 		Unchecked, DLM, Daemon, NodeUnclean, NodeOffline, Link, NoQuorum, QuorumDevice, Disk, NoFencing, FenceDevice, Unfenceable,
-		Watchdog, SBD, ServiceDown, Duplicate, Blocked, AgentMissing, Failure, Token, Clock, Certificate, RingConfig, Authkey,
+		Watchdog, SBD, ServiceDown, Duplicate, Blocked, AgentMissing, Failure, Token, Pause, Clock, Certificate, RingConfig, Authkey,
 		Standby, Maintenance, LeftoverBan, Discarded, Configuration,
 	}
 }

@@ -97,7 +97,13 @@ func TestEachFaultOfAMachineGivesOneFinding(t *testing.T) {
 		"quorum device":        {func(m machines) { m[1].Ring.Keys["runtime.votequorum.qdevice.cast"] = "0" }, "WARNING quorum-device .*node2"},
 		"replaced key":         {func(m machines) { m[2].Ring.Keys["runtime.totem.key_file"] = "differs" }, "WARNING authkey node3 .*restart: differs"},
 		"recent pause":         {func(m machines) { m[1].Ring.Keys["stats.token_gap.0.delay"] = "900.0" }, "WARNING token node2"},
-		"old pause":            {func(m machines) { m[1].Ring.Keys["stats.token_gap.worst.delay"] = "900.0" }, ""},
+		"silent node":          {func(m machines) { m[0].Ring.Keys["stats.pause.2.delay"] = "25000.0" }, "WARNING pause node2"},
+		"briefly silent node":  {func(m machines) { m[0].Ring.Keys["stats.pause.2.delay"] = "500.0" }, ""},
+		"node that was cut off": {func(m machines) {
+			m[0].Ring.Keys["stats.pause.2.delay"], m[2].Ring.Keys["stats.pause.2.delay"] = "5000.0", "5000.0"
+			m[1].Ring.Keys["stats.pause.1.delay"], m[1].Ring.Keys["stats.pause.3.delay"] = "5000.0", "5000.0"
+		}, "WARNING pause node2"},
+		"old pause": {func(m machines) { m[1].Ring.Keys["stats.token_gap.worst.delay"] = "900.0" }, ""},
 		"abandoned lockspace": {func(m machines) {
 			m[1].AbandonedLockspaces, m[1].Silent = []string{"web"}, []string{"messagingd"}
 		}, `CRITICAL dlm node2 .*\(web\).*reset.*Next: stonith_admin --reboot node2`},

@@ -36,6 +36,7 @@ func (c *checker) checkRings() {
 		c.checkMembership(c.Machines[0].Ring)
 	}
 	c.checkLinks()
+	c.checkPauses()
 	var noVote, short, keyFiles groups[string]
 	for _, m := range c.Machines {
 		if m.Ring == nil {
