@@ -123,13 +123,16 @@ type cluster struct {
 	diskDelay time.Duration
 	cover     *coverage
 	watch     watcher
+	onStart   func(*node) // called after a node has started; may be nil
 	// These flags enable optional layers on each node: "record" adds a recorder, "grouped"
 	// adds process groups, and "sealed" adds encryption and a link layer.
 	record, grouped, sealed bool
 	link                    link.Config // used only if encryption and the link layer are enabled
 	lateLinks               bool        // nodes bring up their last link after a delay
 	skipsLossCheck          bool
-	options                 *options // quorum options; used only if process groups are enabled
+	usesEvidence            bool             // the link layer knows the members, and accepts evidence about them
+	olderNode               messaging.NodeID // a node whose release does not support evidence, or 0
+	options                 *options         // quorum options; used only if process groups are enabled
 	quorumCheck             *quorumChecker
 	arbiter                 *arbiter // nil if the cluster has no quorum device
 	digests                 bool     // keep the digest of each step
@@ -191,6 +194,9 @@ func (n *node) start(lostDisk bool) {
 	n.step(&totem.Start{SavedRingSeq: n.disk})
 	if n.c.sealed {
 		n.wire = newSealedWire(n, links)
+	}
+	if n.c.onStart != nil {
+		n.c.onStart(n)
 	}
 }
 
@@ -339,6 +345,7 @@ func (n *node) transmit(a *totem.Send) {
 func (n *node) onRegularConfig(a *totem.ConfChange) []totem.Event {
 	n.since = n.c.w.Now()
 	n.ring, n.membs = a.Ring, a.Members
+	n.tellMembers()
 	switch {
 	case n.groups != nil:
 		return n.groups.regular(a)

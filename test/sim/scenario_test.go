@@ -44,6 +44,8 @@ type scenario struct {
 	diskDelay               time.Duration // maximum duration of a disk write
 	on                      map[string]bool
 	every                   time.Duration // mean time between two faults
+	usesEvidence            bool          // see newEvidenceScenario
+	olderNode               messaging.NodeID
 }
 
 var faultNames = []string{
@@ -192,6 +194,12 @@ func (s *scenario) play() (*cluster, result) {
 	c := newCluster(s.seed, s.nodes, s.cfg)
 	c.grouped, c.sealed, c.record, c.link = s.grouped, s.sealed, s.record, s.link
 	c.diskDelay, c.digests, c.corruptUntil = s.diskDelay, s.digests, s.corruptionEnd()
+	if s.usesEvidence {
+		c.usesEvidence, c.olderNode = true, s.olderNode
+		c.onStart = func(n *node) {
+			n.reportSilences(c.w.Between(0, s.cfg.Token), func(messaging.NodeID) bool { return c.w.Chance(0.7) })
+		}
+	}
 	if c.grouped {
 		c.options = s.options
 		c.quorumCheck = newQuorumChecker(c, c.options)
