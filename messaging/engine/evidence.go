@@ -95,7 +95,7 @@ func (e *Engine) IsOwnPacket(quoted []byte) bool {
 	return bytes.Contains(quoted, boot[:])
 }
 
-// Rejected tells the engine about a "port unreachable" error that says nothing about the peer's daemon. Older releases
+// Rejected handles a "port unreachable" error that says nothing about the peer's daemon. Older releases
 // take any such error for evidence, so this node does the same while one of them is a member. Otherwise a firewall
 // could make the two sides of a partition notice it at different times.
 func (e *Engine) Rejected(link int, dst netip.Addr) {
@@ -134,7 +134,7 @@ func (e *Engine) noteDepartures(c *totem.ConfChange) {
 	}
 }
 
-// updateMonitoredMembers tells the link monitor about the ring's members and their releases.
+// updateMonitoredMembers passes the ring's members to the link monitor, and whether they all support evidence.
 func (e *Engine) updateMonitoredMembers() {
 	d := &e.detection
 	d.isUniform = !slices.ContainsFunc(e.ringSet, func(id messaging.NodeID) bool { return !d.current[id] })

@@ -22,8 +22,8 @@ type Config struct {
 	NodeLimit time.Duration
 	// Tolerance replaces NodeLimit if it is longer. It applies only in a uniform ring; see [Core.SetMembers].
 	Tolerance time.Duration
-	// IgnoreRefusals gives a peer the whole timeout despite "port unreachable" errors. It too applies only in a uniform
-	// ring.
+	// If IgnoreRefusals is set, a peer gets the whole timeout despite "port unreachable" errors. This too applies only in
+	// a uniform ring.
 	IgnoreRefusals bool
 	// Refusals is the number of consecutive "port unreachable" errors after which a peer's
 	// daemon is assumed to be dead. Any packet from the peer resets the count.

@@ -16,7 +16,7 @@ import (
 // suspectAfter is how long a member must be silent before evidence about it is accepted.
 const suspectAfter = time.Second
 
-// PeerGone gives the evidence on which a peer is declared down. A [PeerDown] follows it.
+// PeerGone reports the evidence on which a peer is declared down. A [PeerDown] follows it.
 type PeerGone struct {
 	Peer           messaging.NodeID
 	Source, Detail string
@@ -37,7 +37,7 @@ type suspicion struct {
 	source, detail string // the evidence that was reported during the period, if any
 }
 
-// SetMembers tells the link monitor which nodes are in the ring. The argument isUniform must be true only if every
+// SetMembers records which nodes are in the ring. The argument isUniform must be true only if every
 // member is known to support [Config.Tolerance], [Config.IgnoreRefusals] and [Core.Gone]. Otherwise all three are
 // disabled.
 //
