@@ -82,7 +82,8 @@ type action struct {
 	// runnableBefore counts this action's runnable predecessors. If minRunnable is not zero, the
 	// action needs at least that many runnable predecessors to be runnable itself.
 	runnableBefore, minRunnable int
-	walk                        int // number of the last graph traversal that visited this action
+	walk                        int  // number of the last graph traversal that visited this action
+	restartsNothing             bool // see [orderProbeBeforeRestarts]
 }
 
 // orderingEdge links an action to another action that is ordered before or after it.
@@ -93,9 +94,16 @@ type orderingEdge struct {
 }
 
 func (a *action) is(f actionFlags) bool     { return a.flags&f == f }
-func (a *action) set(f actionFlags)         { a.flags |= f }
-func (a *action) clear(f actionFlags)       { a.flags &^= f }
+func (a *action) set(f actionFlags)         { a.setFlags(a.flags | f) }
+func (a *action) clear(f actionFlags)       { a.setFlags(a.flags &^ f) }
 func (f actionFlags) is(o actionFlags) bool { return f&o == o }
+
+func (a *action) setFlags(flags actionFlags) {
+	if a.flags != flags {
+		a.flags = flags
+		a.noteChange()
+	}
+}
 
 // setReason records why the action is scheduled. It replaces an existing reason only if force is
 // true.
@@ -222,6 +230,7 @@ func (s *scheduler) newAction(key, task string, r *rsc, on *node, isOptional boo
 	a.meta.base = s.opMeta(r, on, task, interval, a.config)
 	a.needs = r.ActionRequires(task)
 	r.actions = append(r.actions, a)
+	a.noteChange()
 	return a
 }
 
@@ -242,6 +251,7 @@ func (r *rsc) findOldestAction(key string, on *node) *action {
 func (a *action) bind(on *node) bool {
 	if on != nil && a.node == nil {
 		a.node = on
+		a.noteChange()
 	}
 	return on == nil || a.node == on
 }
@@ -287,6 +297,7 @@ func (r *rsc) findTask(task string, on *node, exact bool) []*action {
 // latestAction returns the newest action with the given key, task and node. An empty key, an
 // empty task or a nil node matches any value.
 func (r *rsc) latestAction(key, task string, on *node) *action {
+	r.s.steps++
 	for _, a := range slices.Backward(r.actions) {
 		if (on == nil || a.node == on) && (task == "" || equalIgnoringCase(a.task, task)) &&
 			(key == "" || equalIgnoringCase(a.key, key)) {

@@ -37,13 +37,9 @@ func (r *rsc) assignBestNode(prefer *node, stopIfFail bool) {
 		return
 	}
 	r.applyHold()
-	places := r.allowed.list()
 	current := r.CurrentNode()
-	r.s.sortPlaces(places, current)
-	var best, chosen *nodeScore
-	if len(places) > 0 {
-		best = places[0]
-	}
+	best := r.s.bestPlace(r.allowed, current)
+	var chosen *nodeScore
 	if prefer != nil && best != nil {
 		chosen = r.allowed.get(prefer)
 		if chosen != nil && (chosen.score < best.score || !chosen.isUsable()) {
@@ -55,17 +51,29 @@ func (r *rsc) assignBestNode(prefer *node, stopIfFail bool) {
 		uniqueClone := r.parent.isVariant(status.Clone) && r.parent.Is(status.Unique)
 		if !uniqueClone && chosen.score > 0 && isAvailable(chosen.node) && current != nil && isAvailable(current) &&
 			current.Base >= 0 {
-			for _, a := range places[1:] {
-				if a.score != chosen.score {
-					break
-				}
-				if a.node == current {
-					chosen = a
-				}
+			if a := r.allowed.get(current); a != nil && a.score == best.score {
+				chosen = a
 			}
 		}
 	}
 	r.assignNode(chosen, false, stopIfFail)
+}
+
+// bestPlace returns the entry of a table that [scheduler.sortPlaces] would put first, or nil if the table is empty.
+func (s *scheduler) bestPlace(t scoreTable, preferred *node) *nodeScore {
+	if s.c.Options.Placement == "balanced" {
+		// The comparison of capacities is not transitive, so only a complete sort makes the same choice as Pacemaker.
+		t = t.list()
+		s.sortPlaces(t, preferred)
+		t = t[:min(1, len(t))]
+	}
+	var best *nodeScore
+	for _, a := range t {
+		if a != nil && (best == nil || s.compareNodes(a, best, preferred) < 0) {
+			best = a
+		}
+	}
+	return best
 }
 
 // assignNode assigns the resource and its descendants to the given node. A nil node means that
@@ -93,11 +101,16 @@ func (r *rsc) assignNode(to *nodeScore, force, stopIfFail bool) (moved bool) {
 		return moved
 	}
 	to.count++
-	r.assigned = to.copy()
+	r.setAssigned(to.copy())
 	r.s.placed[to.node.Index]++
 	r.s.consume(to.node, r.Utilization)
 	r.s.showUtilization(r, to.node)
 	return moved
+}
+
+func (r *rsc) setAssigned(to *nodeScore) {
+	r.assigned = to
+	r.s.assignments++
 }
 
 // handleUnassigned adjusts the existing actions of a resource that could not be assigned to
@@ -132,7 +145,7 @@ func (r *rsc) unassign() {
 		return
 	}
 	n := r.assigned.node
-	r.assigned = nil
+	r.setAssigned(nil)
 	r.s.placed[n.Index]--
 	r.s.release(n, r.Utilization)
 }

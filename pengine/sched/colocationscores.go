@@ -196,16 +196,21 @@ func (r *rsc) propagateScores(target *rsc, nodes *scoreTable, c *colocation, fac
 	}
 	r.mark(updatingScores)
 	defer r.unmark(updatingScores)
+	r.s.steps++
 	var work scoreTable
+	last := r // the last resource whose scores have been added
 	if *nodes == nil {
 		work = r.allowed.clone()
 		target = r
 	} else {
 		work = (*nodes).clone()
 		r.s.addMatchingScores(work, r, target, c, factor, flags&selectNonNegative != 0)
+		if factor == 1 && flags == selectActive && c.id == memberColocationID && work.anyUsable() {
+			last = r.addRunScores(work)
+		}
 	}
 	if work.anyUsable() {
-		list := r.withThisColocations
+		list := last.withThisColocations
 		if flags&selectThisWith != 0 {
 			list = r.thisWithColocations
 		}

@@ -60,12 +60,19 @@ func (s *scheduler) applyNodeCriteria() {
 		r.applyStickiness()
 		r.avoidImmovableDependents()
 	}
+	var withoutFailures []*node
 	for _, n := range s.nodes {
-		failures := n.HasFailCounts()
+		if !n.HasFailCounts() {
+			withoutFailures = append(withoutFailures, n)
+			continue
+		}
 		for _, r := range s.rscs {
-			if failures {
-				r.applyThreshold(n)
-			}
+			r.applyThreshold(n)
+			r.applyExclusive(n)
+		}
+	}
+	for _, r := range s.rscs { // in this order, the loops read each score table sequentially
+		for _, n := range withoutFailures {
 			r.applyExclusive(n)
 		}
 	}

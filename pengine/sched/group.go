@@ -14,6 +14,9 @@ import (
 // group implements variant for groups, whose members run on one node and start in order.
 type group struct{ primitive }
 
+// memberColocationID is the ID of the implicit colocation of a group member with the previous member.
+const memberColocationID = "#group-members"
+
 func (g group) last() *rsc { return g.children[len(g.children)-1] }
 
 func (g group) assign(prefer *node, stopIfFail bool) *nodeScore {
@@ -28,7 +31,17 @@ func (g group) assign(prefer *node, stopIfFail bool) *nodeScore {
 	r.Role = r.children[0].Role
 	r.s.showScores(r, "pcmk__group_assign")
 	var first *nodeScore
-	for _, k := range r.children {
+	summed := false
+	for i, k := range r.children {
+		switch plain := k.isPlainMember(); {
+		case plain && !summed:
+			r.s.sumScoreRuns(r.children[i:])
+			summed = true
+		case !plain && summed:
+			dropScoreRuns(r.children)
+			summed = false
+		}
+		k.run = nil // a loop of colocations can lead back to this member, and must then stop at the next one
 		if a := k.v.assign(prefer, stopIfFail); first == nil {
 			first = a
 		}
@@ -79,7 +92,7 @@ func (g group) addMemberConstraints(m, previous *rsc, lastActive **rsc) {
 		}
 	} else if r.Colocated {
 		r.s.newColocation(colocation{
-			id:        "#group-members",
+			id:        memberColocationID,
 			score:     infinity,
 			dependent: m,
 			primary:   previous,
@@ -182,24 +195,20 @@ func (g group) dependentColocation(dependent, primary *rsc, c *colocation) score
 
 func (g group) actionFlags(a *action, n *node) actionFlags {
 	f := optional | runnable | pseudo
-	for _, m := range g.children {
-		task := primitiveTask(m, a.task)
-		b := m.latestAction("", task, n)
-		if b == nil {
-			if task != taskStop && task != taskDemote {
-				f &^= runnable
-			}
-			continue
-		}
-		bf := m.v.actionFlags(b, n)
-		if f.is(optional) && !bf.is(optional) {
-			f &^= optional
-			a.clear(optional)
-		}
-		if task != a.task && f.is(runnable) && !bf.is(runnable) {
-			f &^= runnable
+	task := primitiveTask(g.children[0], a.task)
+	members := g.tally(task, n)
+	if members.required > 0 {
+		f &^= optional
+		a.clear(optional)
+	}
+	if members.missing > 0 && task != taskStop && task != taskDemote {
+		f &^= runnable
+	}
+	if members.unrunnable > 0 && task != a.task {
+		if f.is(runnable) || members.firstObstacle().unrunnable {
 			a.clear(runnable)
 		}
+		f &^= runnable
 	}
 	return f
 }
@@ -243,6 +252,9 @@ func primitiveTask(r *rsc, task string) string {
 
 func (g group) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changedActions {
 	ch := g.s.updateOrdered(first, then, flags, filter, rel)
+	if then.rsc == g.rsc && g.tally(then.task, n).missing == len(g.children) {
+		return ch
+	}
 	for _, m := range then.rsc.children {
 		b := m.latestAction("", then.task, n)
 		if b == nil {
@@ -328,7 +340,7 @@ func (g group) collectThisWith(orig *rsc, list *[]*colocation) {
 		return
 	}
 	for _, m := range r.children {
-		if m == orig {
+		if m == orig || len(r.thisWith) == 0 {
 			return
 		}
 		if !m.Is(status.Managed) {

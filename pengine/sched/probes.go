@@ -54,7 +54,23 @@ func (s *scheduler) clearRemovedFailCounts(r *rsc) {
 	}
 }
 
+// probeCandidates returns the top-level resources that might need a probe, for each node. It leaves out most pairs of a
+// node and a resource that resource-discovery=exclusive rules out, which is nearly all of them in a large cluster.
+func (s *scheduler) probeCandidates() [][]*rsc {
+	candidates := make([][]*rsc, len(s.nodes))
+	for _, r := range s.rscs {
+		exclusive := r.Variant == status.Primitive && r.Is(status.ExclusiveProbes)
+		for i, n := range s.nodes {
+			if a := r.allowed[i]; !exclusive || len(n.Unprobed) > 0 || a != nil && a.probe == status.ProbeExclusive {
+				candidates[i] = append(candidates[i], r)
+			}
+		}
+	}
+	return candidates
+}
+
 func (s *scheduler) scheduleProbes() {
+	candidates := s.probeCandidates()
 	for _, n := range s.nodes {
 		switch {
 		case !n.Online:
@@ -63,7 +79,7 @@ func (s *scheduler) scheduleProbes() {
 			}
 		case n.Unclean, n.NoProbes && len(n.Unprobed) == 0:
 		default:
-			probeAll(s.rscs, n)
+			probeAll(candidates[n.Index], n)
 		}
 	}
 }
@@ -242,13 +258,18 @@ func orderProbeBeforeStarts(probe *action, after *orderingEdge) {
 
 // orderProbeBeforeRestarts delays restarts that a probe's result might make unnecessary. It finds the resources whose
 // restart is caused by the probed resource. Those resources may stop only after the probe.
+//
+// If no probe could find such a resource by way of an action, the action is marked so that later searches skip it.
 func orderProbeBeforeRestarts(probe, after *action, walk int) {
-	if probe.rsc == nil || probe.rsc.Variant != status.Primitive || probe.task != taskMonitor || after.walk == walk {
+	if probe.rsc == nil || probe.rsc.Variant != status.Primitive || probe.task != taskMonitor || after.walk == walk ||
+		after.restartsNothing {
 		return
 	}
+	after.s.steps++
 	after.walk = walk
 	r := after.rsc
-	if r.isVariant(status.Primitive) && r != probe.rsc {
+	restartsNothing := true
+	if r.isVariant(status.Primitive) {
 		task := ""
 		switch after.task {
 		case taskStart:
@@ -258,7 +279,8 @@ func orderProbeBeforeRestarts(probe, after *action, walk int) {
 		}
 		if task != "" {
 			for _, then := range r.findTask(task, nil, false) {
-				if !then.is(pseudo) {
+				restartsNothing = false
+				if !then.is(pseudo) && r != probe.rsc {
 					order(probe, then, relOrdered)
 				}
 			}
@@ -273,21 +295,17 @@ func orderProbeBeforeRestarts(probe, after *action, walk int) {
 		}
 	}
 	for _, w := range slices.Backward(after.after) {
-
-		if !w.rel.is(relFirstImpliesThen) {
-			if r == nil || r.Variant < status.Group || probe.rsc.parent == r || w.action.rsc == nil {
-				continue
-			}
-			chained := w.action.rsc
-			if chained.Variant > status.Group || r != chained.parent {
-				continue
-			}
-			if r.Variant > status.Group && interleave && (goesWith == nil || goesWith != chained) {
-				continue
-			}
+		chained := w.action.rsc
+		implied := w.rel.is(relFirstImpliesThen)
+		if !implied && (r == nil || chained == nil || chained.Variant > status.Group || chained.parent != r) {
+			continue
 		}
-		orderProbeBeforeRestarts(probe, w.action, walk)
+		if implied || probe.rsc.parent != r && (!interleave || goesWith == chained) {
+			orderProbeBeforeRestarts(probe, w.action, walk)
+		}
+		restartsNothing = restartsNothing && w.action.restartsNothing
 	}
+	after.restartsNothing = restartsNothing
 }
 
 // extendStopOrderingsToProbes extends orderings to probes: if an action waits for a resource to

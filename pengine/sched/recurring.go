@@ -282,6 +282,7 @@ func (r *rsc) afterStops(n *node, a *action) {
 func (r *rsc) cancelAction(task string, interval uint, n *node) *action {
 	a := r.s.opAction(r, r.opKey(task, interval), taskCancel, n, false)
 	a.task, a.cancelTask = taskCancel, task
+	a.noteChange()
 	a.meta.set("operation", task)
 	a.meta.set("interval", strconv.FormatUint(uint64(interval), 10))
 	return a

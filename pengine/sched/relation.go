@@ -333,12 +333,13 @@ func (s *scheduler) update(then *action) {
 // group's assigned node instead.
 func (a *action) groupNode() *node {
 	if a.rsc.isVariant(status.Group) && a.task == taskStart {
-		return a.rsc.assignedTo().on()
+		return a.rsc.groupHome()
 	}
 	return a.node
 }
 
 func (s *scheduler) updateFrom(then *action, in *orderingEdge, ch *changedActions) {
+	s.steps++
 	first := in.action
 	firstNode, thenNode := first.groupNode(), then.groupNode()
 	if in.rel.is(relIfOnSameNode) && firstNode != nil && thenNode != nil && firstNode != thenNode {

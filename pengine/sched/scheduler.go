@@ -53,6 +53,8 @@ type scheduler struct {
 	actionSlab   []action
 	graphedSlab  []synapseWithAction
 	updates      int
+	assignments  int                       // increases whenever a resource is assigned or unassigned
+	steps        int                       // counts the innermost steps, so that tests can check how the work grows
 	bundleDepth  int                       // recursion depth of bundle assignment
 	walk         int                       // number of the current graph traversal
 	losses       map[*action][]clearedFlag // recorded only if Input.Trace is set
@@ -95,8 +97,11 @@ type rsc struct {
 	heldOn   *node     // the target of a live migration that has to finish
 	actions  []*action // in the order of creation
 	graphed  *graph.Primitive
-	number   int       // instance number, for a clone instance
-	keys     []taskKey // cached keys of non-recurring actions
+	number   int        // instance number, for a clone instance
+	keys     []taskKey  // cached keys of non-recurring actions
+	position int        // index in the parent's children
+	cache    groupCache // used only for a group
+	run      *scoreRun  // set only for a group member, while its group is being assigned
 
 	thisWith, withThis []*colocation
 	locations          []*location // in the order in which they were unpacked
@@ -178,8 +183,9 @@ func (s *scheduler) wrap(r *status.Resource, parent *rsc) *rsc {
 	case status.BundleVariant:
 		w.v = bundleVariant{primitive{w}}
 	}
-	for _, k := range r.Children {
+	for i, k := range r.Children {
 		w.children = append(w.children, s.wrap(k, w))
+		w.children[i].position = i
 	}
 	if r.Bundle != nil {
 		s.wrapBundle(w)
@@ -312,7 +318,7 @@ func (r *rsc) adjustScore(n *node, v score, why *Cause) {
 		r.addScore(o, v, why)
 	}
 	if v == -infinity && r.assigned != nil {
-		r.assigned = nil
+		r.setAssigned(nil)
 	}
 }
 
