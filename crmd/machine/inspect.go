@@ -35,7 +35,7 @@ var daemons = []string{"messagingd", "cibd", "lrmd", "pengined", "transitiond", 
 // ringKeys lists the prefixes of the cmap keys that a report includes.
 var ringKeys = []string{
 	"runtime.totem.link_fault.", "runtime.totem.multicast.", "runtime.config.totem.token", "runtime.votequorum.qdevice.",
-	"runtime.qdevice.net.host", "runtime.qdevice.net.state", "stats.token_gap.", "runtime.totem.key_file",
+	"runtime.qdevice.net.host", "runtime.qdevice.net.state", "stats.token_gap.", "stats.pause.", "runtime.totem.key_file",
 }
 
 // certificateFiles lists the certificates that the administrator has to renew. The console renews its self-signed one.
