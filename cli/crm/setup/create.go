@@ -123,15 +123,16 @@ func (c Cluster) createCluster(machines []machine, o Options) (Plan, error) {
 		f.AddNode(n)
 		hosts = append(hosts, m.host)
 	}
+	plan := chooseToken(f, machines, hosts)
 	text, err := f.Text()
 	if err != nil {
 		return nil, err
 	}
-	plan := Plan{
+	plan = append(plan,
 		c.backUpFilesStep(hosts),
 		c.configure(hosts, text),
-		{what: "generate the cluster key", nodes: hosts[:1], do: c.command("corosync-keygen")},
-	}
+		Step{what: "generate the cluster key", nodes: hosts[:1], do: c.command("corosync-keygen")},
+	)
 	if len(hosts) > 1 {
 		plan = append(plan, c.copySecrets(hosts[0], authkey, hosts[1:]))
 	}

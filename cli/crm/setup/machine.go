@@ -20,6 +20,8 @@ type machine struct {
 	running bool
 	gateway string // the interface of the default route
 	addrs   []address
+	// virtualization is the output of systemd-detect-virt, such as kvm or none.
+	virtualization string
 }
 
 type address struct {
@@ -31,6 +33,7 @@ const probeScript = `command -v quorate >/dev/null || { echo "Quorate is not ins
 [ -w "$QUORATE_ROOT/etc" ] || { echo "this command must be run as root" >&2; exit 1; }
 echo "name $(uname -n)"
 if systemctl is-active --quiet quorate-messagingd quorate-cibd; then echo "running yes"; fi
+echo "virtualization $(systemd-detect-virt 2>/dev/null)"
 ip -o route show default
 ip -o addr show scope global`
 
@@ -50,6 +53,8 @@ func parseMachine(host, text string) machine {
 		case len(f) < 2:
 		case f[0] == "name":
 			m.name = f[1]
+		case f[0] == "virtualization":
+			m.virtualization = f[1]
 		case f[0] == "running":
 			m.running = true
 		case f[0] == "default":
