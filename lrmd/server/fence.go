@@ -54,7 +54,8 @@ type power struct {
 func newPower(p Power) power { return power{p, semaphore.NewWeighted(maxFencing)} }
 
 // Fence runs a fence agent. If the caller disconnects, the agent keeps running until it finishes or times out. Killing
-// the agent in the middle of a reboot could leave the target node powered off.
+// the agent in the middle of a reboot could leave the target node powered off. Only a status query ends with its
+// caller, so that it does not keep a fencing out of a device that accepts one session.
 func (s *service) Fence(ctx context.Context, req *lrmdv1.FenceRequest) (*lrmdv1.FenceResponse, error) {
 	if req.GetAction() == "" {
 		return &lrmdv1.FenceResponse{}, nil
@@ -74,10 +75,14 @@ func (s *service) Fence(ctx context.Context, req *lrmdv1.FenceRequest) (*lrmdv1.
 	if !s.power.free.TryAcquire(1) {
 		return nil, fmt.Errorf("%w: %d fence agents are already running", lrmd.ErrBusy, maxFencing)
 	}
+	agentCtx := ctx
+	if call.Action != "status" {
+		agentCtx = context.WithoutCancel(ctx)
+	}
 	ended := make(chan *lrmdv1.FenceResponse, 1)
 	go func() {
 		defer s.power.free.Release(1)
-		ended <- s.power.run(context.WithoutCancel(ctx), call)
+		ended <- s.power.run(agentCtx, call)
 	}()
 	select {
 	case r := <-ended:
