@@ -240,6 +240,22 @@ var clusterOptions = []Option{
 		Text:      "How often each node asks each fence device for the state of its targets; 0 disables the check",
 	},
 	{
+		Name:      "power-off-evidence",
+		Type:      Boolean,
+		Default:   "true",
+		Documents: Controld,
+		UsedBy:    usedByController,
+		Text:      "Whether a silent node is removed at once if its fence devices report that its power is off",
+	},
+	{
+		Name:      "crash-dump-evidence",
+		Type:      Boolean,
+		Default:   "true",
+		Documents: Controld,
+		UsedBy:    usedByController,
+		Text:      "Whether a silent node is removed at once if it announces a crash dump to fence_kdump",
+	},
+	{
 		Name:      "have-watchdog",
 		Type:      Boolean,
 		Default:   "false",

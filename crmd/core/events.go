@@ -20,13 +20,16 @@ func (c *Core) handle(ev step.Event) {
 		c.node.AwaitWatchdogs()
 	case step.ConfigChange:
 		c.onConfigChange(ev.Change)
+		c.node.PrepareEvidence()
 		c.node.AwaitWatchdogs()
 	case step.Quorum:
 		c.onQuorum(ev.View)
+		c.node.PrepareEvidence()
 		c.node.AwaitWatchdogs()
 		c.node.SyncRecords()
 	case step.RingTimeouts:
 		c.view.Timeouts = ev
+		c.node.PrepareEvidence()
 	case step.NodeList:
 		c.node.SetNodeList(ev)
 	case step.Message:
@@ -77,6 +80,11 @@ func (c *Core) dispatchToNode(ev step.Event) bool {
 		c.node.GotMetadata(ev.Agent, ev.Text, ev.Err)
 	case step.FenceDescribed:
 		c.fenceDescribed(ev)
+		c.node.PrepareEvidence()
+	case step.Silences:
+		c.node.OnSilences(ev)
+	case step.EvidenceAnswer:
+		c.node.OnEvidenceAnswer(ev)
 	case step.FenceChecked:
 		c.node.FenceChecked(cmp.Or(c.node.CheckedInVain(), ev.Err))
 	case step.AccessChecked:

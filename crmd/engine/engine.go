@@ -125,6 +125,7 @@ type Engine struct {
 	run      runHandle
 	leaving  atomic.Bool
 	timers   map[string]*timer // owned by the loop
+	queries map[step.Token]evidenceQuery // owned by the loop
 	runs     int               // the number of transitions begun; owned by the loop
 	endRun   context.CancelFunc
 	// endCompute cancels the current scheduler run. It is owned by the main loop.
@@ -149,7 +150,7 @@ func New(cfg Config) *Engine {
 		events: make(chan func() step.Event, maxEvents), done: make(chan struct{}), flushed: make(chan struct{}),
 		sends: newQueue[*wire.Message](), writes: newQueue[step.Action](), execs: newKeyedRunner(),
 		executor: executor, machines: map[step.Machine]*executorConn{0: executor},
-		timers: map[string]*timer{}, replies: map[step.Token]chan step.Reply{},
+		timers: map[string]*timer{}, replies: map[step.Token]chan step.Reply{}, queries: map[step.Token]evidenceQuery{},
 	}
 }
 
@@ -167,6 +168,9 @@ func (e *Engine) Run(parent context.Context) error {
 	e.wg.Go(func() { e.watchExecutor(ctx) })
 	e.wg.Go(func() { e.runSender(ctx) })
 	e.wg.Go(func() { e.runWriter(ctx) })
+	if detector, ok := e.cfg.Bus.(messaging.Detector); ok {
+		e.wg.Go(func() { e.watchSilence(ctx, detector) })
+	}
 	if e.cfg.Ping != nil {
 		for _, daemon := range step.Daemons() {
 			e.wg.Go(func() { e.watchDaemon(ctx, daemon) })
@@ -229,7 +233,9 @@ func (e *Engine) Health(ctx context.Context) error {
 // step passes an event to the state machine and executes the resulting actions.
 func (e *Engine) step(ev step.Event) {
 	for _, a := range e.core.Step(e.now(), ev) {
-		e.executeAction(a)
+		if !e.executeInquiry(a) {
+			e.executeAction(a)
+		}
 	}
 }
 
@@ -289,7 +295,7 @@ func (e *Engine) executeAction(a step.Action) {
 			e.wg.Go(func() { e.metadata(m, x) })
 		}
 	case step.RunFence:
-		e.wg.Go(func() { e.fence(x) })
+		e.fenceAfterQueries(x)
 	case step.QueryFenceTarget:
 		e.wg.Go(func() { e.queryFenceTarget(x) })
 	case step.DescribeFence:

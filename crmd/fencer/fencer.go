@@ -32,6 +32,9 @@ type Fencer struct {
 	// Node is the name of the local node. Some actions must run on the fencing target itself. The Fencer refuses those
 	// actions if the local node is not the target. If Node is empty, that check is skipped.
 	Node string
+	// Listener runs the agent of [Fencer.AwaitDump]. A canceled call must end the agent before it returns, because a
+	// real fencing needs the agent's port. If Listener is nil, Class is used.
+	Listener Agents
 
 	mu    sync.Mutex
 	lists map[string]hostList // keyed by device ID; guarded by mu

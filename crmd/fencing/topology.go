@@ -50,6 +50,9 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	return slices.Concat(sure, maybe, last)
 }
 
+// HasLevels reports whether fencing-topology has levels for a target.
+func HasLevels(root *etree.Element, target string) bool { return len(levelsFor(root, target)) > 0 }
+
 // LevelsTo is like [Levels] for a given action. For "on", it adds the unfencing devices that are not part of any
 // usable level.
 func LevelsTo(action string, root *etree.Element, devices []Device, target string) [][]Device {

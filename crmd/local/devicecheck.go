@@ -125,10 +125,11 @@ func (l *Node) isGuest(name string) bool {
 }
 
 // checkNext starts the next fence device check. It skips the remaining checks of the current round if a fencing
-// operation is in progress, because that operation needs the devices.
+// operation is in progress, because that operation needs the devices. So does the search for evidence about a silent
+// member.
 func (l *Node) checkNext() {
 	p := &l.prover
-	if slices.ContainsFunc(l.Fences.History(""), func(e fencing.Event) bool { return e.State == fencing.StatePending }) {
+	if l.isFencingPending() || l.inquiry.HasSilence() {
 		p.round, p.next = nil, 0
 	}
 	if len(p.round) > 0 {
@@ -142,6 +143,7 @@ func (l *Node) checkNext() {
 func (l *Node) FenceChecked(err error) {
 	p := &l.prover
 	done, proof := p.round[0], fencing.Proof{At: l.Now.Wall.Unix()}
+	l.noteCheckForEvidence(done, err)
 	if err := cmp.Or(l.checkKey(done.Device, done.Target), err); err != nil {
 		proof.Why = fmt.Sprintf("%.*s", maxWhy, err.Error())
 		proof.Foreign = fencing.CauseOf(err) == fencing.NotItsTarget

@@ -353,6 +353,9 @@ func (l *Node) FenceRan(id, op string, err error) {
 	}
 	l.Fences.EndOwn(id, ran.OK)
 	l.Send(&wire.Message{FenceRan: ran})
+	if l.inquiry.HasSilence() {
+		l.updateInquiry() // The device is free again.
+	}
 }
 
 // FencedLimit is how long a node that has learned of its own fencing may take to stop its resources. The other

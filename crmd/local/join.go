@@ -62,6 +62,7 @@ func (l *Node) Proceed() {
 	defer l.trackDC()
 	l.checkCIB()
 	l.showOutdatedCIB()
+	l.yieldToFencing()
 	l.runDelayed()
 	l.resumeWatchdogTicks()
 	l.continueDeparture()

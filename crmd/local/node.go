@@ -35,6 +35,7 @@ type Node struct {
 	access   accessCheck
 	keys     diskKeys
 	prover   deviceChecker
+	inquiry  silenceInquiry
 	watchdog watchdog
 	lease    lease
 	mailbox  sbdState
@@ -156,6 +157,7 @@ func (l *Node) Configured() {
 	l.keys.configured = nil
 	l.runDeferred()
 	l.scheduleDeviceChecks()
+	l.PrepareEvidence()
 	l.configureSBD()
 	l.sendUnitsToAll()
 	l.noteMigratableResources()
@@ -214,6 +216,8 @@ func (l *Node) Timer(name string) {
 		l.runDelayed()
 	case timerProve:
 		l.startDeviceChecks()
+	case timerInquiry:
+		l.updateInquiry()
 	case timerWatchdog:
 		l.watchdogTick()
 	case timerRecords:

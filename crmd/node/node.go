@@ -115,7 +115,7 @@ func control(ctx context.Context, env *daemon.Env, cfg engine.Config, below clie
 		Client: below.executor, Clock: env.Clock, Log: env.Log,
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}),
 	}
-	cfg.Fencer = &fencer.Fencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name}
+	cfg.Fencer = &fencer.Fencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name, Listener: devices.Own}
 	cfg.Alert = below.executor.Alert
 	cfg.Feed = requireNameKnownToSBD(env, settings.Get("WATCHDOG_DEVICE"), cfg.Core.Name, below.executor.Feed)
 	cfg.HoldsLocks = func() bool { return len(dlm.Lockspaces(env.Paths)) > 0 }

@@ -40,6 +40,7 @@ type controller struct {
 	jobs     map[jobKey][]job
 	sessions map[step.Machine]*session
 	replies  map[step.Token]func(error)
+	queries  map[step.Token]bool // the unanswered queries for evidence
 	calls    step.Token
 	patches  patch.Series
 	// cancelCompute ends the scheduler run in progress.
@@ -57,6 +58,7 @@ func startController(p *process) *controller {
 		jobs:     map[jobKey][]job{},
 		sessions: map[step.Machine]*session{},
 		replies:  map[step.Token]func(error){},
+		queries:  map[step.Token]bool{},
 		calls:    1 << 40,
 	}
 	c.writer = writer{c: c, run: p.w.newID()}
@@ -102,6 +104,7 @@ func (c *controller) watchQuorum() {
 			c.knowledge.onQuorumView(v.Quorate, c.w.now)
 			c.step(step.Quorum{View: v})
 		})
+		c.watchSilence(b)
 		b.onExit(func() { c.retry(0, c.watchQuorum) })
 	})
 }
@@ -322,7 +325,14 @@ func (c *controller) delegateAction(a step.Action) {
 	case step.Metadata:
 		c.metadata(a)
 	case step.RunFence:
+		c.stopAllQueries()
 		c.runFence(a)
+	case step.AskEvidence:
+		c.askEvidence(a)
+	case step.StopAsking:
+		c.stopAsking(a.Token)
+	case step.ReportGone:
+		c.reportGone(a.Evidence)
 	case step.QueryFenceTarget: // A simulated device without a host list controls every node.
 	case step.DescribeFence:
 		c.deliver(answerStream, c.describe(a.Agent))

@@ -31,6 +31,7 @@
 //
 //   - [GenerateFencing] adds fencing levels and storage fencing.
 //   - [GenerateLateAnswers] uses fence devices that answer long after they have acted.
+//   - [GenerateEvidence] removes silent nodes on evidence, which may be wrong or late.
 //   - [GenerateRemoteStorage] applies storage fencing to a remote node.
 //   - [GenerateUnmanaged] makes a resource unmanaged, or puts a node into maintenance.
 //   - [GenerateFailures] makes several actions fail.
@@ -53,6 +54,7 @@
 //	cluster   nodes token fencing=device|watchdog|none fence-time fence-lag boot-time
 //	          start-spread compute-time latency small=NODE unplugged=MACHINE timing=SEED,
 //	          start-standby=NODE for a node that joins in standby whenever its stack starts,
+//	          evidence=true|late|wrong if the devices report the power of silent nodes,
 //	          auto-tie-breaker=yes, faults=none if no fencing is justified, and the cluster
 //	          options no-quorum-policy, batch-limit, node-action-limit and stonith-action
 //	device    kind=switch|strips|fabric|reservation level time delay action-limit, and paths=2 for a fabric

@@ -20,6 +20,7 @@ type network struct {
 	w       *world
 	seq     uint64 // the sequence number of the last ring
 	clients uint64 // the last client number
+	periods uint64 // the number of the last silence
 	forming []*pendingRing
 }
 
@@ -45,6 +46,7 @@ type bus struct {
 	groups      [groups]*member
 	sawAll      bool // the daemon has been in a ring with all nodes; two_node needs that for quorum
 	left        bool // the daemon has announced that it is stopping
+	silences    []*silence
 	watchers    []func(messaging.QuorumView)
 	joinedRings map[messaging.NodeID]uint64 // for each member of the ring; see [messaging.Node.JoinedRing]
 }
@@ -146,6 +148,7 @@ func (n *network) updateRings() {
 	for _, m := range n.w.nodes {
 		if m.bus != nil && m.bus.ring != nil {
 			n.stallOrResume(m.bus.ring)
+			m.bus.updateSilences()
 		}
 	}
 	before := n.forming
@@ -195,9 +198,14 @@ func (n *network) scheduleRing(side []*bus) {
 	}
 	f := &pendingRing{side}
 	n.forming = append(n.forming, f)
+	n.installAt(at, f)
+}
+
+// installAt installs a pending ring at the given time, unless it is obsolete or already installed by then.
+func (n *network) installAt(at time.Duration, f *pendingRing) {
 	n.w.schedule(at, nil, func() {
 		if slices.Contains(n.forming, f) {
-			n.install(side)
+			n.install(f.members)
 			n.updateRings()
 		}
 	})

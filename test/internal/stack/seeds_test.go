@@ -103,6 +103,10 @@ func TestRandomFullDisksKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateFullDisks, quick: 40, short: 4}.test(t)
 }
 
+func TestRandomEvidenceKeepsTheGuarantees(t *testing.T) {
+	family{generate: GenerateEvidence, quick: 40, short: 4}.test(t)
+}
+
 func (fam family) test(t *testing.T) {
 	t.Helper()
 	count := *seedCount
@@ -205,7 +209,7 @@ func TestReplayScenarioFromCommandLine(t *testing.T) {
 		"options:": GenerateOptions, "remote:": GenerateRemoteStorage, "unmanaged:": GenerateUnmanaged,
 		"failures:": GenerateFailures, "degraded:": GenerateDegraded, "restarts:": GenerateRestarts,
 		"delays:": GenerateDelays, "deletions:": GenerateDeletions, "bursts:": GenerateBursts,
-		"faulty:": GenerateFaultyBursts, "full:": GenerateFullDisks,
+		"faulty:": GenerateFaultyBursts, "full:": GenerateFullDisks, "evidence:": GenerateEvidence,
 	}
 	var s Scenario
 	prefix := strings.TrimRight(*replay, "0123456789")

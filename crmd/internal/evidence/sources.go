@@ -1,0 +1,69 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package evidence
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/crmd/fencing"
+)
+
+const dumpAgent = "fence_kdump"
+
+// Sources lists the devices that can show that one node is gone.
+type Sources struct {
+	// Power holds groups of power switches. The node has no power if all switches of any one group are off.
+	Power [][]fencing.Device
+	// Dump is the device that hears the node's crash dumps, or nil.
+	Dump *fencing.Device
+}
+
+// SourcesOf derives the sources of evidence about a node from the way in which that node would be fenced.
+func SourcesOf(root *etree.Element, devices []fencing.Device, target string) Sources {
+	var s Sources
+	levels := fencing.Levels(root, devices, target)
+	// If a fencing does not begin with fence_kdump alone, an early removal would only cut the dump short.
+	if len(levels) > 0 && len(levels[0]) == 1 && hearsDumpOf(levels[0][0], target) {
+		s.Dump = &levels[0][0]
+	}
+	if !fencing.HasLevels(root, target) {
+		// Without levels, nothing says whether two switches are alternatives or feed two power supplies.
+		levels = [][]fencing.Device{slices.DeleteFunc(slices.Concat(levels...), func(d fencing.Device) bool { return !switchesPower(d) })}
+	}
+	for _, level := range levels {
+		level = slices.DeleteFunc(slices.Clone(level), func(d fencing.Device) bool { return d.IsHeuristic() })
+		if len(level) > 0 && !slices.ContainsFunc(level, func(d fencing.Device) bool { return !reportsPowerOf(d, target) }) {
+			s.Power = append(s.Power, level)
+		}
+	}
+	return s
+}
+
+func hearsDumpOf(d fencing.Device, target string) bool {
+	can, _ := d.Targets(target)
+	// The parameter "nodename" would make the agent listen for that node, whatever the target is.
+	return can && d.Agent == dumpAgent && d.Options.Verb("off") == "off" && strings.EqualFold(cmp.Or(d.Params["nodename"], target), target)
+}
+
+func switchesPower(d fencing.Device) bool {
+	return !d.Unfences && !d.IsHeuristic() && d.Agent != fencing.WatchdogAgent && d.Agent != dumpAgent && !fencing.SendsPills(d.Agent)
+}
+
+func reportsPowerOf(d fencing.Device, target string) bool {
+	can, _ := d.Targets(target)
+	return can && switchesPower(d) && d.HasStatus && d.Options.Verb("status") == "status"
+}
+
+// sessionOf returns a key that is the same for all devices whose agents might compete for one session or port. A power
+// strip is often configured as one device for each node.
+func sessionOf(d fencing.Device) string {
+	if d.Agent == dumpAgent {
+		return dumpAgent
+	}
+	return cmp.Or(d.Params["ip"], d.Params["ipaddr"], d.Params["hostname"], d.Agent)
+}
