@@ -62,11 +62,12 @@ func relabelProbes(log []Entry) {
 	}
 }
 
-// Events returns the log entries that report cluster events. These are fencing, and changes to the
-// configuration, the membership, quorum, the DC or a resource's state.
+// Events returns the log entries that report cluster events. These are fencing, evidence about silent nodes, and changes
+// to the configuration, the membership, quorum, the DC or a resource's state.
 func Events(log []Entry) []Entry {
 	return matching(log, `^(configuration (\d|reloaded)|node (entered|left) the ring|quorum changed|link changed|this node is the dc now|`+
-		`Requesting fencing|Operation '|fencing is|policy engine (error|failed)|Transition \d+ action .* failed|`+
+		`a member was (removed on evidence|silent and has recovered)|Requesting fencing|`+
+		`Operation '|fencing is|policy engine (error|failed)|Transition \d+ action .* failed|`+
 		`Result of (start|stop|promote|demote|migrate|reload)|Result of monitor [^=]*: ([1-79]|\d\d+) |Result of probe [^=]*: [^7])`)
 }
 
