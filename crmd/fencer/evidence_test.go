@@ -35,6 +35,7 @@ func TestOnlyAPowerSwitchCanReportTheTargetOff(t *testing.T) {
 	power := fence.Info{Target: "plug", Actions: []string{"on", "off", "reboot", "status"}}
 	fabric := fence.Info{Target: "plug", Actions: []string{"on", "off", "status"}}
 	off := agents.Result{Exit: agents.InvalidParam}
+	invalid := agents.Failed(agents.InvalidParam, agents.StatusInvalid, "bad")
 	for name, c := range map[string]struct {
 		agent           fixedAgent
 		hosts, plug     string
@@ -43,7 +44,7 @@ func TestOnlyAPowerSwitchCanReportTheTargetOff(t *testing.T) {
 		"off":                      {fixedAgent{info: power, result: off}, "a b", "dynamic", true, false},
 		"on":                       {fixedAgent{info: power}, "a b", "dynamic", false, false},
 		"unreachable":              {fixedAgent{info: power, result: agents.Result{Exit: agents.GenericError}}, "a", "1", false, true},
-		"invalid parameters":       {fixedAgent{info: power, result: agents.Failed(agents.InvalidParam, agents.StatusInvalid, "bad")}, "a", "1", false, true},
+		"invalid parameters":       {fixedAgent{info: power, result: invalid}, "a", "1", false, true},
 		"fabric":                   {fixedAgent{info: fabric, result: off}, "a", "1", false, true},
 		"fixed plug for one node":  {fixedAgent{info: power, result: off}, "a", "1", true, false},
 		"fixed plug for two nodes": {fixedAgent{info: power, result: off}, "a b", "1", false, true},

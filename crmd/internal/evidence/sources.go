@@ -32,7 +32,7 @@ func SourcesOf(root *etree.Element, devices []fencing.Device, target string) Sou
 		s.Dump = &levels[0][0]
 	}
 	if !fencing.HasLevels(root, target) {
-		// Without levels, nothing says whether two switches are alternatives or feed two power supplies.
+		// Without levels, two switches may be alternatives, or may feed two power supplies.
 		levels = [][]fencing.Device{slices.DeleteFunc(slices.Concat(levels...), func(d fencing.Device) bool { return !switchesPower(d) })}
 	}
 	for _, level := range levels {

@@ -29,7 +29,8 @@ const (
 	restTime = 5 * time.Second
 	// configuration has two verbs: the value of power-off-evidence, and the node that runs the address.
 	configuration = `<configuration>
-<crm_config><cluster_property_set id="bench"><nvpair id="evidence" name="power-off-evidence" value="%t"/></cluster_property_set></crm_config>
+<crm_config><cluster_property_set id="bench">
+  <nvpair id="evidence" name="power-off-evidence" value="%t"/></cluster_property_set></crm_config>
 <resources>
   <primitive id="fence" class="stonith" type="fence_lab"><instance_attributes id="fence-params">
     <nvpair id="fence-hosts" name="pcmk_host_list" value="node1 node2 node3"/></instance_attributes></primitive>

@@ -33,6 +33,7 @@ func TestEvidenceShortensDetectionButNotFencing(t *testing.T) {
 	const (
 		cluster  = "cluster nodes=3 token=30s evidence=true boot-time=100s"
 		powerOff = "\nresource name=web\nwrite\npower-off node=host:web for=5m"
+		fenceOff = "\nresource name=web\nwrite after=5m\nfence node=node3 action=off\npower-off node=node3 on=switched"
 	)
 	turnOff := func(root *etree.Element) {
 		set := document.ByID(root, "cluster_property_set", "cib-bootstrap-options")
@@ -45,7 +46,7 @@ func TestEvidenceShortensDetectionButNotFencing(t *testing.T) {
 		"power off":        {variant{text: cluster + powerOff}, 1, 3},
 		"power off the DC": {variant{text: cluster + "\nresource name=web\nwrite\npower-off node=dc for=5m"}, 1, 3},
 		"two nodes":        {variant{text: strings.Replace(cluster, "nodes=3", "nodes=2", 1) + powerOff}, 1, 3},
-		"fenced off":       {variant{text: cluster + "\nresource name=web\nwrite after=5m\nfence node=node3 action=off\npower-off node=node3 on=switched"}, 0, 3},
+		"fenced off":       {variant{text: cluster + fenceOff}, 0, 3},
 		"turned off":       {variant{text: cluster + powerOff, edit: turnOff}, 30, 40},
 		"without fencing":  {variant{text: cluster + " fencing=none" + powerOff}, 30, 40},
 		"fabric":           {variant{text: cluster + "\ndevice kind=fabric" + powerOff}, 30, 40},
@@ -63,8 +64,9 @@ func TestEvidenceShortensDetectionButNotFencing(t *testing.T) {
 }
 
 func TestPausedNodeIsRemovedOnlyOnWrongEvidenceAndThenFenced(t *testing.T) {
+	const steps = "\nresource name=web\nwrite after=5m\nfreeze node=host:web for=25s"
 	for _, mode := range []string{"true", "late", "wrong"} {
-		v := variant{text: "cluster nodes=3 token=30s evidence=" + mode + "\nresource name=web\nwrite after=5m\nfreeze node=host:web for=25s"}
+		v := variant{text: "cluster nodes=3 token=30s evidence=" + mode + steps}
 		trace, failure := v.play(t, 0)
 		if failure != nil {
 			t.Errorf("%s: %v", mode, failure)
