@@ -124,9 +124,9 @@ type Engine struct {
 	group    groupHandle
 	run      runHandle
 	leaving  atomic.Bool
-	timers   map[string]*timer // owned by the loop
-	queries map[step.Token]evidenceQuery // owned by the loop
-	runs     int               // the number of transitions begun; owned by the loop
+	timers   map[string]*timer            // owned by the loop
+	queries  map[step.Token]evidenceQuery // owned by the loop
+	runs     int                          // the number of transitions begun; owned by the loop
 	endRun   context.CancelFunc
 	// endCompute cancels the current scheduler run. It is owned by the main loop.
 	endCompute context.CancelFunc

@@ -119,7 +119,7 @@ func (l *Node) situation() evidence.Situation {
 		Members: l.ringMembers(),
 		// Without fencing, wrong evidence would start resources that the silent node still runs.
 		MayAsk:     hasCurrentDevices && l.Options.Bool("stonith-enabled") && !isBusy && !l.leaving && !l.fenced,
-		MayPrepare: l.wantsPowerEvidence() && l.inquiry.prepareAt == 0 && l.Joined() && !l.isFencingPending(),
+		MayPrepare: l.wantsPowerEvidence() && l.inquiry.prepareAt == 0 && l.joined > 0 && !l.isFencingPending(),
 		Fenced:     fenced,
 		NewToken:   l.NextToken,
 		Sources: func(target string) evidence.Sources {
