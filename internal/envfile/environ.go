@@ -23,6 +23,9 @@ const maxFile = 256 << 10
 // ownFile holds Quorate's own settings, which systemd passes to the daemons.
 const ownFile = "/etc/default/quorate"
 
+// ownLink is a link to ownFile on RPM distributions. Some editing tools replace a link with a file, which nothing reads.
+const ownLink = "/etc/sysconfig/quorate"
+
 // classicFiles lists the files whose variables Pacemaker passes to its agents. Later files override earlier ones.
 var classicFiles = []string{"/etc/sysconfig/pacemaker", "/etc/default/pacemaker", "/etc/sysconfig/sbd", "/etc/default/sbd"}
 
@@ -63,6 +66,7 @@ func Load(node paths.Tree, environ []string, log *slog.Logger) Environment {
 		_, isSet := env[name]
 		return !isSet
 	})
+	warnOfReplacedLink(node, log)
 	for _, file := range classicFiles {
 		text, err := read(node.Abs(file))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -79,6 +83,16 @@ func Load(node paths.Tree, environ []string, log *slog.Logger) Environment {
 		}
 	}
 	return env
+}
+
+func warnOfReplacedLink(node paths.Tree, log *slog.Logger) {
+	link, err := os.Stat(node.Abs(ownLink))
+	if err != nil {
+		return
+	}
+	if own, err := os.Stat(node.Abs(ownFile)); err != nil || !os.SameFile(link, own) {
+		log.Warn("a settings file has no effect", "file", ownLink, "remedy", "move its settings to "+ownFile+", and delete it")
+	}
 }
 
 // OfDaemons returns the variables that the settings files give to a daemon that systemd starts. It is meant for tools,

@@ -67,3 +67,24 @@ func TestEmptyValueInOwnFileOverrides(t *testing.T) {
 		t.Errorf("got https_proxy=%s", got)
 	}
 }
+
+func TestFileInPlaceOfTheSysconfigLinkDrawsAWarning(t *testing.T) {
+	node := nodeWith(t, map[string]string{ownFile: "A=1\n", ownLink: "A=2\n"})
+	warnings := func() string {
+		var out strings.Builder
+		Load(node, nil, slog.New(slog.NewTextHandler(&out, nil)))
+		return out.String()
+	}
+	if got := warnings(); !strings.Contains(got, "file="+ownLink) {
+		t.Errorf("no warning names %s: %q", ownLink, got)
+	}
+	if err := os.Remove(node.Abs(ownLink)); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink("../default/quorate", node.Abs(ownLink)); err != nil {
+		t.Fatal(err)
+	}
+	if got := warnings(); got != "" {
+		t.Errorf("the link draws a warning: %s", got)
+	}
+}
