@@ -22,6 +22,11 @@ export GOFLAGS     := -trimpath -buildvcs=false -tags=grpcnotrace $(GOFLAGS)
 GO_TEST = $(GO) test -vet=off -toolexec 'env GOGC=400'
 
 BIN     := bin
+# GOARCH=arm64 builds the programs and the packages in bin/arm64. Installing and packing them also
+# needs the programs for this machine, which list the tools.
+CROSS    := $(and $(GOARCH),$(filter-out $(shell $(GO) env GOHOSTARCH),$(GOARCH)))
+PROGRAMS := $(BIN)$(addprefix /,$(CROSS))
+BUILT     = GO='$(GO)' BIN='$(PROGRAMS)' HOST_BIN='$(BIN)'
 # These tools are pinned in their own module. Each is built once into bin/tools.
 TOOLS   := $(BIN)/tools
 TOOL_PACKAGES := github.com/bufbuild/buf/cmd/buf \
@@ -33,27 +38,41 @@ COMMIT  := $(shell git -c safe.directory='*' describe --always --abbrev=7 --dirt
 TAG     := $(shell git -c safe.directory='*' describe --tags --abbrev=0 --match='v[0-9]*' 2>/dev/null)
 LDFLAGS := -s -w
 
-.PHONY: all build install uninstall deb docs demo runner test-deps test test-full suites soak check bench fuzz generate verify clean tools vuln
+.PHONY: all build host-build install uninstall deb rpm docs demo runner test-deps test test-full suites soak check bench fuzz generate verify clean tools vuln
 
 all: build
 
-build: $(BIN)/THIRD-PARTY
-	$(GO) build -ldflags '$(LDFLAGS) -X github.com/quorate/quorate/cli.Commit=$(COMMIT) -X github.com/quorate/quorate/cli.Tag=$(TAG)' -o $(BIN)/ ./cmd/...
+build: $(PROGRAMS)/THIRD-PARTY
+	$(GO) build -ldflags '$(LDFLAGS) -X github.com/quorate/quorate/cli.Commit=$(COMMIT) -X github.com/quorate/quorate/cli.Tag=$(TAG)' -o $(PROGRAMS)/ ./cmd/...
+
+host-build:
+	$(if $(CROSS),$(MAKE) --no-print-directory build GOARCH=,@:)
 
 # THIRD-PARTY holds the license notices that must be distributed with the programs.
-$(BIN)/THIRD-PARTY: go.mod go.sum dist/notices.sh
+$(PROGRAMS)/THIRD-PARTY: go.mod go.sum dist/notices.sh
 	@case $$(cd / && $(GO) env GOVERSION) in go1.?|go1.?.*|go1.1?*|go1.20*) \
 	  echo "Quorate needs Go $$(sed -n 's/^go //p' go.mod); $(GO) is $$(cd / && $(GO) env GOVERSION). Get it from https://go.dev/dl"; exit 1 ;; esac
-	@mkdir -p $(BIN)
+	@mkdir -p $(PROGRAMS)
 	@GO='$(GO)' dist/notices.sh >$@.new && mv $@.new $@
 
 # install puts a built tree under DESTDIR; see docs/operations/install.md.
-install: build
-	DESTDIR='$(DESTDIR)' PREFIX='$(PREFIX)' dist/install.sh
+install: build host-build
+	$(BUILT) DESTDIR='$(DESTDIR)' PREFIX='$(PREFIX)' dist/install.sh
 
 # deb makes Debian packages in bin/deb; see docs/operations/install.md.
-deb: build
-	dist/deb/build.sh $(BIN)/deb
+# MAINTAINER='Name <address>' sets the maintainer of these and of the RPM packages.
+deb: build host-build
+	$(BUILT) dist/deb/build.sh $(PROGRAMS)/deb
+
+# rpm makes RPM packages in bin/rpm.
+rpm: build host-build $(TOOLS)/nfpm
+	$(BUILT) NFPM='$(TOOLS)/nfpm' dist/rpm/build.sh $(PROGRAMS)/rpm
+
+# nfpm has its own module, because it and the linter need incompatible versions of a library.
+# Only make rpm builds it.
+$(TOOLS)/nfpm: tools/nfpm/go.mod tools/nfpm/go.sum
+	cd tools/nfpm && GOARCH= GOBIN="$(CURDIR)/$(TOOLS)" $(GO) install tool
+	@touch $@
 
 uninstall:
 	DESTDIR='$(DESTDIR)' PREFIX='$(PREFIX)' dist/install.sh remove

@@ -7,12 +7,18 @@
 # Called by make install and quorate install.
 # With an empty DESTDIR it also creates the accounts and directories, and reloads systemd.
 # Files of Debian's packages that have the same names are moved aside with dpkg-divert.
-# They still receive updates there, and remove restores them.
+# They still receive updates there, and remove restores them. Without dpkg, they are only renamed.
+# LAYOUT=rpm adds what RPM distributions expect, and is the default on such a machine.
+# If the programs in BIN are for another architecture, HOST_BIN names a build that runs here.
 set -eu
 umask 022
 cd "$(dirname "$0")/.."
-: "${DESTDIR=}" "${PREFIX=/usr}" "${BIN=bin}"
+: "${DESTDIR=}" "${PREFIX=/usr}" "${BIN=bin}" "${HOST_BIN=$BIN}"
 mode=${1:-install}
+
+rpm_based() { [ -z "$DESTDIR" ] && [ ! -e /etc/debian_version ] && command -v rpm >/dev/null; }
+if rpm_based; then : "${LAYOUT:=rpm}"; else : "${LAYOUT:=debian}"; fi
+case $LAYOUT in debian | rpm) ;; *) echo "LAYOUT must be debian or rpm, not $LAYOUT" >&2 && exit 2 ;; esac
 
 sbin=$PREFIX/sbin
 libexec=$PREFIX/libexec/quorate
@@ -20,7 +26,7 @@ share=$PREFIX/share
 units=/usr/lib/systemd/system
 daemons="messagingd cibd lrmd pengined transitiond crmd remoted qnetd consoled console-login"
 # List the tools now, because remove may delete this program.
-tools=$("$BIN/quorate" tools)
+tools=$("$HOST_BIN/quorate" tools)
 
 put() { # put MODE FILE TARGET
 	case $mode in
@@ -51,6 +57,8 @@ tool_links() {
 		-) ;;
 		*) echo "/usr/$dir/$name" ;; # clients look here regardless of the prefix
 		esac
+		# Red Hat's clients look for Pacemaker's daemons in libexec, and those of SUSE in either place.
+		if [ "$LAYOUT:$dir" = rpm:lib/pacemaker ]; then echo "/usr/libexec/pacemaker/$name"; fi
 	done
 }
 
@@ -68,7 +76,7 @@ programs() {
 	quick=
 	if [ -x "$BIN/quick" ]; then
 		put 755 "$BIN/quick" "$libexec/quick"
-		quick=" $("$BIN/quick" | tr '\n' ' ') "
+		quick=" $("$HOST_BIN/quick" | tr '\n' ' ') "
 	fi
 	link "$libexec/qnetd" "$PREFIX/bin/corosync-qnetd"
 	tool_links | while read -r link; do
@@ -86,14 +94,28 @@ system() {
 		sed "s|@LIBEXEC@|$libexec|g" "$u" >"$t"
 		put 644 "$t" "$units/$(basename "$u")"
 	done
+	# Red Hat reserves the ID 189. systemd-sysusers keeps existing accounts, and picks another ID if that one is taken.
+	if [ "$LAYOUT" = rpm ]; then id=189; else id=-; fi
+	sed -E "s/^(g haclient|u hacluster) -/\1 $id/" dist/sysusers.d/quorate.conf >"$t"
+	put 644 "$t" /usr/lib/sysusers.d/quorate.conf
 	rm -f "$t"
 	put 755 dist/start-daemons "$libexec/start-daemons"
 	put 755 dist/unit-helper "$libexec/unit-helper"
 	put 755 dist/generators/quorate "${units%/system}/system-generators/quorate"
-	put 644 dist/sysusers.d/quorate.conf /usr/lib/sysusers.d/quorate.conf
 	put 644 dist/tmpfiles.d/quorate.conf /usr/lib/tmpfiles.d/quorate.conf
 	# Never overwrite or remove this file, because the administrator edits it.
 	if [ "$mode" = install ] && [ ! -e "$DESTDIR/etc/default/quorate" ]; then put 644 dist/default/quorate /etc/default/quorate; fi
+}
+
+# rpm_files installs the files that only RPM distributions use.
+rpm_files() {
+	[ "$LAYOUT" = rpm ] || return 0
+	# The settings have one file on all distributions. Keep a file that the administrator has put in the link's place.
+	if [ -L "$DESTDIR/etc/sysconfig/quorate" ] || [ ! -e "$DESTDIR/etc/sysconfig/quorate" ]; then
+		link ../default/quorate /etc/sysconfig/quorate
+	fi
+	for f in dist/firewalld/*; do put 644 "$f" "/usr/lib/firewalld/services/${f##*/}"; done
+	put 644 dist/selinux/quorate.cil /usr/share/selinux/packages/quorate.cil
 }
 
 # agents installs the included agents in /usr/lib/quorate/ocf, which is searched after the
@@ -133,11 +155,12 @@ completions() {
 	for tool in $(sed -n '1s/^#compdef //p' dist/completions/_quorate); do
 		link quorate "$share/bash-completion/completions/$tool"
 	done
-	put 644 dist/completions/_quorate "$share/zsh/vendor-completions/_quorate"
+	if [ "$LAYOUT" = rpm ]; then zsh=site-functions; else zsh=vendor-completions; fi
+	put 644 dist/completions/_quorate "$share/zsh/$zsh/_quorate"
 }
 
 # The calls are not joined by &&, which would hide their failures from set -e.
-everything() { programs; system; agents; documents; monitoring; manual; completions; }
+everything() { programs; system; rpm_files; agents; documents; monitoring; manual; completions; }
 
 # theirs prints those of our paths that belong to other installed packages. It prints them
 # as dpkg knows them, because /lib and /usr/lib may be the same directory.
@@ -160,10 +183,34 @@ classic() {
 # machine succeeds if the target is the running machine and not an image.
 machine() { [ -z "$DESTDIR" ] && [ "$(id -u)" = 0 ]; }
 
-debian() { machine && [ -d /var/lib/dpkg/info ]; }
+debian() { machine && [ -d /var/lib/dpkg/info ] && ! rpm_based; }
+
+# shared_paths prints those of our paths that other software may have too. crmsh's program is never replaced.
+shared_paths() { (mode=list && everything) | sed '/quorate/d; \,/sbin/crm$,d'; }
+
+# rename_theirs keeps other software's files as NAME.distrib, on a machine that has no dpkg-divert.
+rename_theirs() {
+	shared_paths | while read -r f; do
+		if [ ! -e "$f" ] || readlink "$f" | grep -q quorate || grep -qs 'The Quorate authors' "$f"; then continue; fi
+		echo "$f is kept as $f.distrib"
+		mv -fT "$f" "$f.distrib"
+	done
+}
+
+# restore_theirs undoes rename_theirs. A file that is in place again comes from an update, and is newer than the copy.
+restore_theirs() {
+	shared_paths | while read -r f; do
+		[ -e "$f.distrib" ] || [ -L "$f.distrib" ] || continue
+		if [ -e "$f" ]; then rm -f "$f.distrib"; else mv -fT "$f.distrib" "$f"; fi
+	done
+}
 
 if [ "$mode" != list ] && debian && dpkg-query -S /usr/sbin/quorate >/dev/null 2>&1; then
 	echo "Quorate is installed from packages on this machine: upgrade or remove it with apt" >&2
+	exit 1
+fi
+if [ "$mode" != list ] && rpm_based && rpm -qf /usr/sbin/quorate >/dev/null 2>&1; then
+	echo "Quorate is installed from packages on this machine: upgrade or remove it with dnf or zypper" >&2
 	exit 1
 fi
 # A running node needs its programs to move its services away.
@@ -189,6 +236,8 @@ install)
 			dpkg-divert --local --rename --quiet --add "$f"
 		done
 		classic | while read -r f; do dpkg-divert --local --no-rename --quiet --add "$f"; done
+	elif machine; then
+		rename_theirs
 	fi
 	everything
 	;;
@@ -201,6 +250,8 @@ remove)
 	done
 	if debian; then
 		{ theirs && classic; } | sort -u | while read -r f; do dpkg-divert --local --rename --quiet --remove "$f"; done
+	elif machine; then
+		restore_theirs
 	fi
 	;;
 list) everything && exit ;;

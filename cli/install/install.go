@@ -81,7 +81,7 @@ func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, "sh", filepath.Join(tree, "dist/install.sh"), in.mode())
-	cmd.Env = append(os.Environ(), "BIN=bin", "DESTDIR="+in.destdir, "PREFIX="+filepath.Clean(in.prefix))
+	cmd.Env = append(os.Environ(), "BIN=bin", "HOST_BIN=bin", "DESTDIR="+in.destdir, "PREFIX="+filepath.Clean(in.prefix))
 	cmd.Stdout, cmd.Stderr = io.Stdout, io.Stderr
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("the installation did not complete (%w)", err)

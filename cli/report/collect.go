@@ -163,9 +163,9 @@ func (c *collector) addStatus(ctx context.Context, live *etree.Element) {
 	c.addToolOutput(ctx, "doctor.txt", "doctor")
 	c.addToolOutput(ctx, "changes.txt", "cib", "log", "-n", "200")
 	c.addCommandOutput(ctx, "sysinfo.txt", "sh", "-c", "uname -a; cat /etc/os-release; "+
-		"systemctl --version; nproc; head -5 /proc/meminfo; dpkg -l 'corosync*' 'pacemaker*' 'resource-agents*' "+
+		"systemctl --version; nproc; head -5 /proc/meminfo; dpkg -l 'quorate*' 'corosync*' 'pacemaker*' 'resource-agents*' "+
 		"'fence-agents*' 'crmsh*' 'pcs*' 2>/dev/null || rpm -qa 2>/dev/null | "+
-		"grep -E 'corosync|pacemaker|resource-agents|fence-agents|crmsh|pcs'")
+		"grep -E 'quorate|corosync|pacemaker|resource-agents|fence-agents|crmsh|pcs'")
 	c.addCommandOutput(ctx, "sysstats.txt", "sh", "-c", "uptime; df -h; df -i; cat /proc/meminfo; "+
 		"ps -eo pid,ni,rtprio,pcpu,rss,etime,args --sort=-pcpu | head -60; ip addr; ip route; ip -s link")
 	c.addCommandOutput(ctx, "permissions.txt", "ls", "-ldn", c.io.Paths.RunDir(),

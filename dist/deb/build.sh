@@ -5,43 +5,12 @@
 # Builds Debian packages from a built tree, and an index that lets apt use their directory
 # as a source: dist/deb/build.sh DIRECTORY. Called by make deb. The same commit and Go
 # release produce identical packages. DEB_VERSION overrides their version, and
-# DEB_MAINTAINER their maintainer.
+# MAINTAINER or DEB_MAINTAINER their maintainer.
 set -eu
-umask 022
-export LC_ALL=C TZ=UTC
 mkdir -p "$1"
 out=$(realpath "$1")
 cd "$(dirname "$0")/../.."
-
-# history runs git quietly. Another user may own the clone, and a source archive has no history.
-history() { git -c safe.directory='*' "$@" 2>/dev/null; }
-
-# version prints the package version. An untagged commit sorts before its release if the
-# release has no tag yet, and after it otherwise.
-version() {
-	release=$(bin/quorate version | cut -d' ' -f2 | tr -d ,)
-	commit=$(history log -1 --abbrev=7 --date=format-local:%Y%m%d%H%M%S --format=git%cd.%h) || true
-	case $(history describe --tags --dirty --match "v$release") in
-	"v$release") echo "$release" ;;
-	'') echo "$release${commit:+~$commit}" ;;
-	*) echo "$release+$commit" ;;
-	esac
-}
-
-# owner sets $package to the package that contains a file. quorate-common shares no path with
-# Debian's cluster stack, so it can be installed while that stack is running.
-owner() {
-	case $1 in
-	usr/sbin/quorate | etc/* | */sysusers.d/* | usr/share/doc/* | usr/share/quorate/monitoring/* | */man?/quorate*) package=quorate-common ;;
-	*qnetd*) package=quorate-qnetd ;;
-	*remoted* | *pacemaker_remote*) package=quorate-remote ;;
-	*console*) package=quorate-console ;;
-	*/crm | */crm.8.gz) package=quorate-crm ;;
-	*/quick) package=quorate-cli-utils ;;
-	usr/libexec/* | usr/lib/systemd/*) package=quorate ;;
-	*) package=quorate-cli-utils ;;
-	esac
-}
+. dist/packages/common.sh
 
 # control prints a package's control file. The installed size is computed from the file
 # sizes, because block counts differ between file systems.
@@ -103,6 +72,7 @@ pack_alias() {
 	provider=$(echo "$entry" | sed -n 's/^Package: //p')
 	provided=$(echo "$entry" | sed -n "s/^Provides:.* $1 (= \([^)]*\)).*/\1/p")
 	install -D -m 644 dist/deb/copyright "$tree/usr/share/doc/$1/copyright"
+	changelog quorate-aliases "$provided" | gzip -9n >"$tree/usr/share/doc/$1/changelog.Debian.gz"
 	mkdir "$tree/DEBIAN"
 	cat >"$tree/DEBIAN/control" <<-END
 		Package: $1
@@ -116,7 +86,7 @@ pack_alias() {
 		Description: Quorate cluster stack: alias of $provider
 		 This package contains no programs. It exists for tools that install $1 by name.
 	END
-	(cd "$tree" && find usr -type f -exec md5sum {} +) >"$tree/DEBIAN/md5sums"
+	(cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$tree/DEBIAN/md5sums"
 	if [ "$1" = corosync ]; then add_changed_marker; fi
 	# If Debian's package was removed but not purged, dpkg now deletes its empty directories. Quorate uses some of them.
 	if [ "$provider" = quorate ]; then
@@ -144,10 +114,10 @@ seal() {
 	printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' "$3" "$(wc -c <"$2/$3")" "$(sha256sum <"$2/$3" | cut -d' ' -f1)"
 }
 
-# changelog prints a package's changelog in Debian's format.
+# changelog SOURCE VERSION prints a package's changelog in Debian's format.
 changelog() {
 	cat <<-END
-		quorate ($DEB_VERSION) unstable; urgency=medium
+		$1 ($2) unstable; urgency=medium
 
 		  * The changes are listed in /usr/share/doc/quorate/CHANGELOG.md.
 
@@ -161,34 +131,30 @@ pack() {
 	mkdir -p "$tree/DEBIAN"
 	(cd "$all" && xargs -d '\n' cp -al --parents -t "$tree" <"$tree.list")
 	install -D -m 644 dist/deb/copyright "$tree/usr/share/doc/$1/copyright"
-	changelog | gzip -9n >"$tree/usr/share/doc/$1/changelog.gz"
+	changelog quorate "$DEB_VERSION" | gzip -9n >"$tree/usr/share/doc/$1/changelog.gz"
 	control "$1" >"$tree/DEBIAN/control"
 	conffiles=$(cd "$tree" && find . -path './etc/*' -type f -printf '/%P\n' | sort)
 	if [ -n "$conffiles" ]; then echo "$conffiles" >"$tree/DEBIAN/conffiles"; fi
-	units=$(sed -n 's|^usr/lib/systemd/system/\([^/@]*\)$|\1|p' "$tree.list" | xargs)
 	for script in preinst postinst prerm postrm; do
-		sed "s/@UNITS@/$units/" "dist/deb/$script" >"$tree/DEBIAN/$script"
+		scriptlet "$1" "dist/deb/$script" >"$tree/DEBIAN/$script"
 		chmod 755 "$tree/DEBIAN/$script"
 	done
 	(cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$tree/DEBIAN/md5sums"
 	seal "$tree" "$out" "$deb"
 }
 
-: "${DEB_VERSION:=$(version)}" "${SOURCE_DATE_EPOCH:=$(history log -1 --format=%ct || stat -c %Y go.mod)}"
-: "${DEB_MAINTAINER:=The Quorate authors <quorate@localhost>}"
-export SOURCE_DATE_EPOCH DPKG_DEB_COMPRESSOR_TYPE="${DPKG_DEB_COMPRESSOR_TYPE:-zstd}"
-arch=$(dpkg --print-architecture)
-stage=$(mktemp -d)
-trap 'rm -rf "$stage"' EXIT
+: "${DEB_VERSION:=$(version)}" "${DEB_MAINTAINER:=$MAINTAINER}"
+export DPKG_DEB_COMPRESSOR_TYPE="${DPKG_DEB_COMPRESSOR_TYPE:-zstd}"
+case $goarch in
+386) arch=i386 ;;
+arm) arch=armhf ;;
+ppc64le) arch=ppc64el ;;
+*) arch=$goarch ;;
+esac
 
-all=$stage/all
-DESTDIR=$all PREFIX=/usr dist/install.sh
+DESTDIR=$all PREFIX=/usr LAYOUT=debian dist/install.sh
 install -D -m 644 dist/deb/apt.conf "$all/etc/apt/apt.conf.d/01autoremove-quorate"
-gzip -9nr "$all/usr/share/man"
-find "$all" ! -type d -printf '%P\n' | sort | while read -r file; do
-	owner "$file"
-	echo "$file" >>"$stage/$package.list"
-done
+split_files
 package=quorate-common
 install -D dist/deb/guard "$all/usr/share/quorate/apt/guard"
 echo usr/share/quorate/apt/guard >>"$stage/$package.list"

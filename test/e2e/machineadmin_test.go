@@ -34,7 +34,7 @@ func clusterWithRemoteMachine(t *testing.T, files map[string]string) (*cluster, 
 // copyBuiltTree copies what dist/install.sh needs to /root/tree on the node.
 func (c *cluster) copyBuiltTree(n *lab.Node) {
 	c.t.Helper()
-	tree, err := exec.CommandContext(c.t.Context(), "tar", "-c", "-C", "../..", "--exclude=bin/tools",
+	tree, err := exec.CommandContext(c.t.Context(), "tar", "-c", "-C", "../..", "--exclude=bin/tools", "--exclude=bin/arm64",
 		"bin", "dist", "docs", "agents/scripts").Output()
 	c.must(err)
 	c.must(n.ExecInput(c.t.Context(), bytes.NewReader(tree), "sh", "-c", "mkdir -p /root/tree && tar -x -C /root/tree").Err())
