@@ -50,7 +50,8 @@ device_state() {
 
 check_certificates() {
 	if ! command -v openssl >/dev/null || ! command -v pk12util >/dev/null; then
-		echo "obstacle the certificates of the quorum device have to be converted: apt install openssl libnss3-tools"
+		echo "obstacle the certificates of the quorum device have to be converted:" \
+			"install openssl and libnss3-tools (nss-tools on Red Hat, mozilla-nss-tools on SUSE)"
 	elif ! said=$(convert_certificates 2>&1); then
 		echo "obstacle cannot convert the certificates in $certificates ($(echo "$said" | head -n 1)):" \
 			"create them with corosync-qdevice-net-certutil"
@@ -66,7 +67,7 @@ check_device() {
 	conf=/etc/corosync/corosync.conf
 	if [ "$to" = Pacemaker ]; then
 		sed -n 's/^[[:space:]]*\(ping_[^:[:space:]]*\).*/obstacle corosync-qdevice would ignore the heuristic \1: replace it with an exec_ heuristic/p' $conf
-		if ! packaged && [ ! -x /usr/sbin/corosync-qdevice ]; then echo "obstacle the quorum device needs its daemon: apt install corosync-qdevice"; fi
+		if ! packaged && [ ! -x /usr/sbin/corosync-qdevice ]; then echo "obstacle the quorum device needs its daemon: install corosync-qdevice"; fi
 		return
 	fi
 	sed -nE 's,^[[:space:]]*(exec_[^:[:space:]]*).*[[:space:]:"=](/root|/home)/.*,obstacle the heuristic \1 could not read \2 in the sandbox of messagingd: move its files,p' $conf

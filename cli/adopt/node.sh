@@ -26,7 +26,7 @@ setting() {
 	grep -shE "^[[:space:]]*$variable=" "$@" | tail -n 1 | sed 's/^[^=]*=//; s/[[:space:]]*$//' | tr -d "\"'"
 }
 
-packaged() { dpkg-query -S /usr/sbin/quorate >/dev/null 2>&1; }
+packaged() { dpkg-query -S /usr/sbin/quorate >/dev/null 2>&1 || rpm_packaged; }
 
 # debian_version NAME PREFERENCES: if Quorate's alias of a package is installed, prints "=" and the
 # version of Debian's package. apt would otherwise keep the alias, whose version is higher.
@@ -37,6 +37,10 @@ debian_version() {
 }
 
 packages() (
+	if rpm_packaged; then
+		rpm_packages "$@"
+		exit
+	fi
 	if [ "$to" = Quorate ]; then
 		set -- "$@" quorate
 	else
@@ -96,7 +100,9 @@ check_for_quorate() {
 		echo "obstacle $file would hide the unit of Quorate: remove it"
 	done
 	for file in $(systemctl show -P DropInPaths corosync.service pacemaker.service); do check_drop_in "$file"; done
-	command -v dpkg-divert >/dev/null || echo "remark Pacemaker's programs will be overwritten: --back will not work"
+	if ! packaged && { rpm_based || ! command -v dpkg-divert >/dev/null; }; then
+		echo "remark an update of the packages of corosync or Pacemaker would overwrite Quorate's programs: exclude them from updates"
+	fi
 }
 
 check_for_pacemaker() {
@@ -107,6 +113,8 @@ check_for_pacemaker() {
 	if packaged; then return; fi
 	if [ -x /usr/sbin/pacemakerd.distrib ] && [ -x /usr/sbin/crm_mon.distrib ]; then
 		tested /usr/sbin/corosync.distrib
+	elif rpm_based; then
+		echo "obstacle Pacemaker is not installed beneath Quorate: stop the node, run quorate install --remove, and install pacemaker"
 	else
 		echo "obstacle Pacemaker is not installed beneath Quorate: apt install pacemaker pacemaker-cli-utils"
 	fi
@@ -137,7 +145,9 @@ check() {
 	check_sbd
 	check_clients
 	if systemctl --quiet is-active corosync-notifyd.service; then echo "remark corosync-notifyd will stop: start it after the migration"; fi
-	if packaged; then
+	if rpm_packaged; then
+		check_rpm_packages
+	elif packaged; then
 		if said=$(packages --simulate 2>&1); then
 			echo "remark apt will remove $(echo "$said" | awk '$1 == "Remv" { print $2 }' | xargs)"
 		else
@@ -147,6 +157,7 @@ check() {
 }
 
 has_agent() {
+	if [ "$to" = Quorate ] && is_removed_with_pacemaker "$1"; then return 1; fi
 	case $to:$1 in
 	Pacemaker:ocf:quorate:* | Pacemaker:heartbeat:* | Pacemaker:stonith:fence_quorate*) return 1 ;;
 	Pacemaker:ocf:pacemaker:*) ;; # these agents are installed with Pacemaker

@@ -26,6 +26,8 @@ var (
 	boothScript string
 	//go:embed device.sh
 	deviceScript string
+	//go:embed rpm.sh
+	rpmScript string
 	//go:embed sbd.sh
 	sbdScript string
 	//go:embed node.sh
@@ -109,7 +111,7 @@ func (j *job) reported(key string, nodes []string) []string {
 }
 
 func (j *job) runScript(ctx context.Context, node, verb string, args ...string) (string, error) {
-	script := boothScript + deviceScript + sbdScript + nodeScript
+	script := boothScript + deviceScript + rpmScript + sbdScript + nodeScript
 	return j.fleet.Output(ctx, node, remote.Script(script, append([]string{verb, j.program, j.to, j.device}, args...)...)...)
 }
 
