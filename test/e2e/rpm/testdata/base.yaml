@@ -36,5 +36,8 @@ contents:
 name: pacemaker-cli
 version: 2.1.5
 contents:
-- {src: '@STACK@/usr/sbin/{crm*,cib*,attrd_updater,stonith_admin}', dst: /usr/sbin/}
+- {src: '@STACK@/usr/sbin/crm*', dst: /usr/sbin/}
+- {src: '@STACK@/usr/sbin/cib*', dst: /usr/sbin/}
+- {src: '@STACK@/usr/sbin/attrd_updater', dst: /usr/sbin/}
+- {src: '@STACK@/usr/sbin/stonith_admin', dst: /usr/sbin/}
 - {src: '@STACK@/usr/lib/ocf/resource.d/pacemaker/*', dst: /usr/lib/ocf/resource.d/pacemaker/}

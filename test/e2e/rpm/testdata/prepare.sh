@@ -5,6 +5,8 @@
 # Makes a node look like a machine of an RPM distribution that uses dnf. "use-zypper" switches it to zypper.
 set -eu
 rm -f /etc/debian_version /usr/bin/dpkg* /usr/bin/apt*
+# A package on the host may have created Debian's accounts.
+sed -i '/^hacluster:/d; /^haclient:/d' /etc/passwd /etc/shadow /etc/group /etc/gshadow
 mkdir -p /etc/rpm /etc/yum.repos.d /etc/zypp/repos.d /var/lib/rpm /usr/local/lib
 echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros
 printf '[main]\nreposdir=/etc/yum.repos.d\nclean_requirements_on_remove=True\nplugins=0\n' >/etc/dnf/dnf.conf
