@@ -35,6 +35,8 @@ func (*PeerResumed) action() {}
 type suspicion struct {
 	period         uint64 // see [messaging.Silence.Period]; 0 until the silence has lasted for suspectAfter
 	source, detail string // the evidence that was reported during the period, if any
+	// priorStall is how long the ring had been stalled when the peer's last packet arrived.
+	priorStall time.Duration
 }
 
 // SetMembers records which nodes are in the ring. The argument isUniform must be true only if every
@@ -114,7 +116,7 @@ func (c *Core) tickSuspicions() {
 // long silence of a member.
 func (c *Core) endSilence(id messaging.NodeID) []Action {
 	ps, silence := c.peers[id], c.peerSilence(id)
-	ps.suspicion = suspicion{}
+	ps.suspicion = suspicion{priorStall: c.stall.length}
 	if !ps.up || silence < max(c.unusualSilence(), min(suspectAfter, c.cfg.NodeLimit/2)) || !slices.Contains(c.members, id) {
 		return nil
 	}
@@ -146,7 +148,7 @@ func (c *Core) mustHoldEvidence() bool {
 			return false
 		}
 		silence := c.peerSilence(id)
-		return silence >= c.unusualSilence() && silence < c.cfg.NodeLimit && !c.hasEvidence(id)
+		return silence >= c.unusualSilence() && silence < c.silenceLimit(id) && !c.hasEvidence(id)
 	})
 }
 
@@ -157,7 +159,7 @@ func (c *Core) actOnEvidence(out []Action) []Action {
 		if !ps.up || !c.hasEvidence(id) {
 			continue
 		}
-		if silence := c.peerSilence(id); c.mustHoldEvidence() && (silence < c.cfg.NodeLimit || c.shouldDelayPeerDown(id, silence)) {
+		if silence := c.peerSilence(id); c.mustHoldEvidence() && (silence < c.silenceLimit(id) || c.shouldDelayPeerDown(id, silence)) {
 			continue
 		}
 		gone := &PeerGone{Peer: id, Source: ps.suspicion.source, Detail: ps.suspicion.detail}

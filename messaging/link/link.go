@@ -112,6 +112,7 @@ type Core struct {
 	members         []messaging.NodeID // see [Core.SetMembers]
 	isUniform       bool
 	lastPeriod      uint64 // the number of the latest period of silence
+	stall           stall
 
 	sizes []int
 	peers map[messaging.NodeID]*peerState
@@ -329,6 +330,7 @@ func (c *Core) Tick(now time.Duration) []Action {
 		}
 	}
 	c.tickSteadiness(step)
+	c.tickStall(step)
 	out = c.tickLossCheck(step, out)
 	out = c.tickDelayCheck(out)
 	wereUp := len(c.order) - len(c.Down())
@@ -389,12 +391,12 @@ func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval()
 func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) bool {
 	odd := c.unusualSilence()
 	isInDoubt := func(other messaging.NodeID) bool {
-		return other != id && c.isBeingChecked(other) && c.peerSilence(other) < c.cfg.NodeLimit
+		return other != id && c.isBeingChecked(other) && c.peerSilence(other) < c.silenceLimit(other)
 	}
 	if slices.ContainsFunc(c.order, isInDoubt) {
 		return true // Wait only until the other peer's loss check has ended.
 	}
-	if silence >= c.cfg.NodeLimit+c.extraWait()-odd {
+	if silence >= c.silenceLimit(id)+c.extraWait()-odd {
 		return false
 	}
 	if c.returned > 0 {
@@ -402,7 +404,7 @@ func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) b
 	}
 	for _, other := range c.order {
 		s := c.peerSilence(other)
-		if left := c.cfg.NodeLimit - s; other != id && c.peers[other].up && s >= odd && left > 0 && left <= c.extraWait() {
+		if left := c.silenceLimit(other) - s; other != id && c.peers[other].up && s >= odd && left > 0 && left <= c.extraWait() {
 			return true
 		}
 	}
@@ -425,7 +427,7 @@ func (c *Core) peerSilence(id messaging.NodeID) time.Duration {
 func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 	ps := c.peers[id]
 	any, why := false, ""
-	least := c.peerSilence(id)
+	least, limit := c.peerSilence(id), c.silenceLimit(id)
 	for _, l := range ps.links {
 		p := ps.paths[l]
 		if !p.up {
@@ -434,9 +436,10 @@ func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 		// A link's own timeout (normally Config.Limit) applies only while the peer is heard on another link. The last
 		// remaining link stays up until it has been silent for the longer Config.NodeLimit.
 		heard := least < min(c.cfg.Limit, c.cfg.limit(l))
-		refused := p.refusals >= c.cfg.Refusals
+		// A refused link is left to Config.RefusedSilence, unless a stall has shortened the wait.
+		refused := p.refusals >= c.cfg.Refusals && limit == c.cfg.NodeLimit
 		switch {
-		case heard && p.silence >= c.cfg.limit(l), !refused && p.silence >= c.cfg.NodeLimit && !c.shouldDelayPeerDown(id, p.silence):
+		case heard && p.silence >= c.cfg.limit(l), !refused && p.silence >= limit && !c.shouldDelayPeerDown(id, p.silence):
 			why = fmt.Sprintf("silent for %d ms", p.silence.Milliseconds())
 		case c.isRefused(p) && (!ps.up || !c.hasEvidence(id)):
 			// Another link stays up. The last links of a peer are left to actOnEvidence.
