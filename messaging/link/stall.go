@@ -22,9 +22,11 @@ type stall struct {
 	gap    time.Duration // the time since a member was last unusually silent
 }
 
-// tickStall begins, extends or ends the current stall.
+// tickStall begins, extends or ends the current stall. A pause of this process counts too, so that this node notices a
+// subsequent isolation when its peers do.
 func (c *Core) tickStall(step time.Duration) {
-	var longest time.Duration
+	longest := c.late
+	step = max(step, c.late)
 	for _, id := range c.members {
 		if c.Up(id) {
 			longest = max(longest, c.peerSilence(id))

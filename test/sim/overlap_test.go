@@ -37,3 +37,15 @@ func TestSeparatePausesEachGetTheWholeTolerance(t *testing.T) {
 		r.expectNoLoss(3 * r.tolerance())
 	})
 }
+
+// This test checks that a node counts its own pause as a stall, as the others do. Without fencing, the others start its
+// resources soon after they have removed it, so it must notice its isolation at the same time.
+func TestNodeCutOffJustAfterItsPauseNoticesInTime(t *testing.T) {
+	forPatientRings(t, []int{3}, 0, func(r *patientRing) {
+		pause := r.tolerance() - r.w.Between(time.Second/2, r.cfg.Token/3)
+		r.pause(r.all[0], pause)
+		r.w.After(pause+r.w.Between(400*time.Millisecond, 700*time.Millisecond), func() { r.isolate(r.all[0]) })
+		r.expectRing(r.all[1:], r.lease())
+		r.expectRing(r.all[:1], r.w.Now()-r.began+500*time.Millisecond)
+	})
+}
