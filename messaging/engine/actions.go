@@ -128,12 +128,14 @@ func (e *Engine) onConfChange(c *totem.ConfChange) {
 			func(id messaging.NodeID) bool { return !slices.Contains(c.LeftClean, id) })
 		e.announceLost(c)
 		e.noteDepartures(c)
+		e.noteUnnoticedLosses(c)
 		return
 	}
 	e.stats.membershipChanges++
 	e.onRingFormed()
 	e.announceMembership(c)
 	e.ring, e.ringSet, e.protocol = c.Ring, slices.Clone(c.Members), c.Version
+	e.skipNeedlessWait(c.Members)
 	e.updateMonitoredMembers()
 	for _, id := range c.Joined {
 		e.arrivals[id] = arrival{ring: c.Ring.Seq}
@@ -302,6 +304,7 @@ func (e *Engine) tick() {
 			e.cfg.Clock.Wall().UnixMilli(), late.Milliseconds(), (e.cfg.Totem.Token * 8 / 10).Milliseconds())
 	}
 	e.handleLinkActions(acts)
+	e.checkUnnoticedLosses()
 	e.publishSilences()
 	e.reportLinks() // a reload may have added or removed links
 	e.applyPathMTUs()

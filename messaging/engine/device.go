@@ -179,10 +179,10 @@ func (e *Engine) hasAllNodes(members []messaging.NodeID) bool {
 }
 
 // releaseSync sends the sync message that holdSync has held back. The message stays held back while the engine is
-// still waiting for the quorum device or for a lease to expire.
+// still waiting for the quorum device or for a lease to expire, or until a lost member must have noticed its loss.
 func (e *Engine) releaseSync() {
 	a := &e.arbitration
-	if !a.holding || a.needsDevice {
+	if !a.holding || a.needsDevice || len(e.detection.unnoticed.nodes) > 0 {
 		return
 	}
 	if wait := a.after - e.cfg.Clock.Now(); wait > 0 {

@@ -47,6 +47,7 @@ type detection struct {
 	found     map[messaging.NodeID]finding // this node's evidence about members whose loss has not been logged yet
 	lost      map[messaging.NodeID]bool    // the members that have dropped out since the last synchronization
 	silences  silenceBox
+	unnoticed unnoticedLosses
 }
 
 func (d *detection) init() {
@@ -110,7 +111,8 @@ func (e *Engine) Rejected(link int, dst netip.Addr) {
 
 // noteEvidence remembers the first evidence that a member is gone.
 func (e *Engine) noteEvidence(f finding) {
-	if _, known := e.detection.found[f.Node]; !known && slices.Contains(e.ringSet, f.Node) {
+	isAwaited := slices.Contains(e.ringSet, f.Node) || slices.Contains(e.detection.unnoticed.nodes, f.Node)
+	if _, known := e.detection.found[f.Node]; !known && isAwaited {
 		e.detection.found[f.Node] = f
 	}
 }
@@ -137,6 +139,11 @@ func (e *Engine) noteDepartures(c *totem.ConfChange) {
 // updateMonitoredMembers passes the ring's members to the link monitor, and whether they all support evidence.
 func (e *Engine) updateMonitoredMembers() {
 	d := &e.detection
+	if len(d.unnoticed.nodes) > 0 {
+		// The lost members use the timeouts of the previous ring, which was uniform.
+		e.links.SetMembers(slices.Sorted(slices.Values(slices.Concat(e.ringSet, d.unnoticed.nodes))), true)
+		return
+	}
 	d.isUniform = !slices.ContainsFunc(e.ringSet, func(id messaging.NodeID) bool { return !d.current[id] })
 	e.links.SetMembers(e.ringSet, d.isUniform)
 }
