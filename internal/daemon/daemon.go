@@ -152,7 +152,7 @@ func runBody(ctx context.Context, env *Env, metrics, config string, body Body) i
 	side, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var wg sync.WaitGroup
 	wg.Go(func() { serveMetrics(side, metrics, config, env.Metrics, env.Log) })
-	wg.Go(func() { pingWatchdog(side, env.healthy, &notifier{clock: env.Clock}, env.Log) })
+	wg.Go(func() { env.pingWatchdog(side) })
 	// Tell systemd that the stop is intentional before anything is torn down.
 	unhook := context.AfterFunc(ctx, notifyStopping)
 	err := body(ctx, env)

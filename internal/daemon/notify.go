@@ -67,7 +67,7 @@ func (n *notifier) sendWaiting(waitsFor string) {
 }
 
 // KillIfHung starts a timer that kills the process if the health check stops succeeding. The timer fires slightly more
-// than one watchdog interval after the last successful check. KillIfHung does nothing if no systemd watchdog is
+// than one watchdog timeout after the last successful check. KillIfHung does nothing if no systemd watchdog is
 // configured. Call it at startup, because the daemon may hang before it is told to stop.
 //
 // The timer detects hangs during shutdown in a daemon that has a long stop timeout. systemd's own watchdog cannot do
@@ -78,10 +78,11 @@ func (e *Env) KillIfHung() {
 	if err != nil || interval == 0 {
 		return
 	}
-	interval += interval / 10 // Let systemd act first, because it logs the reason.
+	// Let systemd act first, because it logs the reason.
+	timeout := func() time.Duration { return e.hangTimeout(interval) + interval/10 }
 	timer, err := newKillTimer()
 	if err == nil {
-		err = timer.reset(interval)
+		err = timer.reset(timeout())
 	}
 	if err != nil {
 		e.Log.Warn("cannot set the timer that detects a hang during shutdown", "error", err)
@@ -89,17 +90,18 @@ func (e *Env) KillIfHung() {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.onHealthy = func() { _ = timer.reset(interval) } // The first call of reset succeeded, so ignore the error.
+	e.onHealthy = func() { _ = timer.reset(timeout()) } // The first call of reset succeeded, so ignore the error.
 }
 
 // pingWatchdog pings systemd three times per watchdog interval while the daemon is healthy.
 // If the health check hangs or fails, the pings stop, and systemd kills and restarts the
 // daemon.
-func pingWatchdog(ctx context.Context, healthy func(context.Context) error, pings *notifier, log *slog.Logger) {
+func (e *Env) pingWatchdog(ctx context.Context) {
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil || interval == 0 {
 		return
 	}
+	pings := &notifier{clock: e.Clock}
 	tick := time.NewTicker(interval / 3)
 	defer tick.Stop()
 	for {
@@ -109,12 +111,12 @@ func pingWatchdog(ctx context.Context, healthy func(context.Context) error, ping
 		case <-tick.C:
 		}
 		check, cancel := context.WithTimeout(ctx, interval/3)
-		err := healthy(check)
+		err := e.healthy(check)
 		cancel()
 		if err != nil {
-			log.Error("health check failed", "error", err)
+			e.Log.Error("health check failed", "error", err)
 			continue
 		}
-		pings.send(daemon.SdNotifyWatchdog)
+		pings.send(e.watchdogPing(interval))
 	}
 }

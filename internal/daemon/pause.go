@@ -5,22 +5,55 @@ package daemon
 
 import (
 	"fmt"
+	"io"
+	"os"
+	"syscall"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+
+	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// ToleratePause lengthens the systemd watchdog's timeout, if necessary, so that systemd does not kill the daemon for a
-// pause of the given length. It never sets a shorter timeout than the unit's. Without a watchdog, it does nothing.
-func ToleratePause(pause time.Duration) error {
+// ToleratePause records how long a pause of this machine the other nodes tolerate, so that no daemon of this node is
+// killed as hung after such a pause. It takes effect at once for this daemon, and with their next watchdog ping for the
+// others.
+func (e *Env) ToleratePause(pause time.Duration) error {
+	if err := atomicfile.WriteFile(e.Paths.ToleratedPause(), []byte(pause.String()), 0o644); err != nil {
+		return err
+	}
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil || interval == 0 {
 		return err
 	}
-	// The last ping can be a third of the interval old when the pause begins, and the next one follows a health check.
-	timeout := max(interval, pause+interval/2)
-	if _, err := daemon.SdNotify(false, fmt.Sprintf("WATCHDOG_USEC=%d", timeout.Microseconds())); err != nil {
+	if _, err := daemon.SdNotify(false, e.watchdogPing(interval)); err != nil {
 		return fmt.Errorf("set the timeout of the systemd watchdog: %w", err)
 	}
 	return nil
+}
+
+// watchdogPing returns the notification that resets the systemd watchdog and sets its timeout. The interval is the
+// unit's WatchdogSec.
+func (e *Env) watchdogPing(interval time.Duration) string {
+	return fmt.Sprintf("%s\nWATCHDOG_USEC=%d", daemon.SdNotifyWatchdog, e.hangTimeout(interval).Microseconds())
+}
+
+// hangTimeout returns the time without a successful health check after which the daemon counts as hung. It is never
+// shorter than the interval, which is the unit's WatchdogSec.
+func (e *Env) hangTimeout(interval time.Duration) time.Duration {
+	// The last ping can be a third of the interval old when the pause begins, and the next one follows a health check.
+	return max(interval, e.toleratedPause()+interval/2)
+}
+
+// toleratedPause returns the value that [Env.ToleratePause] has recorded, or 0 if there is none.
+func (e *Env) toleratedPause() time.Duration {
+	// Some daemons run as root, and the directory belongs to another user.
+	f, err := os.OpenFile(e.Paths.ToleratedPause(), os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return 0
+	}
+	defer func() { _ = f.Close() }()
+	text, _ := io.ReadAll(io.LimitReader(f, 64)) // ParseDuration rejects an empty text
+	pause, _ := time.ParseDuration(string(text))
+	return pause
 }

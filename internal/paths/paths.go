@@ -59,6 +59,9 @@ func (p Tree) RunDir() string { return p.Abs("/run/quorate") }
 // else, so its absence shows that no controller has run since the machine booted.
 func (p Tree) BootID() string { return p.Abs("/run/quorate/boot-id") }
 
+// ToleratedPause returns the file that says how long a pause of this machine the other nodes tolerate.
+func (p Tree) ToleratedPause() string { return p.Abs("/run/quorate/tolerated-pause") }
+
 // Socket returns the path of the named daemon's socket.
 func (p Tree) Socket(name string) string { return filepath.Join(p.RunDir(), name+".sock") }
 

@@ -102,7 +102,7 @@ func run(ctx context.Context, env *daemon.Env, cfg engine.Config, locked bool) e
 		serveNative(ctx, env, e, node.Allowed(cfg.Cmap), fromRoot)
 		return nil
 	})
-	g.Go(func() error { return followPauseTolerance(ctx, env.Log, cfg.Cmap) })
+	g.Go(func() error { return followPauseTolerance(ctx, env, cfg.Cmap) })
 	g.Go(func() error { return node.KeepSocket(ctx, cfg.Cmap, env.Paths.Socket("messagingd")) })
 	g.Go(func() error {
 		env.Ready()

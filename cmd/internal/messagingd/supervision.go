@@ -25,9 +25,9 @@ func closeKeptPorts(log *slog.Logger) {
 	}
 }
 
-// followPauseTolerance keeps systemd from killing the daemon for a pause that the other nodes tolerate. It runs until
+// followPauseTolerance keeps systemd from killing the daemons for a pause that the other nodes tolerate. It runs until
 // ctx is canceled, because a reload can change the tolerance.
-func followPauseTolerance(ctx context.Context, log *slog.Logger, keys *cmap.Map) error {
+func followPauseTolerance(ctx context.Context, env *daemon.Env, keys *cmap.Map) error {
 	w, err := keys.Watch("runtime.config.totem.node_down_timeout")
 	if err != nil {
 		return err
@@ -36,8 +36,8 @@ func followPauseTolerance(ctx context.Context, log *slog.Logger, keys *cmap.Map)
 	for changes, ended := w.Next(ctx); ended == nil; changes, ended = w.Next(ctx) {
 		for _, c := range changes {
 			ms, _ := strconv.ParseUint(c.Entry.Value, 10, 32) // the daemon itself has stored the number
-			if err := daemon.ToleratePause(time.Duration(ms) * time.Millisecond); err != nil {
-				log.Warn("systemd may restart this daemon after a pause that the other nodes tolerate", "error", err)
+			if err := env.ToleratePause(time.Duration(ms) * time.Millisecond); err != nil {
+				env.Log.Warn("systemd may restart the daemons after a pause that the other nodes tolerate", "error", err)
 			}
 		}
 	}
