@@ -38,6 +38,9 @@ var resourceAttributes = []struct {
 // redundant constraint is deleted, unless it contradicts the group. All other constraints are left unchanged.
 func (c *Config) transferConstraints(from []string, to *etree.Element) {
 	for _, con := range c.section("constraints", false).ChildElements() {
+		if !hasAnyValue(con, from) { // Parsing every constraint for every new group would be slow.
+			continue
+		}
 		named := slices.Compact(slices.Sorted(slices.Values(grammar.Mentions(grammar.ObjectOf(con, "")))))
 		listed := slices.DeleteFunc(slices.Clone(named), func(id string) bool { return !slices.Contains(from, id) })
 		switch {
@@ -52,6 +55,15 @@ func (c *Config) transferConstraints(from []string, to *etree.Element) {
 			}
 		}
 	}
+}
+
+// hasAnyValue reports whether an attribute of the element or of a descendant has one of the values.
+func hasAnyValue(e *etree.Element, values []string) bool {
+	return slices.ContainsFunc(e.Attr, func(a etree.Attr) bool { return slices.Contains(values, a.Value) }) ||
+		slices.ContainsFunc(e.Child, func(t etree.Token) bool {
+			child, ok := t.(*etree.Element)
+			return ok && hasAnyValue(child, values)
+		})
 }
 
 // groupReplaces reports whether a group makes a constraint between its members redundant. An ordering constraint
