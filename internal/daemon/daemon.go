@@ -147,7 +147,7 @@ func (p process) run(ctx context.Context, setup func(fs *flag.FlagSet) func(cont
 }
 
 func runBody(ctx context.Context, env *Env, metrics, config string, body Body) int {
-	env.Ready = sync.OnceFunc(func() { notifyReady(env.Log) })
+	env.Ready = sync.OnceFunc(env.notifyReady)
 	env.Stopping = (&notifier{clock: env.Clock}).sendWaiting
 	side, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var wg sync.WaitGroup

@@ -6,7 +6,6 @@ package daemon
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -17,9 +16,13 @@ import (
 )
 
 // notifyReady tells systemd that the daemon is ready. It does nothing without systemd.
-func notifyReady(log *slog.Logger) {
-	if _, err := daemon.SdNotify(false, daemon.SdNotifyReady); err != nil {
-		log.Warn("cannot notify systemd that the daemon is ready", "error", err)
+func (e *Env) notifyReady() {
+	state := daemon.SdNotifyReady
+	if interval, _ := daemon.SdWatchdogEnabled(false); interval > 0 {
+		state += "\n" + e.watchdogPing(interval) // The watchdog starts now, so it needs its timeout before the first ping.
+	}
+	if _, err := daemon.SdNotify(false, state); err != nil {
+		e.Log.Warn("cannot notify systemd that the daemon is ready", "error", err)
 	}
 }
 
