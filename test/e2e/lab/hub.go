@@ -5,6 +5,7 @@ package lab
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
@@ -100,10 +101,13 @@ func (h *hub) close() {
 // addVeth creates a veth pair between the bridge and the network namespace of a process.
 func (h *hub) addVeth(name string, pid int) error {
 	h.unplug(name)
+	// Like a real machine, a node keeps its hardware address, so that its peers reach it at once after a reboot.
+	hash := sha256.Sum256([]byte(name))
 	cable := &netlink.Veth{
 		Name: name, MasterIndex: h.bridge.Index,
-		PeerName:      "eth0",
-		PeerNamespace: netlink.NsPid(pid),
+		PeerName:         "eth0",
+		PeerNamespace:    netlink.NsPid(pid),
+		PeerHardwareAddr: append([]byte{0x02}, hash[:5]...),
 	}
 	if err := h.links.LinkAdd(cable); err != nil {
 		return fmt.Errorf("lab: cannot set up the network cable of %s: %w", name, err)
