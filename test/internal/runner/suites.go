@@ -48,6 +48,7 @@ var rules = []rule{
 	{name: "seeds-routine", dirs: []string{stackDir}, tests: "^TestRandomRoutine", flags: []string{"-seeds=500"}, repeats: true},
 	{name: "seeds-fencing", dirs: []string{stackDir}, tests: "^TestRandomFencing", flags: []string{"-seeds=5000"}, repeats: true},
 	{name: "seeds-late", dirs: []string{stackDir}, tests: "^TestRandomLate", flags: []string{"-seeds=2000"}, repeats: true},
+	{name: "seeds-evidence", dirs: []string{stackDir}, tests: "^TestRandomEvidence", flags: []string{"-seeds=500"}, repeats: true},
 
 	// These tests spend most of their time waiting, so more of them run at once than there are cores.
 	{name: "safety", dirs: []string{"test/e2e/safety"}, flags: []string{"-parallel=4"}, shardSize: 16},
