@@ -55,6 +55,7 @@ var rules = []rule{
 	{name: "console", dirs: []string{"test/e2e/console"}, tests: "^TestWebConsoleUserScenarios$", parts: parts(2)},
 	{name: "debian", dirs: []string{"test/e2e/debian"}, tests: "^TestScripts$", parts: parts(5)},
 	{name: "rpm", dirs: []string{"test/e2e/rpm"}},
+	{name: "arm64", dirs: []string{"test/e2e/arm64"}},
 	{name: "cables", dirs: []string{"test/e2e/cables"}},
 	{name: "servers", dirs: []string{"test/e2e"}, uses: []string{"needPackages", "debianServers"}, shardSize: 2},
 	{name: "nodes", dirs: []string{"test/e2e"}, shardSize: 24},
