@@ -57,7 +57,7 @@ func TestAdoptionKeepsCorosyncsTimeouts(t *testing.T) {
 		"all":                {3, "token: 5000\ntoken_coefficient: 0\nconsensus: 900", "5000 900", "5000 0 900"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := &timedMachine{machine: machine{stack: stackPacemaker, cib: sample}, running: c.running}
+			m := &timedMachine{stack: stackPacemaker, cib: sample, running: c.running}
 			m.conf = "totem {\nversion: 2\ncluster_name: test\n" + c.totem + "\n}\nnodelist {\n"
 			for n := 1; n <= c.nodes; n++ {
 				m.conf += fmt.Sprintf("node {\nname: n%d\nnodeid: %[1]d\nring0_addr: 192.0.2.%[1]d\n}\n", n)

@@ -278,10 +278,10 @@ func (q *Inquiry) askAboutSilent(s Situation) (actions []step.Action) {
 
 func (q *Inquiry) begin(s Situation, d fencing.Device, m Member, source string, timeout time.Duration) *query {
 	r := &query{
-		AskEvidence: step.AskEvidence{Token: s.NewToken(), Device: d, Target: m.Name, Source: source, Timeout: timeout},
-		member:      m,
-		period:      q.periodOf(m.ID),
-		turn:        q.turn,
+		Token: s.NewToken(), Device: d, Target: m.Name, Source: source, Timeout: timeout,
+		member: m,
+		period: q.periodOf(m.ID),
+		turn:   q.turn,
 	}
 	q.running = append(q.running, r)
 	return r
