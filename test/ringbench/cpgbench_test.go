@@ -120,9 +120,12 @@ func compareRates(b *testing.B, rings [2]*bareLab, measure func(*bareLab) runRes
 // joined a group, and tracks the quorum with both quorum libraries.
 func compareIdleClients(b *testing.B, rings [2]*bareLab, recorder string) {
 	b.Helper()
-	const idleClients, period = 50, 2 * time.Second
+	const idleClients, period = 50, 5 * time.Second
+	// After a burst of work, Go's runtime spends some seconds returning memory to the kernel.
+	const settleTime = 15 * time.Second
 	var figures [2][2][]runResult // indexed by whether there are clients, and by the ring
 	measure := func(into *[2][]runResult) {
+		<-time.After(settleTime)
 		for i, l := range rings {
 			l.awaitIdle(b)
 			before := l.cpuTime(b)
