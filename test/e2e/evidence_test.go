@@ -17,12 +17,7 @@ import (
 // node. A failover within the test's time limits therefore shows that evidence was used.
 func startPatientCluster(t *testing.T) (c *cluster, active *lab.Node) {
 	t.Helper()
-	c = newCluster(t, 3)
-	for _, n := range c.members() {
-		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "version: 2", "version: 2\n\ttoken: 600000", 1))
-	}
-	c.start(c.members()...)
-	c.awaitOnline(c.members()...)
+	c = startWithTotem(t, "token: 600000")
 	active = c.placeWebGroup(c.startWeb(options{"stonith-enabled": "true"}, fenceDevice), true)
 	c.awaitLogOfOthers(active, "can report the power loss of a node\" target="+active.Name)
 	return c, active
