@@ -14,6 +14,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -38,6 +39,9 @@ type Env struct {
 	// "systemctl status" displays that text. Each call also extends the stop timeout by
 	// [StopExtension], so call the function again before the extension runs out.
 	Stopping func(waitsFor string)
+
+	pulse              pulse
+	toleratesLongPause atomic.Bool // set by ToleratePause
 
 	mu        sync.Mutex
 	health    func(context.Context) error // guarded by mu
@@ -154,11 +158,12 @@ func runBody(ctx context.Context, env *Env, metrics, config string, body Body) i
 	wg.Go(func() { serveMetrics(side, metrics, config, env.Metrics, env.Log) })
 	wg.Go(func() { env.pingWatchdog(side) })
 	// Tell systemd that the stop is intentional before anything is torn down.
-	unhook := context.AfterFunc(ctx, notifyStopping)
+	unhook := context.AfterFunc(ctx, env.notifyStopping)
 	err := body(ctx, env)
 	unhook()
 	cancel()
 	wg.Wait()
+	env.pulse.end()
 	if final, ok := errors.AsType[finalError](err); ok {
 		env.Log.Error("daemon failed and will not be restarted automatically", "error", final.error)
 		return ExitFinal

@@ -20,13 +20,15 @@ func (e *Env) notifyReady() {
 	state := daemon.SdNotifyReady
 	if interval, _ := daemon.SdWatchdogEnabled(false); interval > 0 {
 		state += "\n" + e.watchdogPing(interval) // The watchdog starts now, so it needs its timeout before the first ping.
+		e.beginPulse(interval)
 	}
 	if _, err := daemon.SdNotify(false, state); err != nil {
 		e.Log.Warn("cannot notify systemd that the daemon is ready", "error", err)
 	}
 }
 
-func notifyStopping() {
+func (e *Env) notifyStopping() {
+	e.pulse.end()
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyStopping)
 }
 
@@ -120,6 +122,7 @@ func (e *Env) pingWatchdog(ctx context.Context) {
 			e.Log.Error("health check failed", "error", err)
 			continue
 		}
+		e.pulse.beat()
 		pings.send(e.watchdogPing(interval))
 	}
 }

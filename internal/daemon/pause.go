@@ -17,8 +17,9 @@ import (
 
 // ToleratePause records how long a pause of this machine the other nodes tolerate, so that no daemon of this node is
 // killed as hung after such a pause. It takes effect at once for this daemon, and with their next watchdog ping for the
-// others.
+// others. The caller must run [Env.KillHungDaemons], so that a daemon that really hangs is still restarted in time.
 func (e *Env) ToleratePause(pause time.Duration) error {
+	e.toleratesLongPause.Store(pause > shortPause)
 	if err := atomicfile.WriteFile(e.Paths.ToleratedPause(), []byte(pause.String()), 0o644); err != nil {
 		return err
 	}
