@@ -63,14 +63,22 @@ type fault struct {
 	// keepsPower is set if a real machine would have power, although the lab's switch reports the node as off.
 	keepsPower bool
 	isHarmless bool // the node should not be fenced, and the address should stay
+	// setsConsensus writes corosync's default consensus timeout into the file, as "quorate adopt" does.
+	setsConsensus bool
+	// followsWrite is set if the fault comes right after a CIB write. corosync counts its timeouts from the last token,
+	// which an idle ring holds for almost a fifth of the token timeout. A write makes the token circulate.
+	followsWrite bool
 }
 
 var faults = []fault{
 	{name: "power-off", inject: powerOff},
 	{name: "reboot", inject: reboot, keepsPower: true},
 	{name: "daemon-dies", inject: killRingDaemon},
-	{name: "pause", inject: pause, isHarmless: true},
+	{name: "pause", inject: pauseFor(25 * time.Second), isHarmless: true},
 	{name: "cable-cut", inject: cutCable},
+	{name: "consensus-cable-cut", inject: cutCable, setsConsensus: true},
+	{name: "consensus-cable-cut-after-write", inject: cutCable, setsConsensus: true, followsWrite: true},
+	{name: "consensus-pause-after-write", inject: pauseFor(65 * time.Second), isHarmless: true, setsConsensus: true, followsWrite: true},
 }
 
 func powerOff(_ *testing.B, _ stack, victim *lab.Node) time.Time {
@@ -109,11 +117,13 @@ func killRingDaemon(b *testing.B, s stack, victim *lab.Node) time.Time {
 	return at
 }
 
-func pause(b *testing.B, _ stack, victim *lab.Node) time.Time {
-	victim.Freeze()
-	lab.For(b, 25*time.Second, "the pause", b.Context().Err)
-	victim.Thaw()
-	return time.Now()
+func pauseFor(length time.Duration) func(*testing.B, stack, *lab.Node) time.Time {
+	return func(b *testing.B, _ stack, victim *lab.Node) time.Time {
+		victim.Freeze()
+		lab.For(b, length, "the pause", b.Context().Err)
+		victim.Thaw()
+		return time.Now()
+	}
 }
 
 func cutCable(b *testing.B, _ stack, victim *lab.Node) time.Time {
@@ -139,7 +149,7 @@ func startLab(b *testing.B, opt lab.Options) *lab.Lab {
 	return l
 }
 
-// BenchmarkFailover reports the seconds from each fault until another node has the address. For the pause, it reports
+// BenchmarkFailover reports the seconds from each fault until another node has the address. For a pause, it reports
 // the share of the runs in which the node was fenced or the address was disturbed.
 func BenchmarkFailover(b *testing.B) {
 	if why := lab.Missing(); why != "" {
@@ -182,6 +192,9 @@ func (s stack) measure(b *testing.B, f fault) float64 {
 	}
 	lab.Until(b, limit, "the address is started", staysHome)
 	lab.For(b, restTime, "the cluster rests", staysHome)
+	if f.followsWrite {
+		check(b, victim.Exec(b.Context(), "cibadmin", "--bump").Err())
+	}
 
 	began := f.inject(b, s, victim)
 	if f.isHarmless {
@@ -207,7 +220,11 @@ func (s stack) measure(b *testing.B, f fault) float64 {
 
 // startCluster boots and configures the nodes, and returns the DC.
 func (s stack) startCluster(b *testing.B, f fault) (dc *lab.Node) {
-	conf := strings.Replace(lab.CorosyncConf(nodes), "version: 2", "version: 2\n\ttoken: 30000\n\ttoken_coefficient: 0", 1)
+	totem := "version: 2\n\ttoken: 30000\n\ttoken_coefficient: 0"
+	if f.setsConsensus {
+		totem += "\n\tconsensus: 36000"
+	}
+	conf := strings.Replace(lab.CorosyncConf(nodes), "version: 2", totem, 1)
 	key := string(lab.NewKey())
 	var g errgroup.Group
 	for _, n := range s.Nodes() {
