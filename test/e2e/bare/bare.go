@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -31,6 +32,8 @@ type Cluster struct {
 	bin    string // the directory of the programs
 	agents string // the directory of the OCF agents
 	nodes  []*Node
+	// remotes holds the remote nodes.
+	remotes []*Node
 }
 
 // A Node is one node of a Cluster.
@@ -39,6 +42,7 @@ type Node struct {
 	Address netip.Addr
 	cluster *Cluster
 	root    string
+	port    uint16        // the TCP port of a remote node, or zero for a cluster node
 	run     *exec.Cmd     // the most recently started supervisor process
 	ended   chan struct{} // closed when that process has exited
 }
@@ -119,7 +123,7 @@ func (c *Cluster) Nodes() []*Node { return c.nodes }
 
 // Down kills all of the cluster's processes and removes its directory.
 func (c *Cluster) Down() error {
-	for _, n := range c.nodes {
+	for _, n := range slices.Concat(c.nodes, c.remotes) {
 		n.Kill()
 	}
 	if err := os.RemoveAll(c.Dir); err != nil {
@@ -171,6 +175,14 @@ func (n *Node) StartStack() error {
 	}
 	defer log.Close()
 	cmd := n.command(context.Background(), "run", "--root", n.root)
+	if n.port != 0 {
+		// On a real remote node, systemd-tmpfiles creates the agents' directory.
+		if err := n.WriteFile("run/resource-agents/.keep", 0o644, nil); err != nil {
+			return err
+		}
+		cmd.Path = filepath.Join(n.cluster.bin, "remoted")
+		cmd.Args = []string{cmd.Path, "--root", n.root, "--address", n.Address.String(), "--port", strconv.Itoa(int(n.port))}
+	}
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("bare: %s: %w", n.Name, err)
