@@ -5,6 +5,7 @@ package sched
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -26,6 +27,7 @@ func (s *scheduler) withholdStartsOnUnconnectableNodes() bool {
 	}
 	before := len(s.withheld)
 	unconnectable := slices.DeleteFunc(slices.Clone(s.nodes), func(n *node) bool { return !s.isUnconnectable(n) })
+	needs := sync.OnceValue(s.startRequirements)
 	for _, a := range s.actions {
 		if a.task != taskStart || a.is(optional) || !a.rsc.isVariant(status.Primitive) || !slices.Contains(unconnectable, a.node) {
 			continue
@@ -35,7 +37,7 @@ func (s *scheduler) withholdStartsOnUnconnectableNodes() bool {
 			continue
 		}
 		// A stopped resource waits for the next plan, so that it does not start twice. An active one is not stopped for that.
-		if len(a.rsc.ActiveOn) == 0 && s.isGuestOrUntracked(a.node) && len(s.startsBeforePromotion(a.node)) > 0 {
+		if len(a.rsc.ActiveOn) == 0 && s.isGuestOrUntracked(a.node) && len(s.startsBeforePromotion(a.node, needs())) > 0 {
 			continue
 		}
 		switch _, known := s.withheld[a.placedKey()]; {
@@ -79,8 +81,8 @@ func (s *scheduler) isGuestOrUntracked(n *node) bool {
 // startsBeforePromotion returns the planned starts of promotable instances that a connection needs. Agents usually set their
 // promotion score when they start, so its node may be blocked only until the next plan. That is not expected if an instance
 // is promoted already, or from one that has failed on its node.
-func (s *scheduler) startsBeforePromotion(n *node) (starts []*action) {
-	for _, r := range s.startRequirements().of(s.of[n.Connection]) {
+func (s *scheduler) startsBeforePromotion(n *node, needs requirements) (starts []*action) {
+	for _, r := range needs.of(s.of[n.Connection]) {
 		if !r.isVariant(status.Primitive) || !r.top().Is(status.Promotable) || r.node() == nil || r.promotedInstances() > 0 {
 			continue
 		}
@@ -99,13 +101,14 @@ func (s *scheduler) replanForBlockedConnections() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return
 	}
+	needs := sync.OnceValue(s.startRequirements)
 	for _, n := range s.nodes {
 		if !s.isGuestOrUntracked(n) {
 			continue
 		}
 		conn := s.of[n.Connection]
 		if start := conn.latestAction("", taskStart, nil); start != nil && !start.is(optional) && !start.belongsInGraph() {
-			causes := s.startsBeforePromotion(n)
+			causes := s.startsBeforePromotion(n, needs())
 			if n.IsGuest() {
 				causes = append(causes, conn.launcher.findTask(taskStop, nil, false)...)
 			}
