@@ -59,7 +59,7 @@ func activeNodes(root *etree.Element, rsc string) map[string]bool {
 		return m
 	}
 	for ns := range document.Children(status, "node_state") {
-		r := document.ByID(ns, "lrm_resource", rsc)
+		r := document.ChildWith(document.At(ns, "lrm", "lrm_resources"), "lrm_resource", "id", rsc)
 		if r == nil {
 			continue
 		}

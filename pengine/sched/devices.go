@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/rule"
+	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -30,6 +31,13 @@ type FenceDevice struct {
 // A node is allowed to use a device if the device's location scores on that node add up to zero or more. Standby,
 // failures and node health only restrict where resources run. They never prevent a node from using a fence device.
 func FenceDevices(root *etree.Element, now time.Time, on string) ([]FenceDevice, error) {
+	if root == nil {
+		return nil, status.ErrNotCIB
+	}
+	return readFenceDevices(forFenceDevices(schema.Current(root)), now, on)
+}
+
+func readFenceDevices(root *etree.Element, now time.Time, on string) ([]FenceDevice, error) {
 	c, err := status.Unpack(root, status.Settings{Now: now, LocationOnly: true})
 	if err != nil {
 		return nil, err
