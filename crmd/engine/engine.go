@@ -104,6 +104,7 @@ type Engine struct {
 	cfg    Config
 	core   *core.Core
 	events chan func() step.Event // queued functions; the main loop calls each one to get an event for the core
+	alive  chan struct{}          // unbuffered; the main loop receives from it to pass a health check
 	ctx    context.Context        //nolint:containedctx // ends with Run; used by the goroutines that actions start
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
@@ -147,7 +148,8 @@ func New(cfg Config) *Engine {
 	executor := newExecutorConn(ctx, cfg.Exec, nil)
 	return &Engine{
 		cfg: cfg, core: core.New(cfg.Core, step.Time{Mono: cfg.Clock.Now(), Wall: cfg.Clock.Wall()}), ctx: ctx, cancel: cancel,
-		events: make(chan func() step.Event, maxEvents), done: make(chan struct{}), flushed: make(chan struct{}),
+		events: make(chan func() step.Event, maxEvents), alive: make(chan struct{}),
+		done: make(chan struct{}), flushed: make(chan struct{}),
 		sends: newQueue[*wire.Message](), writes: newQueue[step.Action](), execs: newKeyedRunner(),
 		executor: executor, machines: map[step.Machine]*executorConn{0: executor},
 		timers: map[string]*timer{}, replies: map[step.Token]chan step.Reply{}, queries: map[step.Token]evidenceQuery{},
@@ -183,6 +185,7 @@ func (e *Engine) Run(parent context.Context) error {
 				return err
 			}
 			return nil
+		case <-e.alive:
 		case f := <-e.events:
 			if ev := f(); ev != nil {
 				e.step(ev)
@@ -210,18 +213,11 @@ func (e *Engine) postLater(f func() step.Event) {
 	}
 }
 
-// Health waits until the main loop responds, and returns an error if ctx is done first.
+// Health waits until the main loop is between two events, and returns an error if ctx is done first. It does not wait
+// for the queued events. A burst of CIB changes reaches all controllers at once, and must not get them all killed.
 func (e *Engine) Health(ctx context.Context) error {
-	answered := make(chan struct{})
 	select {
-	case e.events <- func() step.Event { close(answered); return nil }:
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-e.done:
-		return nil
-	}
-	select {
-	case <-answered:
+	case e.alive <- struct{}{}:
 		return nil
 	case <-e.done:
 		return nil
