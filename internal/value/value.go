@@ -86,7 +86,10 @@ func clampDuration(n int64, unit time.Duration) time.Duration {
 
 // Int parses the integer at the start of s and ignores the rest, so "80%" is 80.
 func Int(s string) (n int64, ok bool) {
-	n, _, ok = parseLeadingInt(strings.TrimLeft(s, whiteSpace))
+	if s != "" && s[0] <= ' ' { // trimming costs more than parsing, and is rarely needed
+		s = strings.TrimLeft(s, whiteSpace)
+	}
+	n, _, ok = parseLeadingInt(s)
 	return n, ok
 }
 

@@ -63,17 +63,23 @@ func (r *rsc) assignBestNode(prefer *node, stopIfFail bool) {
 func (s *scheduler) bestPlace(t scoreTable, preferred *node) *nodeScore {
 	if s.c.Options.Placement == "balanced" {
 		// The comparison of capacities is not transitive, so only a complete sort makes the same choice as Pacemaker.
-		t = t.list()
-		s.sortPlaces(t, preferred)
-		t = t[:min(1, len(t))]
+		list := t.list()
+		if len(list) == 0 {
+			return nil
+		}
+		s.sortPlaces(list, preferred)
+		return list[0]
 	}
 	var best *nodeScore
 	for _, a := range t {
-		if a != nil && (best == nil || s.compareNodes(a, best, preferred) < 0) {
+		if a == nil || a.score <= -infinity && best.isUsable() {
+			continue
+		}
+		if best == nil || s.compareNodes(a, best, preferred) < 0 {
 			best = a
 		}
 	}
-	return best
+	return t.get(best.on())
 }
 
 // assignNode assigns the resource and its descendants to the given node. A nil node means that

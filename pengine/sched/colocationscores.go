@@ -109,7 +109,7 @@ func (r *rsc) colocationScores(c *colocation) scoreTable {
 // attribute.
 func (s *scheduler) bestMatchingScore(preferred scoreTable, r *rsc, attr string, n *node, target *rsc) score {
 	if attr == status.AttrName && s.simpleNodeNames {
-		if a := preferred.get(n); a != nil && isAvailable(n) {
+		if a := preferred.peek(n); a != nil && isAvailable(n) {
 			return max(a.score, -infinity)
 		}
 		return -infinity

@@ -72,9 +72,7 @@ func (s *scheduler) applyNodeCriteria() {
 		}
 	}
 	for _, r := range s.rscs { // in this order, the loops read each score table sequentially
-		for _, n := range withoutFailures {
-			r.applyExclusive(n)
-		}
+		r.applyExclusive(withoutFailures...)
 	}
 	s.avoidCutOffNodes()
 	s.holdMovesUntilUnfenced()
@@ -124,15 +122,18 @@ func (r *rsc) resourceOverThreshold(n *node) *rsc {
 	return r.top()
 }
 
-func (r *rsc) applyExclusive(n *node) {
+func (r *rsc) applyExclusive(nodes ...*node) {
 	if !r.Is(status.ExclusiveProbes) && !r.top().Is(status.ExclusiveProbes) {
 		return
 	}
 	for _, k := range r.children {
-		k.applyExclusive(n)
+		k.applyExclusive(nodes...)
 	}
-	if a := r.allowed.get(n); a != nil && a.probe != status.ProbeExclusive {
-		a.set(-infinity, r.s.cause(CauseDiscovery, "", nil))
+	why := r.s.cause(CauseDiscovery, "", nil)
+	for _, n := range nodes {
+		if a := r.allowed.peek(n); a != nil && a.probe != status.ProbeExclusive {
+			r.ruleOut(n, why)
+		}
 	}
 }
 

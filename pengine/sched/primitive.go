@@ -244,9 +244,9 @@ func (p primitive) internalConstraints() {
 }
 
 func (r *rsc) avoidRemoteNodes() {
-	for _, a := range r.allowed.list() {
-		if a.node.Connection != nil {
-			a.set(-infinity, r.s.cause(CauseRemote, "", nil))
+	for _, a := range r.allowed {
+		if a != nil && a.node.Connection != nil {
+			r.ruleOut(a.node, r.s.cause(CauseRemote, "", nil))
 		}
 	}
 }

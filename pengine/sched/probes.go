@@ -153,7 +153,7 @@ func (r *rsc) isExemptFromProbeOn(n *node) bool { return n.NoProbes && !r.isRepo
 // constraintsAllowProbe reports whether the resource-discovery settings of r's constraints allow a probe on a node.
 func (r *rsc) constraintsAllowProbe(n *node) bool {
 	exclusive := r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
-	switch a := r.allowed.get(n); {
+	switch a := r.allowed.peek(n); {
 	case a == nil:
 		return !exclusive && n.BaseProbe != status.ProbeNever
 	case exclusive:

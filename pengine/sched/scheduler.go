@@ -28,6 +28,7 @@ type scheduler struct {
 	of              map[*status.Resource]*rsc
 	placed          []int               // number of resources assigned to each node
 	capacity        []map[string]string // remaining capacity of each node
+	sharedEntries   [][]*nodeScore      // for each node, the entries that score tables share
 	actions         []*action           // in the order of creation
 	singletons      map[string]*action  // actions without a resource, by key
 	metas           map[metaKey]*opMeta // cache of configured operation meta-attributes
@@ -126,6 +127,7 @@ func newScheduler(c *status.Cluster, in Input) *scheduler {
 		missingPartners: map[missingPartner]bool{},
 		singletons:      map[string]*action{},
 		metas:           map[metaKey]*opMeta{},
+		sharedEntries:   make([][]*nodeScore, len(c.Nodes)),
 		placed:          make([]int, len(c.Nodes)),
 		capacity:        make([]map[string]string, len(c.Nodes)),
 	}
@@ -170,7 +172,7 @@ func (s *scheduler) wrap(r *status.Resource, parent *rsc) *rsc {
 		parent:   parent,
 		sf:       unassigned,
 		number:   instanceNumber(r.ID),
-		allowed:  newTable(s.nodes, &r.Allowed, s.in.Trace),
+		allowed:  s.newTable(&r.Allowed),
 	}
 	s.of[r] = w
 	switch r.Variant {
@@ -326,7 +328,7 @@ func (r *rsc) addScore(n *node, v score, why *Cause) {
 	for _, k := range r.children {
 		k.addScore(n, v, why)
 	}
-	a := r.allowed[n.Index]
+	a := r.allowed.get(n)
 	if a == nil {
 		a = &nodeScore{node: n, score: n.Base, probe: n.BaseProbe}
 		r.allowed[n.Index] = a

@@ -11,11 +11,12 @@ import (
 
 // nodeScore holds a resource's score and probe mode for one node.
 type nodeScore struct {
-	node  *node
-	score score
-	count int
-	probe status.ProbeMode
-	why   *scoreHistory // contributions to the score, if Input.Trace is set
+	node   *node
+	score  score
+	count  int
+	probe  status.ProbeMode
+	shared bool          // several tables refer to this entry, so it must not change
+	why    *scoreHistory // contributions to the score, if Input.Trace is set
 }
 
 func (a *nodeScore) on() *node {
@@ -41,35 +42,69 @@ func (a *nodeScore) set(v score, why *Cause) {
 
 func (a *nodeScore) copy() *nodeScore {
 	cp := *a
+	cp.shared = false
 	return &cp
 }
 
 // scoreTable holds the allowed nodes of a resource, indexed by node. The entry of a node that
 // is not allowed is nil.
+//
+// In a large cluster, most resources have the same score on most nodes, so tables share such entries. The methods get,
+// list and clone return entries that the caller may modify. Code that indexes a table directly or calls peek may only
+// read the entries, unless the table is a clone.
 type scoreTable []*nodeScore
 
-func newTable(nodes []*node, from *status.Places, traced bool) scoreTable {
-	t := make(scoreTable, len(nodes))
-	slab := make([]nodeScore, from.Len())
-	for i, n := range nodes {
-		a := from.On(n)
-		if a == nil {
-			continue
-		}
-		t[i], slab = &slab[0], slab[1:]
-		*t[i] = nodeScore{node: n, score: a.Score, probe: a.Probe}
-		if traced {
+func (s *scheduler) newTable(from *status.Places) scoreTable {
+	t := make(scoreTable, len(s.nodes))
+	for i, n := range s.nodes {
+		switch a := from.On(n); {
+		case a == nil:
+		case s.in.Trace:
+			t[i] = &nodeScore{node: n, score: a.Score, probe: a.Probe}
 			traceAllowed(t[i], a)
+		default:
+			t[i] = s.sharedEntry(n, a.Score, a.Probe)
 		}
 	}
 	return t
 }
 
-func (t scoreTable) get(n *node) *nodeScore {
+// sharedEntry returns the read-only entry that has the given values. Each node has only a few of them.
+func (s *scheduler) sharedEntry(n *node, v score, probe status.ProbeMode) *nodeScore {
+	for _, a := range s.sharedEntries[n.Index] {
+		if a.score == v && a.probe == probe {
+			return a
+		}
+	}
+	a := &nodeScore{node: n, score: v, probe: probe, shared: true}
+	s.sharedEntries[n.Index] = append(s.sharedEntries[n.Index], a)
+	return a
+}
+
+// ruleOut sets the resource's score on one of its allowed nodes to -INFINITY. A shared entry is replaced with another.
+func (r *rsc) ruleOut(n *node, why *Cause) {
+	if a := r.allowed[n.Index]; a.shared {
+		r.allowed[n.Index] = r.s.sharedEntry(n, -infinity, a.probe)
+	} else {
+		a.set(-infinity, why)
+	}
+}
+
+// peek returns the entry of a node for reading, or nil. The result does not reflect later changes to the table.
+func (t scoreTable) peek(n *node) *nodeScore {
 	if n == nil || t == nil {
 		return nil
 	}
 	return t[n.Index]
+}
+
+func (t scoreTable) get(n *node) *nodeScore {
+	a := t.peek(n)
+	if a != nil && a.shared {
+		a = a.copy()
+		t[n.Index] = a
+	}
+	return a
 }
 
 func (t scoreTable) clone() scoreTable {
@@ -80,6 +115,7 @@ func (t scoreTable) clone() scoreTable {
 	for i, a := range t {
 		if a != nil {
 			slab[i] = *a
+			slab[i].shared = false
 			cp[i] = &slab[i]
 		}
 	}
@@ -91,7 +127,7 @@ func (t scoreTable) list() []*nodeScore {
 	out := make([]*nodeScore, 0, len(t))
 	for _, a := range t {
 		if a != nil {
-			out = append(out, a)
+			out = append(out, t.get(a.node))
 		}
 	}
 	return out

@@ -169,7 +169,7 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 			if r.knownOn(n) || r.activeOn(n) || r.isExcludedFromRemote(n) {
 				continue
 			}
-			place := r.allowed.get(n)
+			place := r.allowed.peek(n)
 			allowed := place != nil && place.score >= 0
 			awaitsProbe := r.mayBeActiveOn(n) && (unfenced || (allowed || inUse) && !r.isExemptFromProbeOn(n))
 			// A ban from node n does not prove that r has stopped on n. Normally a probe confirms the stop. If r is

@@ -205,7 +205,7 @@ func (s *scheduler) sortResources() {
 	}
 	s.sortPlaces(places, nil)
 	scoreOn := func(t scoreTable, n *node) score {
-		if a := t.get(n); a != nil {
+		if a := t.peek(n); a != nil {
 			return a.score
 		}
 		return -infinity

@@ -58,7 +58,8 @@ type Cluster struct {
 	rscDefaults, opDefaults *etree.Element
 	resourcesXML            *etree.Element
 	statusXML               *etree.Element
-	noReconnect             []string // see Settings.NoReconnect
+	states                  map[string]*etree.Element // the first node_state of each node name
+	noReconnect             []string                  // see Settings.NoReconnect
 	pendingMigrations       []pendingMigration
 	failedMigrations        []*Resource // resources that might be active on a migration's target after migrate_to has failed
 	heldMigrations          []*Resource // resources whose migration target went offline while in maintenance
@@ -70,6 +71,9 @@ type Cluster struct {
 	digests                 map[digestKey]*Digest
 	restarts                map[*etree.Element]bool // expired history entries, whose parameters count as changed
 	named                   map[string][]*Resource  // resources by ID and by history ID, in search order
+	nodeNamed               map[string]*Node        // omits the nodes whose names differ only in case
+	unprobedMigrations      map[string]bool         // the words of every node's [UnprobedMigrationsAttr]
+	defaults                Places                  // see [Cluster.defaultPlaces]
 }
 
 // A Ticket is the state of a ticket in a multi-site cluster.
@@ -167,6 +171,7 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 		return nil, ErrNotCIB
 	}
 	c := &Cluster{Root: normalize(privateCopy(schema.Current(root), !set.LocationOnly)), Now: set.Now, Sanitized: set.Sanitized}
+	c.nodeNamed = map[string]*Node{}
 	c.noReconnect = strings.Fields(set.NoReconnect)
 	c.Quorate = value.True(document.Get(c.Root, "have-quorum"))
 	config := document.Child(c.Root, "configuration")
@@ -176,6 +181,7 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 	c.statusXML = document.Child(c.Root, "status")
 	c.unpackConfig(document.Child(config, "crm_config"))
 	c.supplyExitCodes()
+	c.states = indexStates(c.statusXML)
 	c.unpackNodes(document.Child(config, "nodes"))
 	c.unpackRemoteNodes(set.LocationOnly)
 	c.unpackResources(set.LocationOnly)
@@ -189,6 +195,16 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 		c.countInstances(r)
 	}
 	return c, nil
+}
+
+func indexStates(status *etree.Element) map[string]*etree.Element {
+	states := map[string]*etree.Element{}
+	for e := range document.Children(status, "node_state") {
+		if name, ok := document.Lookup(e, "uname"); ok && states[name] == nil {
+			states[name] = e
+		}
+	}
+	return states
 }
 
 // privateCopy copies the parts of a CIB that unpacking may modify. The status section can be very large, so it is

@@ -193,7 +193,7 @@ func (c *Cluster) unpackResource(e *etree.Element, parent *Resource, instance st
 		return nil, err
 	}
 	if c.Options.SymmetricCluster {
-		r.Ban(nil, 0, symmetricDefault)
+		r.allowByDefault()
 	} else if r.Is(IsConnection) && r.Meta["container"] != "" {
 		r.Ban(nil, 0, "guest node connection default")
 	}

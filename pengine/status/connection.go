@@ -49,7 +49,7 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 	if conn == nil || !n.Online || !conn.Is(Managed) || conn.Any(Failed|Removed) || conn.InBundle() {
 		return false
 	}
-	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	state := c.states[n.Name]
 	if document.Get(state, "absent") == "" {
 		// Pacemaker wrote this node_state. After an address change, Pacemaker only restarts the connection.
 		return false
@@ -92,7 +92,7 @@ func (c *Cluster) extendHolderMaintenance() {
 			continue
 		}
 		transient := map[string]string{}
-		holderState := document.ChildWith(c.statusXML, "node_state", "uname", holder.Name)
+		holderState := c.states[holder.Name]
 		rule.Blocks(document.Child(holderState, "transient_attributes"), "instance_attributes", "", c.ruleInput(), transient)
 		if value.True(cmp.Or(transient["maintenance"], holder.Attrs["maintenance"])) {
 			n.Connection.Clear(Managed)

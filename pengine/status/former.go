@@ -47,7 +47,7 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 			former = recorded
 		}
 	}
-	state := document.ChildWith(c.statusXML, "node_state", "uname", name)
+	state := c.states[name]
 	if recorded, isInUse := c.machineInUse(name); !adopted && isInUse && recorded != container {
 		return true
 	}
@@ -69,7 +69,7 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 // records, such as its node_state. The histories of the connection and the container are not enough, because they
 // are erased when the cluster software restarts on their host.
 func (c *Cluster) machineInUse(name string) (container string, isInUse bool) {
-	state := document.ChildWith(c.statusXML, "node_state", "uname", name)
+	state := c.states[name]
 	switch container = document.Get(state, ContainerAttr); {
 	case container != "":
 		isKnown := document.ByID(c.resourcesXML, "primitive", container) != nil || len(c.historiesOf(container)) > 0

@@ -45,7 +45,7 @@ func MigrationsTo(section, target *etree.Element) []string {
 
 // MayHaveMigratedTo reports whether r is among the resources that [MigrationsTo] returns for a node.
 func (c *Cluster) MayHaveMigratedTo(r *Resource, n *Node) bool {
-	return slices.Contains(MigrationsTo(c.statusXML, document.ChildWith(c.statusXML, "node_state", "uname", n.Name)), r.ID)
+	return slices.Contains(MigrationsTo(c.statusXML, c.states[n.Name]), r.ID)
 }
 
 // isUnsettled reports whether a migration might be unfinished. That is the case if the migrate_to is still the
@@ -168,7 +168,7 @@ func (c *Cluster) isAbsentTarget(target *Node) bool {
 	if target == nil || target.Remote || target.Online || !c.Options.FencingEnabled {
 		return false
 	}
-	return document.Child(document.ChildWith(c.statusXML, "node_state", "uname", target.Name), "lrm") != nil
+	return document.Child(c.states[target.Name], "lrm") != nil
 }
 
 // secureAbsentTarget fences an offline cluster node to which a resource might have migrated. If the node is in

@@ -133,6 +133,9 @@ func (n *Node) ShutdownRequested() bool {
 
 // FindNode returns the node with the given name, ignoring case, or nil.
 func (c *Cluster) FindNode(name string) *Node {
+	if n := c.nodeNamed[name]; n != nil {
+		return n
+	}
 	for _, n := range c.Nodes {
 		if strings.EqualFold(n.Name, name) {
 			return n
@@ -180,6 +183,11 @@ func (c *Cluster) createNode(id, name, typ string, score Score) *Node {
 	default:
 		c.errorf("ignoring node %s with unrecognized type '%s'", name, typ)
 		return nil
+	}
+	if namesake := c.FindNode(name); namesake != nil {
+		delete(c.nodeNamed, namesake.Name)
+	} else {
+		c.nodeNamed[name] = n
 	}
 	at := len(c.Nodes)
 	for i, o := range c.Nodes {

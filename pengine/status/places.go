@@ -3,6 +3,8 @@
 
 package status
 
+import "slices"
+
 // ProbeMode defines whether a resource is probed on a node.
 type ProbeMode uint8
 
@@ -30,12 +32,14 @@ type Reason struct {
 
 // Places holds a resource's allowed nodes and their scores.
 type Places struct {
-	list  []Allowed // indexed by Node.serial
-	known int
+	list   []Allowed // indexed by Node.serial
+	known  int
+	shared bool // other resources use the same list, so it must be copied before a change
 }
 
 // On returns the resource's score and probe mode for a node, or nil if the node has no entry. The
-// returned pointer is valid until the Places value is modified.
+// returned pointer is valid until the Places value is modified. The caller must not modify the entry, because
+// resources can share their entries.
 func (p *Places) On(n *Node) *Allowed {
 	if n == nil || n.serial >= len(p.list) || !p.list[n.serial].known {
 		return nil
@@ -48,10 +52,10 @@ func (p *Places) Len() int { return p.known }
 
 // at returns the entry for a node, creating it from the node's defaults if necessary.
 func (p *Places) at(n *Node, nodes int) *Allowed {
-	if n.serial >= len(p.list) {
-		list := make([]Allowed, max(nodes, n.serial+1))
+	if p.shared || n.serial >= len(p.list) {
+		list := make([]Allowed, max(nodes, n.serial+1, len(p.list)))
 		copy(list, p.list)
-		p.list = list
+		p.list, p.shared = list, false
 	}
 	a := &p.list[n.serial]
 	if !a.known {
@@ -65,6 +69,49 @@ func (p *Places) at(n *Node, nodes int) *Allowed {
 func (p *Places) put(n *Node, a Allowed) {
 	a.known = true
 	*p.at(n, 0) = a
+}
+
+// allowByDefault gives a resource and its descendants an entry for each node that a symmetric cluster allows.
+func (r *Resource) allowByDefault() {
+	if r.Is(ExclusiveProbes) {
+		return
+	}
+	for _, k := range r.Children {
+		k.allowByDefault()
+	}
+	if r.Allowed.Len() == 0 {
+		r.Allowed = r.Cluster.defaultPlaces()
+		return
+	}
+	r.Allowed.addDefaults(r.Cluster.Nodes)
+}
+
+func (p *Places) addDefaults(nodes []*Node) {
+	for _, n := range nodes {
+		if n.BaseProbe != ProbeNever && p.On(n) == nil {
+			p.at(n, len(nodes))
+		}
+	}
+}
+
+// defaultPlaces returns the entries with which a resource starts in a symmetric cluster. Few resources ever change
+// them, so resources share one list for as long as the defaults of the nodes stay the same.
+func (c *Cluster) defaultPlaces() Places {
+	if slices.ContainsFunc(c.Nodes, func(n *Node) bool { return !c.defaults.hasDefault(n) }) {
+		c.defaults = Places{}
+		c.defaults.addDefaults(c.Nodes)
+		c.defaults.shared = true
+	}
+	return c.defaults
+}
+
+// hasDefault reports whether the entry for a node is the one that [Places.addDefaults] would create now.
+func (p *Places) hasDefault(n *Node) bool {
+	a := p.On(n)
+	if a == nil {
+		return n.BaseProbe == ProbeNever
+	}
+	return a.Score == n.Base && a.Probe == n.BaseProbe
 }
 
 // A NodeSet is a set of nodes. The zero value is empty.

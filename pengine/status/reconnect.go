@@ -48,7 +48,7 @@ func (c *Cluster) outlivedHolder(n *Node) bool {
 	if slices.ContainsFunc(n.Connection.ActiveOn, func(holder *Node) bool { return holder.Online || !holder.Unclean }) {
 		return false
 	}
-	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	state := c.states[n.Name]
 	return document.Get(state, "in_ccm") == "true" && document.Get(state, "absent") == "false" &&
 		document.Get(document.Child(state, "lrm"), CleanDisconnectAttr) == ""
 }
@@ -68,7 +68,7 @@ func (c *Cluster) runsAfterCleanDisconnect(n *Node) bool {
 	if n.Connection.Role != RoleStopped || !c.runsOnHealthyHost(n) {
 		return false
 	}
-	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	state := c.states[n.Name]
 	if clean, isRecorded := document.Lookup(document.Child(state, "lrm"), CleanDisconnectAttr); isRecorded {
 		return value.True(clean)
 	}
@@ -144,7 +144,7 @@ func (c *Cluster) markReconnecting() {
 		if conn.Role != RoleStopped || conn.Any(Failed|ConnectFailed) || !conn.Is(Managed) || slices.Contains(c.noReconnect, n.Name) {
 			continue
 		}
-		state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+		state := c.states[n.Name]
 		reachable := document.Get(state, "in_ccm") == "true" || !c.hasFailed(conn)
 		n.Reconnecting = reachable && n.hasActiveHistory(c)
 	}

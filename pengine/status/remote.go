@@ -97,7 +97,7 @@ func (c *Cluster) WasInUse(n *Node) bool {
 	}
 	// Read the node_state element directly. If the guest node was removed from the configuration, its node_state
 	// has not been unpacked into the fields of n.
-	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	state := c.states[n.Name]
 	if document.Get(state, "absent") != "false" || intAttr(state, "node_fenced", 0) != 0 {
 		return false
 	}
@@ -107,7 +107,7 @@ func (c *Cluster) WasInUse(n *Node) bool {
 // IsUntracked reports whether the status section says nothing about a remote or guest node, because the node
 // has never been connected or the section was lost. The result is always false for a CIB that comes from Pacemaker.
 func (c *Cluster) IsUntracked(n *Node) bool {
-	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	state := c.states[n.Name]
 	return document.Get(state, "absent") == "" && document.Child(state, "lrm") == nil && c.IsRunByQuorate()
 }
 
@@ -159,7 +159,7 @@ func (n *Node) HistoryLost(c *Cluster) bool {
 	if !n.IsRemote() || n.RemoteTracked || n.RemoteFenced || c.wasNeverUsed(n) {
 		return false
 	}
-	return document.Child(document.ChildWith(c.statusXML, "node_state", "uname", n.Name), "lrm") == nil && c.IsRunByQuorate()
+	return document.Child(c.states[n.Name], "lrm") == nil && c.IsRunByQuorate()
 }
 
 // IsUnknownInMaintenance reports whether n is a remote node that is in maintenance and has no history. A node
@@ -196,13 +196,14 @@ func (c *Cluster) isOutdated(history *etree.Element, n *Node) bool {
 	if slices.Contains(n.unseenArrivals, document.ID(history)) {
 		return true
 	}
-	for state := range document.Children(c.statusXML, "node_state") {
-		list := document.Get(state, UnprobedMigrationsAttr)
-		if list != "" && slices.Contains(strings.Fields(list), document.ID(history)+"="+n.Name) {
-			return showsStopped(history)
-		}
+	return len(c.unprobedMigrations) > 0 && c.unprobedMigrations[document.ID(history)+"="+n.Name] && showsStopped(history)
+}
+
+// unpackUnprobedMigrations notes the migrations that a node_state lists in [UnprobedMigrationsAttr].
+func (c *Cluster) unpackUnprobedMigrations(state *etree.Element) {
+	for migration := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
+		c.unprobedMigrations[migration] = true
 	}
-	return false
 }
 
 func showsStopped(history *etree.Element) bool {
@@ -218,7 +219,7 @@ func showsStopped(history *etree.Element) bool {
 // hasActiveHistory reports whether a remote node's history shows that any resource may be active
 // there. It reads the XML directly, so it works before the history has been unpacked.
 func (n *Node) hasActiveHistory(c *Cluster) bool {
-	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	state := c.states[n.Name]
 	for history := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		if showsActive(history) {
 			return true

@@ -40,8 +40,8 @@ func (s *bundleSpec) createReplicaResources(rep *BundleReplica) error {
 		return err
 	}
 	for _, n := range s.c.Nodes {
-		if a := rep.Remote.Allowed.On(n); a != nil && n.Remote {
-			a.Score = -Infinity
+		if n.Remote && rep.Remote.Allowed.On(n) != nil {
+			rep.Remote.Allowed.at(n, 0).Score = -Infinity
 		}
 	}
 	rep.Node.Connection = rep.Remote
@@ -90,7 +90,8 @@ func (s *bundleSpec) createGuestNode(rep *BundleReplica) (name string) {
 }
 
 func (r *Resource) disallow(n *Node) {
-	if a := r.Allowed.On(n); a != nil {
+	if r.Allowed.On(n) != nil {
+		a := r.Allowed.at(n, 0)
 		a.Score, a.Probe = -Infinity, ProbeNever
 	}
 	for _, k := range r.Children {

@@ -17,6 +17,7 @@ import (
 // remote or guest node is unpacked only after the state of its connection is known.
 func (c *Cluster) unpackStatus() {
 	c.Tickets = map[string]*Ticket{}
+	c.unprobedMigrations = map[string]bool{}
 	for e := range document.Children(c.statusXML, "") {
 		switch e.Tag {
 		case "tickets":
@@ -24,6 +25,7 @@ func (c *Cluster) unpackStatus() {
 				c.unpackTicket(t)
 			}
 		case "node_state":
+			c.unpackUnprobedMigrations(e)
 			c.unpackNodeState(e)
 		}
 	}
