@@ -108,9 +108,10 @@ suites: runner
 SEED    ?= 1
 MINUTES ?= 15
 OVERLAP ?= 0.6
+TOKEN   ?= 3s
 soak:
 	QUORATE_TEST_TIER=full $(GO) test -vet=off -count=1 -v -timeout 0 ./test/internal/soak -run $(if $(PROVE),TestSabotage,TestSoak) \
-	  -soak.seed=$(SEED) -soak.minutes=$(MINUTES) -soak.overlap=$(OVERLAP) -soak.script='$(SCRIPT)'
+	  -soak.seed=$(SEED) -soak.minutes=$(MINUTES) -soak.overlap=$(OVERLAP) -soak.token=$(TOKEN) -soak.script='$(SCRIPT)'
 
 # CONCURRENT lists the packages that use goroutines or synchronization, apart from lazy
 # initialization. Only these run under the race detector, which would take minutes on the

@@ -22,11 +22,12 @@ type Fence struct {
 	done chan struct{}
 
 	mu       sync.Mutex
-	refuse   bool          // guarded by mu
-	lie      bool          // guarded by mu
-	delay    time.Duration // guarded by mu
-	records  []Fencing     // guarded by mu
-	powerOff func(*Node)   // guarded by mu
+	refuse   bool             // guarded by mu
+	lie      bool             // guarded by mu
+	delay    time.Duration    // guarded by mu
+	records  []Fencing        // guarded by mu
+	powerOff func(*Node)      // guarded by mu
+	isOn     func(*Node) bool // guarded by mu
 }
 
 // A Fencing records one request to power off a node, and its outcome.
@@ -42,7 +43,7 @@ const fencePoll = 10 * time.Millisecond
 
 func newFence(l *Lab) (*Fence, error) {
 	f := &Fence{lab: l, dir: filepath.Join(l.dir, "fence"), quit: make(chan struct{}), done: make(chan struct{})}
-	f.powerOff = (*Node).Kill
+	f.powerOff, f.isOn = (*Node).Kill, (*Node).Running
 	nodes := filepath.Join(f.dir, "nodes")
 	if err := os.MkdirAll(nodes, 0o755); err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
@@ -86,6 +87,14 @@ func (f *Fence) SetPowerOff(powerOff func(*Node)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.powerOff = powerOff
+}
+
+// SetStatus makes the switch answer status queries with isOn instead of [Node.Running]. The function may block, to
+// delay the answer.
+func (f *Fence) SetStatus(isOn func(*Node) bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.isOn = isOn
 }
 
 // SharedDir returns the directory that every node has mounted at /run/lab.
@@ -153,7 +162,10 @@ func (f *Fence) handleRequest(request string) {
 	case len(parts) < 3 || n == nil:
 		reply("no")
 	case parts[0] == "status":
-		reply(map[bool]string{true: "yes", false: "no"}[n.Running()])
+		f.mu.Lock()
+		isOn := f.isOn
+		f.mu.Unlock()
+		reply(map[bool]string{true: "yes", false: "no"}[isOn(n)])
 	default:
 		f.off(n, asked, reply)
 	}

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/test/e2e/lab"
@@ -71,13 +72,17 @@ type cluster struct {
 	reverts sync.Map // command lines that undo the current test round's changes
 	writes  int      // sequence number of the last CIB write
 
+	// misreported maps each node that the power switch reports as off to the time before which it gives no answer.
+	misreported sync.Map
+	lies        atomic.Int64 // the number of those answers
+
 	// stackRestarts keeps the test from ending maintenance mode while a node's stack is restarting. Each restart
 	// holds a read lock, and the step that ends maintenance mode takes the write lock.
 	stackRestarts sync.RWMutex
 }
 
 // newCluster boots the nodes with fresh disks and configures them.
-func newCluster(ctx context.Context, l *lab.Lab) (*cluster, error) {
+func newCluster(ctx context.Context, l *lab.Lab, token time.Duration) (*cluster, error) {
 	if err := l.Renew(ctx); err != nil {
 		return nil, err
 	}
@@ -91,7 +96,8 @@ func newCluster(ctx context.Context, l *lab.Lab) (*cluster, error) {
 		c.power[n.Name] = &sync.Mutex{}
 		err = errors.Join(err, n.WriteFile(agentPath, 0o755, agent), n.WriteFile("/etc/pacemaker/authkey", 0o600, key))
 		if n.Name != layout.Remote {
-			conf := strings.Replace(lab.CorosyncConf(len(layout.Nodes)), "totem {", "totem {\n\ttoken: 3000", 1)
+			totem := fmt.Sprintf("totem {\n\ttoken: %d", token.Milliseconds())
+			conf := strings.Replace(lab.CorosyncConf(len(layout.Nodes)), "totem {", totem, 1)
 			err = errors.Join(err, n.WriteFile("/etc/corosync/corosync.conf", 0o644, conf),
 				n.WriteFile("/etc/corosync/authkey", 0o400, key))
 		}
@@ -100,6 +106,7 @@ func newCluster(ctx context.Context, l *lab.Lab) (*cluster, error) {
 		return nil, err
 	}
 	l.Fence().SetPowerOff(func(n *lab.Node) { c.fence(ctx, n) })
+	l.Fence().SetStatus(func(n *lab.Node) bool { return c.reportPower(ctx, n) })
 	for _, n := range l.Nodes() {
 		// Run this command to set the owner and mode of the remote key file.
 		c.run(ctx, n.Name, "quorate remote authkey")
@@ -181,6 +188,19 @@ func (c *cluster) fence(ctx context.Context, n *lab.Node) {
 	}
 }
 
+// reportPower simulates the power switch's answer to a status query.
+func (c *cluster) reportPower(ctx context.Context, n *lab.Node) (isOn bool) {
+	value, _ := c.misreported.Load(n.Name)
+	notBefore, isWrong := value.(time.Time)
+	if !isWrong || !n.Running() {
+		return n.Running()
+	}
+	c.lies.Add(1)
+	c.witness.record(judge.Note, n.Name, judge.None, "the power switch will report the running node as off")
+	sleep(ctx, time.Until(notBefore))
+	return false
+}
+
 // heal powers on all nodes and starts their daemons.
 func (c *cluster) heal(ctx context.Context) {
 	var wg sync.WaitGroup
@@ -193,6 +213,7 @@ func (c *cluster) heal(ctx context.Context) {
 // close releases the lab nodes that the cluster used.
 func (c *cluster) close() {
 	c.lab.Fence().SetPowerOff((*lab.Node).Kill)
+	c.lab.Fence().SetStatus((*lab.Node).Running)
 	c.reboots.Wait()
 	c.witness.close()
 }

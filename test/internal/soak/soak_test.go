@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -25,6 +26,7 @@ var (
 	seed    = flag.Uint64("soak.seed", 1, "seed of the random rounds")
 	minutes = flag.Float64("soak.minutes", 5, "how long to begin new rounds")
 	overlap = flag.Float64("soak.overlap", 0.6, "probability that another step joins a round")
+	token   = flag.Duration("soak.token", 3*time.Second, "token timeout of the ring")
 	script  = flag.String("soak.script", "", "play these rounds instead of random ones")
 )
 
@@ -67,9 +69,9 @@ func startLab(t *testing.T) *lab.Lab {
 	return l
 }
 
-func startCluster(t *testing.T, l *lab.Lab) *cluster {
+func startCluster(t *testing.T, l *lab.Lab, token time.Duration) *cluster {
 	t.Helper()
-	c, err := newCluster(t.Context(), l)
+	c, err := newCluster(t.Context(), l, token)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,12 +114,12 @@ func TestSoak(t *testing.T) {
 		}
 	}
 	l := startLab(t)
-	c := startCluster(t, l)
+	c := startCluster(t, l, *token)
 	rng := rand.New(rand.NewPCG(*seed, 0))
 	deadline := time.Now().Add(time.Duration(*minutes * float64(time.Minute)))
 	for i := 0; i < len(scripted) || scripted == nil && time.Now().Before(deadline); i++ {
 		if c == nil {
-			c = startCluster(t, l)
+			c = startCluster(t, l, *token)
 		}
 		r := randomRound(rng, *overlap)
 		if scripted != nil {
@@ -132,10 +134,34 @@ func TestSoak(t *testing.T) {
 	}
 }
 
+// This test checks that the faults of the power switch's status reach the cluster. Both pauses are shorter than the token
+// timeout, so only evidence can get the node fenced.
+func TestWrongEvidenceCostsOneFencingAndLateEvidenceNone(t *testing.T) {
+	c := startCluster(t, startLab(t), 30*time.Second)
+	for _, tc := range []struct {
+		step     step
+		fencings int
+	}{
+		{step{kind: "late-status", node: "node2", hold: 4 * time.Second}, 0},
+		{step{kind: "wrong-status", node: "node2", hold: 15 * time.Second}, 1},
+	} {
+		lies := c.lies.Load()
+		c.runRound(t.Context(), round{tc.step})
+		if !report(t, c, tc.step.kind, c.finishRound(t.Context())) {
+			return
+		}
+		removals := strings.Count(c.lab.Node(1).Journal(t.Context()), "name=node2 evidence=power_off")
+		if fencings := len(c.lab.Fence().Records()); c.lies.Load() == lies || removals != tc.fencings || fencings != tc.fencings {
+			t.Errorf("%s: %d wrong answers, %d removals on evidence and %d fencings; want a wrong answer and %d of the others",
+				tc.step.kind, c.lies.Load()-lies, removals, fencings, tc.fencings)
+		}
+	}
+}
+
 // Each test case violates one guarantee without the cluster's knowledge, and the judge
 // must detect the violation.
 func TestSabotageIsDetectedByTheChecker(t *testing.T) {
-	c := startCluster(t, startLab(t))
+	c := startCluster(t, startLab(t), *token)
 	holder := func() string { return cmp.Or(c.witness.holders("vm")...) }
 	for _, tc := range []struct {
 		guarantee string

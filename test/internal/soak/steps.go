@@ -26,6 +26,8 @@ var faultInjectors = map[string]action{
 	"isolate":       (*cluster).isolate,
 	"one-way":       (*cluster).dropOneWay,
 	"freeze":        (*cluster).freeze,
+	"wrong-status":  (*cluster).wrongStatus,
+	"late-status":   (*cluster).lateStatus,
 	"kill-daemon":   (*cluster).killDaemon,
 	"pause-daemon":  (*cluster).pauseDaemon,
 	"crash-service": (*cluster).crashService,
@@ -101,6 +103,20 @@ func (c *cluster) freeze(ctx context.Context, s step) {
 	c.lab.ByName(s.node).Freeze()
 	sleep(ctx, s.hold)
 	c.lab.ByName(s.node).Thaw()
+}
+
+// wrongStatus freezes a node, and makes the power switch report it as off. The switch still fences the node properly.
+func (c *cluster) wrongStatus(ctx context.Context, s step) { c.freezeAndMisreport(ctx, s, 0) }
+
+// lateStatus is like wrongStatus, but the answer arrives just after the node has resumed.
+func (c *cluster) lateStatus(ctx context.Context, s step) {
+	c.freezeAndMisreport(ctx, s, s.hold+500*time.Millisecond)
+}
+
+func (c *cluster) freezeAndMisreport(ctx context.Context, s step, delay time.Duration) {
+	c.misreported.Store(s.node, time.Now().Add(delay))
+	defer c.misreported.Delete(s.node)
+	c.freeze(ctx, s)
 }
 
 func (c *cluster) killDaemon(_ context.Context, s step) {
