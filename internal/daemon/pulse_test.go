@@ -23,7 +23,7 @@ const (
 
 // runPulseChild acts as cibd. It executes and acknowledges one command for each line of its input.
 func runPulseChild(root string) {
-	e := &Env{Name: "cibd", Paths: Paths{Root: root}, Log: slog.Default()}
+	e := &Env{Name: "cibd", Paths: Paths{Root: root}, Log: slog.New(slog.NewTextHandler(os.Stderr, nil))}
 	commands := map[string]func(){
 		"ready": func() { e.beginPulse(ticksPerInterval * pulseTick) },
 		"ping":  e.pulse.beat,
