@@ -115,10 +115,14 @@ func (a *alarms) popExpired() []func() {
 	return fs
 }
 
-// armLocked moves the timerfd's deadline earlier if the next alarm requires that. The deadline is
-// never moved later, because an early wakeup is cheap and harmless.
+// minPostponement is the shortest time by which the timerfd's deadline is moved later. An early wakeup is harmless,
+// and costs a busy process less than a system call for every alarm that is postponed. An idle process pays far more for
+// the wakeup.
+const minPostponement = 5 * time.Millisecond
+
+// armLocked moves the timerfd's deadline to that of the next alarm, unless it is already at most minPostponement earlier.
 func (a *alarms) armLocked() {
-	if len(a.queue) == 0 || a.queue[0].at >= a.armed {
+	if len(a.queue) == 0 || a.queue[0].at >= a.armed && a.queue[0].at-a.armed < minPostponement {
 		return
 	}
 	a.armed = a.queue[0].at

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"golang.org/x/sys/unix"
 )
 
 func TestBoottimeClockNeverGoesBackward(t *testing.T) {
@@ -56,6 +57,23 @@ func TestBoottimeTimersFireOnceAndNeverEarly(t *testing.T) {
 	}
 	if moved.Reset(0); <-got < 0 {
 		t.Error("a stopped timer fired")
+	}
+}
+
+func TestPostponedAlarmDoesNotWakeTheProcess(t *testing.T) {
+	a, err := newAlarms()
+	if err != nil {
+		t.Fatal(err)
+	}
+	alarm := a.afterFunc(time.Hour, func() {})
+	defer alarm.Stop()
+	alarm.Reset(3 * time.Hour)
+	var spec unix.ItimerSpec
+	if err := unix.TimerfdGettime(int(a.fd), &spec); err != nil {
+		t.Fatal(err)
+	}
+	if left := time.Duration(spec.Value.Nano()); left < 2*time.Hour {
+		t.Errorf("the kernel's timer expires in %v, want about 3h", left)
 	}
 }
 
