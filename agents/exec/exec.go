@@ -387,10 +387,13 @@ type capture struct {
 }
 
 func newCapture(keep int) (*capture, *os.File, error) {
-	r, w, err := os.Pipe()
-	if err != nil {
-		return nil, nil, err
+	// os.Pipe would add the program's end to the runtime's poller too, which costs five system calls.
+	var fds [2]int
+	if err := unix.Pipe2(fds[:], unix.O_CLOEXEC); err != nil {
+		return nil, nil, os.NewSyscallError("pipe2", err)
 	}
+	_, _ = unix.FcntlInt(uintptr(fds[0]), unix.F_SETFL, unix.O_NONBLOCK) // This cannot fail for a new pipe.
+	r, w := os.NewFile(uintptr(fds[0]), "|0"), os.NewFile(uintptr(fds[1]), "|1")
 	return &capture{pipe: r, tail: tail{keep: keep}}, w, nil
 }
 

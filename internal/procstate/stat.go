@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strconv"
 	"syscall"
 )
@@ -29,12 +28,23 @@ func (s Stat) IsAlive() bool { return s.State != 'Z' && s.State != 'X' || s.Thre
 
 // ReadStat returns the state of a process. After an error, use [IsGone] to find out whether the process has exited.
 func ReadStat(pid int) (Stat, error) {
-	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+	// This runs for every agent, and os.ReadFile would make ten system calls instead of three.
+	path := "/proc/" + strconv.Itoa(pid) + "/stat"
+	fd, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 	if err != nil {
-		return Stat{}, err
+		return Stat{}, &fs.PathError{Op: "open", Path: path, Err: err}
 	}
-	return parseStat(b)
+	defer func() { _ = syscall.Close(fd) }()
+	var b [maxStat]byte
+	n, err := syscall.Read(fd, b[:])
+	if err != nil {
+		return Stat{}, &fs.PathError{Op: "read", Path: path, Err: err}
+	}
+	return parseStat(b[:n])
 }
+
+// maxStat is more than the length of /proc/PID/stat, which has 52 fields.
+const maxStat = 2048
 
 // IsGone reports whether an error from [ReadStat] proves that the process does not exist. Other errors, such as a lack
 // of file descriptors, say nothing about the process.

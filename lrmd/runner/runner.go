@@ -120,7 +120,7 @@ func New(cfg Config) (*Executor, error) {
 // loop is the event loop. It is the only goroutine that uses the queue.
 func (e *Executor) loop() {
 	defer close(e.done)
-	timer := e.cfg.Clock.NewTimer(time.Hour)
+	timer := e.cfg.Clock.AfterFunc(time.Hour, func() { e.post(e.tick) }) // cheaper than NewTimer; see ADR 10
 	defer timer.Stop()
 	quit := e.quit
 	var grace <-chan time.Time
@@ -129,11 +129,6 @@ func (e *Executor) loop() {
 		select {
 		case f := <-e.events:
 			f()
-		case <-timer.C():
-			if !e.closing {
-				e.reapStuck()
-				e.apply(e.core.Tick(e.cfg.Clock.Now()))
-			}
 		case <-quit:
 			quit, e.closing = nil, true
 			grace = e.cfg.Clock.NewTimer(e.cfg.CloseGrace).C()
@@ -147,6 +142,14 @@ func (e *Executor) loop() {
 		}
 	}
 	e.shutDown()
+}
+
+// tick starts the operations that are due. It is harmless if none is.
+func (e *Executor) tick() {
+	if !e.closing {
+		e.reapStuck()
+		e.apply(e.core.Tick(e.cfg.Clock.Now()))
+	}
 }
 
 // shutDown reports a final result for every remaining operation, and removes all results from the journal. The
@@ -171,7 +174,7 @@ func (e *Executor) shutDown() {
 	}
 }
 
-func (e *Executor) arm(t clock.ChanTimer) {
+func (e *Executor) arm(t clock.Timer) {
 	d := time.Hour
 	if at, ok := e.core.Next(); ok && !e.closing {
 		d = max(0, at-e.cfg.Clock.Now())
