@@ -198,11 +198,13 @@ func (c *child) stopOnDemand(p *os.Process, ended <-chan struct{}) {
 }
 
 // killIfHung kills a daemon that stops sending watchdog pings, as systemd's WatchdogSec does. It measures the silence in
-// ticks, because a ticker skips the time for which the whole machine was paused. The daemon could not send pings then either.
+// ticks, so that a pause of the whole machine counts only once. The daemon could not send pings then either.
 func (c *child) killIfHung(p *os.Process, ended <-chan struct{}) {
-	const ticksPerLimit = 15
-	ticker := time.NewTicker(c.hangLimit / ticksPerLimit)
-	defer ticker.Stop()
+	// A healthy daemon pings every five ticks, so the first six ticks after a ping are timed together and never expire.
+	const ticksPerLimit, firstTicks = 15, 6
+	tick := c.hangLimit / ticksPerLimit
+	timer := time.NewTimer(firstTicks * tick)
+	defer timer.Stop()
 	for silent := 0; silent <= ticksPerLimit; {
 		select {
 		case <-ended:
@@ -211,8 +213,10 @@ func (c *child) killIfHung(p *os.Process, ended <-chan struct{}) {
 			return
 		case <-c.notify.alive:
 			silent = 0
-		case <-ticker.C:
-			silent++
+			timer.Reset(firstTicks * tick)
+		case <-timer.C:
+			silent = max(silent+1, firstTicks)
+			timer.Reset(tick)
 		}
 	}
 	c.log.logf(c.name, "killing the daemon because it has not sent a watchdog ping for %v", c.hangLimit)
