@@ -120,6 +120,7 @@ type Engine struct {
 	closed   sync.Once
 
 	aclEnabled chan struct{} // signals that a change has enabled ACLs
+	changed    chan struct{} // signals that the replica's state may differ from the last snapshot
 
 	// Owned by the run goroutine.
 	core    *replica.Core
@@ -127,6 +128,7 @@ type Engine struct {
 	callID  uint64
 	timers  map[string]dampeningTimer
 	ticking bool
+	changes uint64 // the replica's count of changes when Engine.changed was last signaled
 }
 
 // identity holds this node's ID and name once they are known.
@@ -168,6 +170,7 @@ func Open(cfg Config) (*Engine, error) {
 	e := &Engine{
 		cfg: cfg, clk: cfg.Clock, events: make(chan any, maxEvents), slots: make(chan struct{}, maxInFlight),
 		calls: map[uint64]*call{}, timers: map[string]dampeningTimer{}, aclEnabled: make(chan struct{}, 1),
+		changed: make(chan struct{}, 1),
 	}
 	e.named = make(chan struct{})
 	e.setName(cfg.NodeName)
@@ -304,7 +307,8 @@ func (e *Engine) run() {
 }
 
 // publishState makes the replica's state available to metrics and error messages. It also
-// wakes the disk writer if a reply is waiting for the disk, and schedules the next tick.
+// wakes the disk writer if a reply is waiting for the disk, wakes the snapshot writer after a change, and schedules
+// the next tick.
 func (e *Engine) publishState() {
 	now := coreState{mode: e.core.Mode(), members: e.core.Members(), diskHangs: e.core.DiskHangs()}
 	if *e.met.state.Load() != now {
@@ -316,6 +320,13 @@ func (e *Engine) publishState() {
 	if e.core.AwaitsDisk() {
 		select {
 		case e.disk.awaited <- struct{}{}:
+		default:
+		}
+	}
+	if n := e.core.Changes(); n != e.changes {
+		e.changes = n
+		select {
+		case e.changed <- struct{}{}:
 		default:
 		}
 	}

@@ -205,6 +205,7 @@ func (e *Engine) saveSnapshotsPeriodically() {
 		}
 		e.saveSnapshot(number, snapshot)
 		pause = min(max(snapshotEvery, snapshotShare*(e.clk.Now()-begin)), 8*snapshotEvery)
+		sleepOrWake(e.ctx, e.clk, savedAt+snapshotRefresh-pause-e.clk.Now(), e.changed)
 	}
 }
 
