@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// pingInterval is the pause between two pings of a local daemon.
+	// pingInterval is the time between two pings of a local daemon.
 	pingInterval = 2 * time.Second
 	// pingTimeout is how long a daemon may take to answer a ping.
 	pingTimeout = 4 * time.Second
@@ -21,7 +21,7 @@ const (
 // resumes answering. Pings are needed because the connection to a hung daemon stays open.
 func (e *Engine) watchDaemon(ctx context.Context, daemon step.Daemon) {
 	lost := false
-	for e.sleep(ctx, pingInterval) {
+	for e.sleep(ctx, pingInterval-e.cfg.Clock.Now()%pingInterval) { // all daemons are pinged in one wakeup
 		limited, cancel := context.WithTimeout(ctx, pingTimeout)
 		err := e.cfg.Ping(limited, daemon)
 		cancel()
