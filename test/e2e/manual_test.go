@@ -55,3 +55,21 @@ func TestDocumentedTicketCommandsWork(t *testing.T) {
 		t.Errorf("got fencing operations %v, want one for node3", fenced)
 	}
 }
+
+// This test checks the choice of the token timeout on whatever the lab runs on. The nodes are containers, which a
+// hypervisor pauses together with their host.
+func TestInitChoosesTokenTimeoutForTheRealMachine(t *testing.T) {
+	requireSafetySuite(t)
+	c := newCluster(t, 1)
+	one := c.Node(1)
+	c.run(one, "rm", "/etc/corosync/corosync.conf", "/etc/corosync/authkey")
+	hypervisor := strings.TrimSpace(c.try(one, "systemd-detect-virt", "--vm").Stdout)
+	out := c.run(one, "quorate", "init", "-y", "-i", "eth0")
+	t.Log(out)
+	token := c.run(one, "corosync-cmapctl", "-g", "runtime.config.totem.token")
+	isLong := strings.HasSuffix(token, "= 10000\n") || strings.HasSuffix(token, "= 30000\n")
+	isExplained := strings.Contains(out, "node1 runs on a virtual machine ("+hypervisor+")")
+	if isVirtual := hypervisor != "none"; isLong != isVirtual || isExplained != isVirtual {
+		t.Errorf("the hypervisor is %q, but %s", hypervisor, token)
+	}
+}

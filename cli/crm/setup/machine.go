@@ -20,7 +20,8 @@ type machine struct {
 	running bool
 	gateway string // the interface of the default route
 	addrs   []address
-	// virtualization is the output of systemd-detect-virt, such as kvm or none.
+	// virtualization is the hypervisor that systemd-detect-virt reports, such as kvm or none. For a container, it is the
+	// hypervisor of the container's host, because a pause of the host pauses the container too.
 	virtualization string
 }
 
@@ -33,7 +34,7 @@ const probeScript = `command -v quorate >/dev/null || { echo "Quorate is not ins
 [ -w "$QUORATE_ROOT/etc" ] || { echo "this command must be run as root" >&2; exit 1; }
 echo "name $(uname -n)"
 if systemctl is-active --quiet quorate-messagingd quorate-cibd; then echo "running yes"; fi
-echo "virtualization $(systemd-detect-virt 2>/dev/null)"
+echo "virtualization $(systemd-detect-virt --vm 2>/dev/null)"
 ip -o route show default
 ip -o addr show scope global`
 

@@ -18,11 +18,11 @@ const (
 	cloudToken   = 30 * time.Second
 )
 
-// tokenFor returns the token timeout for a machine on which systemd-detect-virt prints the given name. It returns 0 if
-// the default suits the machine.
+// tokenFor returns the token timeout for a machine on which "systemd-detect-virt --vm" prints the given name. It returns
+// 0 if the default suits the machine.
 func tokenFor(virtualization string) time.Duration {
 	switch virtualization {
-	case "", "none", "container-other", "openvz", "lxc", "lxc-libvirt", "systemd-nspawn", "docker", "podman", "rkt", "proot", "pouch":
+	case "", "none":
 		return 0
 	case "amazon", "google", "microsoft":
 		return cloudToken
@@ -44,7 +44,7 @@ func chooseToken(f *ringconf.File, machines []machine, hosts []string) Plan {
 		return nil
 	}
 	f.Set("totem.token", strconv.FormatInt(token.Milliseconds(), 10))
-	what := fmt.Sprintf("choose a token timeout of %.0f s (totem.token), because %s is a virtual machine (%s), "+
+	what := fmt.Sprintf("choose a token timeout of %.0f s (totem.token), because %s runs on a virtual machine (%s), "+
 		"and the default timeout would mistake a short pause for a failure", token.Seconds(), worst.name, worst.virtualization)
 	return Plan{{what: what, nodes: hosts}}
 }

@@ -15,9 +15,8 @@ import (
 func TestVirtualMachinesGetTolerantTokenTimeout(t *testing.T) {
 	for _, c := range []struct{ first, second, token, why string }{
 		{"none", "", "", ""},
-		{"systemd-nspawn", "lxc", "", ""},
-		{"none", "kvm", "10000", "10 s (totem.token), because b is a virtual machine (kvm)"},
-		{"microsoft", "vmware", "30000", "30 s (totem.token), because a is a virtual machine (microsoft)"},
+		{"none", "kvm", "10000", "10 s (totem.token), because b runs on a virtual machine (kvm)"},
+		{"microsoft", "vmware", "30000", "30 s (totem.token), because a runs on a virtual machine (microsoft)"},
 	} {
 		machines := []machine{
 			parseMachine("a", "name a\n2: eth0 inet 192.0.2.1/24 scope global\nvirtualization "+c.first),
