@@ -174,11 +174,11 @@ func leavesRoleOpen(c *status.Cluster, n *status.Node, rsc string, last *etree.E
 // findMigrationTo returns the record of a migration that may have brought a resource to the given online node. A
 // migration counts only if it is newer than the node's last operation on the resource.
 func (ce *certifier) findMigrationTo(rsc, uuid, name string) *etree.Element {
-	if n := ce.Peers.ByUUID(uuid); (n == nil || !n.Online()) && len(ce.Holders(name)) == 0 {
-		return nil
-	}
 	last, err := graph.ParseKey(document.Get(history.Last(ce.HistoryOf(uuid, rsc)), "transition-key"))
 	if err != nil {
+		return nil
+	}
+	if n := ce.Peers.ByUUID(uuid); (n == nil || !n.Online()) && len(ce.Holders(name)) == 0 {
 		return nil
 	}
 	for state := range document.Children(document.Section(ce.Root, "status"), "node_state") {
