@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
@@ -222,12 +224,36 @@ func (l *Node) whyNoAccess(rsc string) string {
 	default:
 		return ""
 	}
-	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
-	if err != nil || !c.EnableUnfencing {
+	c := l.clusterWithUnfencing()
+	if c == nil {
 		return ""
 	}
 	if r := c.FindResource(rsc, status.MatchBasename); r != nil && !r.Is(status.NeedsUnfencing) {
 		return ""
 	}
 	return why
+}
+
+// clusterWithUnfencing returns the CIB as the scheduler reads it, or nil if unfencing is disabled. Most clusters do not
+// use unfencing, and must not pay for unpacking the whole CIB before each start.
+func (l *Node) clusterWithUnfencing() *status.Cluster {
+	if !mentionsUnfencing(document.Child(l.Root, "configuration")) {
+		return nil
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
+	if err != nil || !c.EnableUnfencing {
+		return nil
+	}
+	return c
+}
+
+// mentionsUnfencing reports whether any setting has the value "unfencing". Older schemas have that value in the
+// attribute "requires" of an operation.
+func mentionsUnfencing(config *etree.Element) bool {
+	for e := range document.All(config, "") {
+		if e.Tag == "nvpair" && document.Get(e, "value") == "unfencing" || e.Tag == "op" && document.Get(e, "requires") == "unfencing" {
+			return true
+		}
+	}
+	return false
 }

@@ -25,8 +25,8 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	if len(names) == 0 {
 		return nil
 	}
-	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
-	if err != nil || !c.EnableUnfencing {
+	c := l.clusterWithUnfencing()
+	if c == nil {
 		return nil
 	}
 	n := c.FindNode(r.name)

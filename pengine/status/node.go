@@ -296,6 +296,9 @@ func (c *Cluster) wasNeverUsed(n *Node) bool {
 		own := document.Get(state, "uname") == n.Name || document.ID(state) == string(n.ID)
 		for h := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 			connection := document.ID(h) == n.Connection.ID
+			if !own && !connection {
+				continue
+			}
 			for op := range document.Children(h, "lrm_rsc_op") {
 				rc := ExitCode(intAttr(op, "rc-code", 0))
 				if own || connection && rc == ExitOK && document.Get(op, "operation") != "stop" {
