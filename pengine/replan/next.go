@@ -58,6 +58,12 @@ func (l *Ledger) Next(cib *etree.Element, g *graph.Graph) *Plan {
 		blockedNodes:   map[string]bool{},
 		migrationNodes: map[string]bool{},
 		unsettledNodes: map[string]bool{},
+		runningOn:      map[string][]*trackedAction{},
+	}
+	for _, a := range l.acts { // the iteration order does not matter
+		if a.state == Running {
+			n.runningOn[a.src.OnNode] = append(n.runningOn[a.src.OnNode], a)
+		}
 	}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
@@ -83,6 +89,7 @@ type planner struct {
 	hasCounterpart map[*trackedAction]bool          // the fired actions that have a counterpart in the new graph
 	blocked        map[string]bool                  // the sets of related resources that get no new actions
 	blockedNodes   map[string]bool                  // nodes with a running fencing or shutdown that the new graph lacks
+	runningOn      map[string][]*trackedAction      // the running actions of the former transition, by node
 	again          bool
 	// migrationNodes holds the source and target nodes of the migrations that are still running from the previous
 	// transition. It omits the migrations that the new graph takes over.
@@ -327,10 +334,5 @@ func (n *planner) hasUnseenAction(primitive string) bool {
 // hasRunningAction reports whether any running action on the node satisfies the given
 // predicate.
 func (n *planner) hasRunningAction(node string, like func(*trackedAction) bool) bool {
-	for _, a := range n.l.acts {
-		if a.state == Running && a.src.OnNode == node && like(a) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(n.runningOn[node], like)
 }
