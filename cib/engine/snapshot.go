@@ -100,6 +100,9 @@ func (f *snapshotFile) record(body []byte) []byte {
 func (f *snapshotFile) extend(number uint64, s *replica.Snapshot) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if number < f.written {
+		return true
+	}
 	change := f.log.Next(s)
 	if change == nil {
 		return false
@@ -121,6 +124,13 @@ func (f *snapshotFile) extend(number uint64, s *replica.Snapshot) bool {
 	}
 	_, err = file.Write(data)
 	return errors.Join(err, file.Close()) == nil
+}
+
+// isFailing reports whether the latest attempt to write the whole snapshot failed.
+func (f *snapshotFile) isFailing() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.failing
 }
 
 // nextNumber returns the next snapshot number. The event loop calls it whenever it takes a
@@ -203,7 +213,9 @@ func (e *Engine) saveSnapshotsPeriodically() {
 		if err != nil {
 			return
 		}
-		e.saveSnapshot(number, snapshot)
+		if snapshot != nil && (e.snapshot.isFailing() || !e.snapshot.extend(number, snapshot)) {
+			e.saveSnapshot(number, snapshot)
+		}
 		pause = min(max(snapshotEvery, snapshotShare*(e.clk.Now()-begin)), 8*snapshotEvery)
 		sleepOrWake(e.ctx, e.clk, savedAt+snapshotRefresh-pause-e.clk.Now(), e.changed)
 	}
