@@ -6,6 +6,7 @@ package engine
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -79,4 +80,52 @@ func TestBatchDelayAppliesOnlyToPendingOperations(t *testing.T) {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}
+}
+
+func remoteWrite(n int, on step.Machine) step.Write {
+	w := recordWrite(n, strconv.Itoa(n), false)
+	if w.On = on; on != 0 {
+		w.Req.XPath = fmt.Sprintf("/cib/status[%d]", on)
+	}
+	return w
+}
+
+func TestInterleavedRecordsOfRemoteNodeShareBatch(t *testing.T) {
+	waiting := newQueue[step.Action]()
+	for n, on := range []step.Machine{2, 1, 0, 2, 1} {
+		waiting.push(remoteWrite(n+1, on))
+	}
+	if _, tokens := batchWrites(remoteWrite(0, 1), waiting); !slices.Equal(tokens, []step.Token{2, 5}) {
+		t.Errorf("batched the tokens %v, want 2 and 5", tokens)
+	}
+}
+
+func TestOnlyRemoteRecordsOvertakeRecordsOfOtherMachines(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		waiting := newQueue[step.Action]()
+		var writes []step.Write
+		for n := range 40 {
+			w := remoteWrite(n, step.Machine(rapid.IntRange(0, 3).Draw(t, "machine")))
+			w.History = rapid.SampledFrom([]string{"", "a", "b", "c", "d", "e"}).Draw(t, "resource")
+			writes = append(writes, w)
+			waiting.push(w)
+		}
+		var order []step.Token
+		for len(waiting.list) > 0 {
+			first, _ := waiting.pop(t.Context())
+			all, more := batchWrites(first, waiting)
+			order = append(append(order, all.(step.Write).Token), more...)
+		}
+		if len(order) != len(writes) || len(slices.Compact(slices.Sorted(slices.Values(order)))) != len(writes) {
+			t.Fatalf("writes were lost or repeated: %v", order)
+		}
+		for i, token := range order {
+			for _, later := range order[i+1:] {
+				w, passed := writes[token], writes[later]
+				if later < token && (w.On == 0 || w.On == passed.On || w.History == "" || passed.History == "") {
+					t.Fatalf("%+v overtook %+v", w, passed)
+				}
+			}
+		}
+	})
 }

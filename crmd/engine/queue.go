@@ -52,16 +52,32 @@ func (q *queue[T]) pop(ctx context.Context) (x T, ok bool) {
 	}
 }
 
-// popIf removes the first item if the given function returns true for it. It reports
-// whether an item was removed.
-func (q *queue[T]) popIf(fits func(T) bool) bool {
+// A verdict tells [queue.extract] what to do with an item.
+type verdict int
+
+const (
+	takeItem verdict = iota // remove the item and go on
+	skipItem                // leave the item and go on
+	stopHere                // leave the item and all later ones
+)
+
+// extract shows the items to a function in order, and removes those that the function takes.
+func (q *queue[T]) extract(judge func(T) verdict) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.list) == 0 || !fits(q.list[0]) {
-		return false
+	var skipped []T
+	seen := 0
+	for _, x := range q.list {
+		v := judge(x)
+		if v == stopHere {
+			break
+		}
+		if seen++; v == skipItem {
+			skipped = append(skipped, x)
+		}
 	}
-	q.list = q.list[1:]
-	return true
+	q.list = q.list[seen-len(skipped):]
+	copy(q.list, skipped)
 }
 
 // clear discards all queued items.

@@ -327,7 +327,7 @@ func (l *machine) ownWrite(req cib.Request, then func(cib.Version, error)) {
 
 func (l *machine) emitWrite(w step.Write, then func(cib.Version, error)) {
 	if l.on != 0 { // a remote node
-		w.Req = l.unlessTakenOver(l.name, w.Req)
+		w.Req, w.On = l.unlessTakenOver(l.name, w.Req), l.on
 	}
 	w.Token, w.Req.Client = l.NextToken(), "crmd"
 	l.writes[w.Token] = then

@@ -56,13 +56,16 @@ type (
 	// Send multicasts a message.
 	Send struct{ Msg *wire.Message }
 	// Write changes the CIB. The result arrives as a [WriteDone] event. Writes and
-	// attribute updates are executed one at a time, in order.
+	// attribute updates are executed one at a time, and in order except as described for On.
 	Write struct {
 		Token Token
 		Req   cib.Request
 		// History holds the ID of a resource if the request only adds operation records of that resource to the
 		// status section. Such writes may be batched. For any other request, History is empty.
 		History string
+		// On is the machine whose status the write changes, or 0 for this node and for all other writes. Operation
+		// records of a remote node may overtake those of other machines.
+		On Machine
 		// Pending is set if the write holds only records of pending operations. A later result may
 		// overwrite such records.
 		Pending bool
