@@ -106,7 +106,8 @@ func (c *cluster) saveLogs() error {
 }
 
 // configuration returns the CIB's configuration section. The resources are spread evenly over all nodes. Each has one
-// other node to which it can move, and is probed only on those two nodes.
+// other node to which it can move, and is probed only on those two nodes. The periodic check of the fence device is off,
+// because it runs the agent once for each pair of a cluster node and a target, and here all those runs share one machine.
 func (c *cluster) configuration() string {
 	var resources, constraints strings.Builder
 	all := slices.Concat(c.Nodes(), c.remotes)
@@ -129,7 +130,8 @@ func (c *cluster) configuration() string {
 		}
 	}
 	return `<configuration><crm_config><cluster_property_set id="options">
-<nvpair id="options-fencing" name="stonith-enabled" value="true"/></cluster_property_set></crm_config>
+<nvpair id="options-fencing" name="stonith-enabled" value="true"/>
+<nvpair id="options-check" name="fencing-check-interval" value="0"/></cluster_property_set></crm_config>
 <resources>` + resources.String() + `</resources><constraints>` + constraints.String() + `</constraints>
 <rsc_defaults><meta_attributes id="defaults"><nvpair id="defaults-stickiness" name="resource-stickiness" value="1"/>
 </meta_attributes></rsc_defaults></configuration>`
