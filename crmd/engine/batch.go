@@ -59,13 +59,17 @@ const (
 )
 
 // lastWrite records when the previous write began and ended.
-type lastWrite struct{ began, ended time.Duration }
+type lastWrite struct {
+	began, ended time.Duration
+	leftOthers   bool // other writes were already waiting when it began
+}
 
 // batchDelay returns how long to delay writing the record of a pending operation. The delay allows the record to
 // be batched with other records, or with the operation's result. The delay equals the duration of the previous
-// write, up to maxBatchDelay, so it is negligible on a quiet cluster.
+// write, up to maxBatchDelay, so it is negligible on a quiet cluster. A record that was queued throughout that write
+// has waited long enough, and a further delay would only let the backlog grow.
 func (l lastWrite) batchDelay(next step.Action, now time.Duration) time.Duration {
-	if w, ok := next.(step.Write); !ok || !w.Pending || now-l.ended > busyWindow {
+	if w, ok := next.(step.Write); !ok || !w.Pending || l.leftOthers || now-l.ended > busyWindow {
 		return 0
 	}
 	return min(l.ended-l.began, maxBatchDelay)

@@ -76,9 +76,16 @@ func TestBatchDelayAppliesOnlyToPendingOperations(t *testing.T) {
 		pending         bool
 		took, ago, want time.Duration
 	}{{true, 2 * ms, 0, 2 * ms}, {true, time.Minute, 0, maxBatchDelay}, {true, time.Minute, 2 * busyWindow, 0}, {false, time.Minute, 0, 0}} {
-		if got := (lastWrite{0, c.took}).batchDelay(recordWrite(0, "a", c.pending), c.took+c.ago); got != c.want {
+		if got := (lastWrite{ended: c.took}).batchDelay(recordWrite(0, "a", c.pending), c.took+c.ago); got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
+	}
+}
+
+func TestBacklogIsNotDelayed(t *testing.T) {
+	last := lastWrite{ended: time.Second, leftOthers: true}
+	if got := last.batchDelay(recordWrite(0, "a", true), last.ended); got != 0 {
+		t.Errorf("a record that has waited in the queue is delayed by %v", got)
 	}
 }
 

@@ -246,7 +246,7 @@ func (e *Engine) runWriter(ctx context.Context) {
 		}
 		last.began = e.cfg.Clock.Now()
 		eff, along := batchWrites(eff, e.writes)
-		eff = numbered(eff)
+		eff, last.leftOthers = numbered(eff), !e.writes.isEmpty()
 		for attempt := 0; ; attempt++ {
 			t, v, err := e.write(ctx, eff)
 			outcome := cib.OutcomeOf(err)

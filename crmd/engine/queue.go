@@ -80,6 +80,12 @@ func (q *queue[T]) extract(judge func(T) verdict) {
 	copy(q.list, skipped)
 }
 
+func (q *queue[T]) isEmpty() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.list) == 0
+}
+
 // clear discards all queued items.
 func (q *queue[T]) clear() {
 	q.mu.Lock()
