@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/certificate"
+	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -192,6 +193,11 @@ func (t *transitions) deleteLastFailure(uuid, rsc string) {
 // aborted the graph. This method writes the timeout to the CIB, so that the scheduler sees it.
 func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 	f := r.flights[a.ID]
+	if r.ledger.State(a.ID) == replan.Done {
+		// The confirmation and the timeout have crossed. The transition engine has given up on the graph all the same.
+		t.schedule("the result of " + a.OperationKey + " was late")
+		return
+	}
 	if f != nil && t.mayBeQueued(r, f) {
 		// The action might still be queued in the executor, so it has not really timed out. However, the
 		// transition engine has already given up on the action. Start a new transition that waits for the result.

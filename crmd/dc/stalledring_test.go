@@ -46,3 +46,27 @@ func TestActionTimesOutOnlyAfterRingCouldHaveFormedAgain(t *testing.T) {
 		})
 	}
 }
+
+func TestTimeoutThatCrossesConfirmationIsNoError(t *testing.T) {
+	d := controllerWith(t, `<node_state id="2" uname="node2"/>`)
+	n := d.Peers.Get(2)
+	n.Name, n.Ring, n.Member = "node2", true, messaging.MemberID{Node: 2}
+	g := graphOf(graph.Action{
+		Kind: graph.RscOp, Operation: "stop", OperationKey: "web_stop_0", OnNode: "node2", OnNodeUUID: "2",
+		Primitive: &graph.Primitive{ID: "web"},
+	})
+	d.transitions.startTransition(g, pengine.Reply{}, nil)
+	stop := g.Synapses[0].Actions[0]
+	d.Step(&transition.Fire{Action: stop})
+	d.transitions.confirm(stop.ID, false, false, false)
+	d.Take()
+	d.Step(&transition.Timeout{Action: stop})
+	for _, a := range d.Take() {
+		if log, ok := a.(step.Log); ok && log.Level == step.Error {
+			t.Errorf("the DC logged %q for a successful action", log.Msg)
+		}
+	}
+	if !d.transitions.pending {
+		t.Error("the DC does not plan again, although the transition engine has aborted the graph")
+	}
+}
