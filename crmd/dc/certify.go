@@ -44,9 +44,9 @@ func (ce *certifier) withCertificate(a graph.Action) graph.Action {
 	}
 	c := certificate.Certificate{Resource: a.Primitive.ID}
 	for state := range document.Children(document.Section(ce.Root, "status"), "node_state") {
-		if uuid, name := document.ID(state), document.Get(state, "uname"); uuid != a.OnNodeUUID {
-			kind, evidence := ground(c.Resource, uuid, name)
-			c.Grounds = append(c.Grounds, certificate.Ground{Node: name, Kind: kind, Evidence: evidence})
+		if document.ID(state) != a.OnNodeUUID {
+			kind, evidence := ground(c.Resource, state)
+			c.Grounds = append(c.Grounds, certificate.Ground{Node: document.Get(state, "uname"), Kind: kind, Evidence: evidence})
 		}
 	}
 	for _, n := range ce.Peers.All() {
@@ -59,12 +59,13 @@ func (ce *certifier) withCertificate(a graph.Action) graph.Action {
 }
 
 // inactiveEvidence returns the evidence that a resource does not run on a node.
-func (ce *certifier) inactiveEvidence(rsc, uuid, name string) (certificate.Kind, string) {
-	if migration := ce.findMigrationTo(rsc, uuid, name); migration != nil {
+func (ce *certifier) inactiveEvidence(rsc string, state *etree.Element) (certificate.Kind, string) {
+	uuid, name := document.ID(state), document.Get(state, "uname")
+	records, n := view.HistoryIn(state, rsc), ce.Peers.ByUUID(uuid)
+	last, isInactive := history.Last(records), !history.MayRun(records)
+	if migration := ce.findMigrationTo(rsc, uuid, name, last); migration != nil {
 		return certificate.MayRun, document.Get(migration, "operation_key")
 	}
-	records, n := ce.HistoryOf(uuid, rsc), ce.Peers.ByUUID(uuid)
-	last, isInactive := history.Last(records), !history.MayRun(records)
 	switch {
 	case ce.writer.isErasing(uuid), last == nil && ce.Nodes.Get(uuid).IsFenced():
 		return certificate.Fenced, ce.Nodes.Get(uuid).Report().Event.ID
@@ -108,8 +109,9 @@ func (ce *certifier) clusterState() *status.Cluster {
 }
 
 // unpromotedEvidence returns the evidence that no instance of a resource is promoted on a node.
-func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kind, string) {
-	for instance := range document.All(ce.NodeState(uuid), "lrm_resource") {
+func (ce *certifier) unpromotedEvidence(rsc string, state *etree.Element) (certificate.Kind, string) {
+	uuid, name := document.ID(state), document.Get(state, "uname")
+	for instance := range document.All(state, "lrm_resource") {
 		last := history.Last(instance)
 		if status.StripInstance(document.ID(instance)) != status.StripInstance(rsc) || !history.MayBePromoted(last) {
 			continue
@@ -172,9 +174,12 @@ func leavesRoleOpen(c *status.Cluster, n *status.Node, rsc string, last *etree.E
 }
 
 // findMigrationTo returns the record of a migration that may have brought a resource to the given online node. A
-// migration counts only if it is newer than the node's last operation on the resource.
-func (ce *certifier) findMigrationTo(rsc, uuid, name string) *etree.Element {
-	last, err := graph.ParseKey(document.Get(history.Last(ce.HistoryOf(uuid, rsc)), "transition-key"))
+// migration counts only if it is newer than lastRecord, the node's last operation on the resource.
+func (ce *certifier) findMigrationTo(rsc, uuid, name string, lastRecord *etree.Element) *etree.Element {
+	if lastRecord == nil {
+		return nil
+	}
+	last, err := graph.ParseKey(document.Get(lastRecord, "transition-key"))
 	if err != nil {
 		return nil
 	}
@@ -182,7 +187,7 @@ func (ce *certifier) findMigrationTo(rsc, uuid, name string) *etree.Element {
 		return nil
 	}
 	for state := range document.Children(document.Section(ce.Root, "status"), "node_state") {
-		record := document.ChildWith(ce.HistoryOf(document.ID(state), rsc), "lrm_rsc_op", "id", rsc+"_migrate_to_0")
+		record := document.ChildWith(view.HistoryIn(state, rsc), "lrm_rsc_op", "id", rsc+"_migrate_to_0")
 		key, err := graph.ParseKey(document.Get(record, "transition-key"))
 		if err == nil && document.Get(record, "migrate_target") == name && key.UUID == last.UUID &&
 			key.TransitionID > last.TransitionID {

@@ -25,7 +25,7 @@ func TestCertificateReportsCopyFoundByStoppedRoleMonitor(t *testing.T) {
 		d := controllerWith(t, fmt.Sprintf(state, "11111111-2222-3333-4444-555555555555", exit))
 		document.Add(document.At(d.Root, "configuration", "resources"), "primitive",
 			"id", "db", "class", "ocf", "provider", "heartbeat", "type", "Dummy")
-		if got, _ := d.certifier.inactiveEvidence("db", "2", "node2"); got != want {
+		if got, _ := d.certifier.inactiveEvidence("db", d.NodeState("2")); got != want {
 			t.Errorf("after the monitor's exit code %d, the evidence is %q, want %q", exit, got, want)
 		}
 	}

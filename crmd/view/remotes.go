@@ -82,7 +82,12 @@ func (c *Cluster) UnfencedRival() string {
 
 // HistoryOf returns the lrm_resource element of a resource on a node, or nil.
 func (c *Cluster) HistoryOf(uuid, rsc string) *etree.Element {
-	return document.ChildWith(document.At(c.NodeState(uuid), "lrm", "lrm_resources"), "lrm_resource", "id", rsc)
+	return HistoryIn(c.NodeState(uuid), rsc)
+}
+
+// HistoryIn returns the lrm_resource element of a resource in a node_state element, or nil.
+func HistoryIn(state *etree.Element, rsc string) *etree.Element {
+	return document.ChildWith(document.At(state, "lrm", "lrm_resources"), "lrm_resource", "id", rsc)
 }
 
 // RemoteState returns a node_state element for a remote node, with the given additional attributes.
