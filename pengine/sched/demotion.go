@@ -290,10 +290,10 @@ func (r *rsc) roleHolders() []*rsc {
 }
 
 // primitives returns the resource itself if it is a primitive, and otherwise its primitive
-// descendants.
+// descendants. The caller must not modify the result.
 func (r *rsc) primitives() []*rsc {
 	if r.Variant == status.Primitive {
-		return []*rsc{r}
+		return r.self[:]
 	}
 	var list []*rsc
 	for _, child := range r.children {

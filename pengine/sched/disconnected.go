@@ -5,6 +5,7 @@ package sched
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -61,6 +62,7 @@ func (s *scheduler) mayLoseUnmanaged(n *node) bool { return s.lacksConnection(n)
 // withholdDependentsOfUnattended looks for unmanaged resources that might have stopped running. It blocks each start or
 // promotion that depends on such a resource. See [scheduler.mayLoseUnmanaged].
 func (s *scheduler) withholdDependentsOfUnattended() {
+	needs := sync.OnceValue(s.startRequirements)
 	for _, n := range s.nodes {
 		if len(n.Running) == 0 || !s.mayLoseUnmanaged(n) {
 			continue
@@ -70,12 +72,11 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 		if s.endsGuest(n) {
 			warning = endingGuestWarning(n)
 		}
-		needs := s.startRequirements()
 		for _, a := range s.actions {
 			if a.task != taskStart && a.task != taskPromote || !a.is(inGraph) || !a.rsc.isVariant(status.Primitive) {
 				continue
 			}
-			if slices.ContainsFunc(needs.of(a.rsc), func(p *rsc) bool { return p.isOnlyProvidedBy(n) }) || a.joinsUnmanagedOn(n) {
+			if slices.ContainsFunc(needs().of(a.rsc), func(p *rsc) bool { return p.isOnlyProvidedBy(n) }) || a.joinsUnmanagedOn(n) {
 				s.withhold([]*action{a}, warning)
 			}
 		}

@@ -88,6 +88,26 @@ func (t *tally) firstObstacle() memberState {
 	return t.states[slices.IndexFunc(t.states, func(s memberState) bool { return s.missing || s.unrunnable })]
 }
 
+// isSettledCompletion reports whether the action completes a group's start or stop, and already has every flag that
+// runnable members can give it. Each member that restarts updates that action, so evaluating the orderings with all
+// members again would take quadratic time.
+func (a *action) isSettledCompletion() bool {
+	if a.rsc == nil || a.is(optional) || !a.is(alwaysInGraph) || a.task != taskStarted && a.task != taskStopped {
+		return false
+	}
+	g, ok := a.rsc.v.(group)
+	return ok && g.tally(primitiveTask(g.children[0], a.task), nil).unrunnable == 0 &&
+		g.tally(a.task, a.node).missing == len(g.children)
+}
+
+// followsRunnableMember reports whether an input of a group's action is the implicit ordering after a runnable action of
+// a member. Such an input cannot change an action for which [action.isSettledCompletion] is true.
+func (a *action) followsRunnableMember(in *orderingEdge) bool {
+	const implicit = relFirstImpliesThen | relUnrunnableFirstBlocks | relFirstImpliesThenGraphed
+	first := in.action
+	return in.rel&^implicit == 0 && first.is(runnable) && first.rsc != nil && first.rsc.parent == a.rsc
+}
+
 // groupHome returns the node that a group's members are assigned to. It returns nil if they are assigned to no node or
 // to several.
 func (r *rsc) groupHome() *node {

@@ -79,7 +79,7 @@ func TestWorkGrowsSlowlyWithGroupLength(t *testing.T) {
 		"half started": {groupState{running: 0.5}, true, 5},
 		"move":         {groupState{running: 1, ban: "1"}, true, 5},
 		"half stops":   {groupState{running: 1, ban: "*"}, true, 5},
-		"restart":      {groupState{running: 1, failed: true}, true, 17}, // quadratic, as the design page explains
+		"restart":      {groupState{running: 1, failed: true}, true, 5},
 	} {
 		t.Run(name, func(t *testing.T) {
 			steps := func(members int) int {

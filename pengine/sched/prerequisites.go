@@ -3,7 +3,10 @@
 
 package sched
 
-import "slices"
+import (
+	"slices"
+	"sync"
+)
 
 // This file prevents ordering cycles that involve the connection to a remote or guest node. Nothing can
 // run on such a node until its connection has started, so the connection's prerequisites must not
@@ -129,7 +132,7 @@ func (s *scheduler) connectBeforeProbing() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return
 	}
-	stuck := slices.Clone(s.nodes)
+	stuck, needs := slices.Clone(s.nodes), sync.OnceValue(s.startRequirements)
 	// Apply each step to all nodes before going on to the next step, because one cycle can pass through several
 	// connections.
 	forEachStuck := func(step func(start *action, n *node)) {
@@ -153,13 +156,13 @@ func (s *scheduler) connectBeforeProbing() {
 	forEachStuck(func(start *action, n *node) {
 		s.skipProbes(start, n, func(r *rsc) bool { return avoids(r, n) && (isIdle(n) || !r.mayHaveBeenAllowedOn(n, true)) })
 	})
-	forEachStuck(func(start *action, _ *node) { s.skipOptionalOrders(start) })
+	forEachStuck(func(start *action, _ *node) { s.skipOptionalOrders(start, needs()) })
 	// As a last resort, let the connection start without waiting for further probes on its node. If the node is known
 	// to run no resources, any probe can be skipped. On any other node, a resource might be running even though its
 	// score there is negative. On such a node, skip only the probes of the connection's own prerequisites, which
 	// banPrerequisites has banned from the node.
 	forEachStuck(func(start *action, n *node) {
-		banned := s.startRequirements().of(start.rsc)
+		banned := needs().of(start.rsc)
 		s.skipProbes(start, n, func(r *rsc) bool { return isIdle(n) || avoids(r, n) && slices.Contains(banned, r) })
 	})
 	forEachStuck(func(_ *action, n *node) {
@@ -211,8 +214,7 @@ func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool)
 //
 // Removing a serializing ordering is safe. The rest of the cycle makes the two actions run in the opposite order, so
 // they still cannot overlap.
-func (s *scheduler) skipOptionalOrders(start *action) {
-	needs := s.startRequirements()
+func (s *scheduler) skipOptionalOrders(start *action, needs requirements) {
 	needed := slices.Concat([]*rsc{start.rsc, start.rsc.launcher}, needs.of(start.rsc), needs.of(start.rsc.launcher))
 	containsNeeded := func(x *rsc) bool {
 		return slices.ContainsFunc(needed, func(r *rsc) bool { return r == x || r.hasAncestor(x) })

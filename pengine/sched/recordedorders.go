@@ -114,7 +114,7 @@ func (orders endingOrders) after(first ending) []namedTask {
 			list = append(list, t)
 		}
 	}
-	for ; len(todo) > 0; todo = todo[1:] {
+	for ; len(todo) > 0 && len(list) < maxRecordedOrders; todo = todo[1:] {
 		e := todo[0]
 		for r := e.rsc; r != nil; r = r.parent {
 			for _, then := range orders[ending{r, e.task}] {
@@ -133,13 +133,14 @@ func (s *scheduler) prerequisitesParam(r *rsc) string {
 	if value, ok := s.former.params[r]; ok {
 		return value
 	}
-	orders := slices.Clone(s.formerOrders(r))
+	former := s.formerOrders(r)
+	orders := slices.Clone(former)
 	for _, task := range []string{taskStop, taskDemote} {
 		if task == taskDemote && !r.top().Is(status.Promotable) && !r.InBundle() {
 			continue
 		}
 		for _, then := range s.former.configured.after(ending{r, task}) {
-			if o := (recordedOrder{task, then}); !slices.Contains(orders, o) {
+			if o := (recordedOrder{task, then}); !slices.Contains(former, o) {
 				orders = append(orders, o)
 			}
 		}

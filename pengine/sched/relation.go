@@ -308,8 +308,12 @@ func (s *scheduler) update(then *action) {
 		then.runnableBefore = 0
 		then.clear(runnable)
 	}
+	settled := then.isSettledCompletion()
 	for _, v := range slices.Backward(then.before) {
-		s.updateFrom(then, v, &ch)
+		if !settled || !then.followsRunnableMember(v) {
+			s.updateFrom(then, v, &ch)
+			settled = then.isSettledCompletion()
+		}
 	}
 	if then.minRunnable > 0 {
 		if last == then.flags {

@@ -20,7 +20,7 @@ import (
 // The result is false if r is banned from the node regardless of node attributes. If the argument trustsBans is false,
 // such a ban is ignored unless it also has resource-discovery=never.
 func (r *rsc) mayHaveBeenAllowedOn(n *node, trustsBans bool) bool {
-	place, isExclusive := r.allowed.get(n), r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
+	place, isExclusive := r.allowed.peek(n), r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
 	isAdmitted := place != nil && (!isExclusive || place.probe == status.ProbeExclusive)
 	for x := r; x != nil; x = x.parent {
 		for _, l := range x.locations {

@@ -88,6 +88,7 @@ type rsc struct {
 	*status.Resource
 	s        *scheduler
 	v        variant
+	self     [1]*rsc // lets [rsc.primitives] return a primitive without an allocation
 	parent   *rsc
 	children []*rsc
 	launcher *rsc
@@ -174,7 +175,7 @@ func (s *scheduler) wrap(r *status.Resource, parent *rsc) *rsc {
 		number:   instanceNumber(r.ID),
 		allowed:  s.newTable(&r.Allowed),
 	}
-	s.of[r] = w
+	s.of[r], w.self[0] = w, w
 	switch r.Variant {
 	case status.Primitive:
 		w.v = primitive{w}

@@ -241,7 +241,7 @@ func (c *Cluster) collectMetaAttributes(r *Resource) {
 	rule.Blocks(r.XML, "meta_attributes", "", in, r.Meta)
 	held := map[string]string{}
 	for p := r.Parent; p != nil; p = p.Parent {
-		rule.Blocks(p.XML, "meta_attributes", "", in, held)
+		rule.Blocks(p.attributeSets(), "meta_attributes", "", in, held)
 	}
 	for k, v := range held { // any order: the names are independent of each other
 		add(k, v)
@@ -397,6 +397,12 @@ func (c *Cluster) unpackGroup(r *Resource, instance string) error {
 		return !has || !ok || b
 	}
 	r.Ordered, r.Colocated = on("ordered"), on("collocated")
+	r.withoutMembers = &etree.Element{Tag: r.XML.Tag}
+	for e := range document.Children(r.XML, "") {
+		if e.Tag != "primitive" {
+			r.withoutMembers.Child = append(r.withoutMembers.Child, e) // the element's parent is still r.XML
+		}
+	}
 	for e := range document.Children(r.XML, "primitive") {
 		if k, err := c.unpackResource(e, r, instance); err == nil {
 			r.Children = append(r.Children, k)

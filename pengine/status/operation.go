@@ -83,7 +83,7 @@ func (c *Cluster) Params(r *Resource, n *Node) map[string]string {
 	}
 	p := map[string]string{}
 	for h := r; h != nil; h = h.Parent {
-		rule.Blocks(h.XML, "instance_attributes", "", in, p)
+		rule.Blocks(h.attributeSets(), "instance_attributes", "", in, p)
 	}
 	if r.params == nil {
 		r.params = map[*Node]map[string]string{}
@@ -96,7 +96,7 @@ func (c *Cluster) Params(r *Resource, n *Node) map[string]string {
 // between nodes.
 func (r *Resource) paramsVary() bool {
 	for h := r; h != nil; h = h.Parent {
-		for set := range document.Children(h.XML, "instance_attributes") {
+		for set := range document.Children(h.attributeSets(), "instance_attributes") {
 			if document.Child(set, "rule") != nil {
 				return true
 			}

@@ -4,6 +4,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -132,10 +133,11 @@ type Resource struct {
 	// Bundle is set only for a bundle.
 	Bundle *Bundle
 
-	ops     *etree.Element
-	params  map[*Node]map[string]string
-	place   int  // index in the parent's Children or in Cluster.Resources
-	indexed bool // the resource has been added to Cluster.named
+	ops            *etree.Element
+	withoutMembers *etree.Element // see [Resource.attributeSets]
+	params         map[*Node]map[string]string
+	place          int  // index in the parent's Children or in Cluster.Resources
+	indexed        bool // the resource has been added to Cluster.named
 
 	stopIntended bool // an IntentStop has been recorded
 }
@@ -168,6 +170,10 @@ func (r *Resource) Top(withBundle bool) *Resource {
 	}
 	return r
 }
+
+// attributeSets returns an element whose children include the resource's attribute sets. Each member of a group reads
+// the group's sets, so the element of a group leaves out the members.
+func (r *Resource) attributeSets() *etree.Element { return cmp.Or(r.withoutMembers, r.XML) }
 
 // XMLID returns the resource's configured ID, which has no instance number.
 func (r *Resource) XMLID() string { return document.ID(r.XML) }
