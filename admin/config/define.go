@@ -146,7 +146,6 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 // corresponding descendant of the old element. If the old element is a group or clone, any member that e does not
 // list becomes a top-level resource.
 func (c *Config) replace(old, e *etree.Element) {
-	parent, at := old.Parent(), old.Index()
 	// Update the indexes in place. Rebuilding them for each object would make loading a file quadratic.
 	c.taken("")
 	for x := range document.All(withMemberPlaceholders(old), "") {
@@ -157,9 +156,8 @@ func (c *Config) replace(old, e *etree.Element) {
 	if id := grammar.ObjectOf(old, "").ID; c.objects[id] == old {
 		c.objects[id] = e
 	}
-	parent.RemoveChildAt(at)
 	c.assignIDs(e, old)
-	parent.InsertChildAt(at, e)
+	substitute(old, e)
 	resources := c.section("resources", true)
 	for _, child := range old.ChildElements() {
 		if grammar.IsResource(child) && document.ChildWith(e, grammar.Member, "id", document.ID(child)) == nil {
@@ -385,4 +383,15 @@ func (c *Config) AddMonitor(list []string) error {
 	}
 	c.AddOperation(o, m.Op)
 	return nil
+}
+
+// substitute puts the element e in the place of old. A removal and an insertion would both renumber all later siblings,
+// so those siblings are hidden in the meantime.
+func substitute(old, e *etree.Element) {
+	parent := old.Parent()
+	all := parent.Child
+	parent.Child = all[:old.Index()+1]
+	parent.RemoveChild(old)
+	parent.AddChild(e)
+	all[e.Index()], parent.Child = e, all
 }

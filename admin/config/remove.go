@@ -371,7 +371,7 @@ func (c *Config) Erase(nodes bool) {
 			c.configuration().RemoveChild(s)
 			continue
 		}
-		for _, e := range s.ChildElements() {
+		for _, e := range slices.Backward(s.ChildElements()) { // each removal renumbers the later siblings
 			s.RemoveChild(e)
 		}
 	}
