@@ -162,3 +162,19 @@ order after Mandatory: dbs:promote report:start`)
 		t.Errorf("with a clone that cannot run, got %q, %v", answers, err)
 	}
 }
+
+func TestLargeClusterGetsCausesWithoutSuggestions(t *testing.T) {
+	for instances, want := range map[int]string{
+		maxInstancesForSuggestions:     "What would change that:",
+		maxInstancesForSuggestions + 1: "run: crm resource why r0",
+	} {
+		text := []byte("location never r0 rule -inf: defined #uname\n")
+		for i := range instances {
+			text = fmt.Appendf(text, "primitive r%d ocf:x:y\n", i)
+		}
+		answers, err := WhyStopped(edited(t, settled(t, "property stonith-enabled=false"), string(text)), []string{"r0"}, now)
+		if err != nil || len(answers) != 1 || !strings.Contains(answers[0], "never") || !strings.Contains(answers[0], want) {
+			t.Errorf("with %d resources, got %q, %v; want the constraint and %q", instances, answers, err, want)
+		}
+	}
+}

@@ -21,9 +21,13 @@ import (
 // takes several scheduler runs.
 const maxExplained = 3
 
+// maxInstancesForSuggestions is the size of the largest cluster in which WhyStopped also suggests changes. Testing the
+// suggestions takes dozens of scheduler runs, which would dominate the time of a commit in a larger cluster.
+const maxInstancesForSuggestions = 1000
+
 // WhyStopped explains why the scheduler leaves enabled resources stopped. The argument ids lists the top-level
 // resources to consider. A resource is explained even if only some of its members will be stopped. For a group,
-// WhyStopped explains the first member that will not run.
+// WhyStopped explains the first member that will not run. In a large cluster, the explanations give only the causes.
 func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, error) {
 	if !hasStatus(root) || len(ids) == 0 {
 		return nil, nil
@@ -33,12 +37,15 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 	if err != nil {
 		return nil, err
 	}
-	all := outcomes(r)
+	all, asked := outcomes(r), map[string]bool{}
+	for _, id := range ids {
+		asked[id] = true
+	}
 	var stuck, out []string
 	for _, top := range r.Cluster.Resources {
 		members := primitives(top)
 		i := slices.IndexFunc(members, func(p *status.Resource) bool { return !all[p.XMLID()].willRun })
-		if i >= 0 && !members[i].Disabled() && slices.Contains(ids, top.ID) {
+		if i >= 0 && !members[i].Disabled() && asked[top.ID] {
 			stuck = append(stuck, members[i].XMLID())
 		}
 	}
@@ -50,16 +57,13 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 		return nil, err
 	}
 	// Leave out the resources that only wait for a dependency to start or to be promoted.
-	stuck = slices.DeleteFunc(stuck, func(id string) bool {
-		d, err := e.Diagnose(id)
-		return err == nil && d.Condition == explain.Starting
-	})
+	stuck = slices.DeleteFunc(stuck, e.IsStarting)
 	for i, id := range stuck {
 		if i == maxExplained {
 			return append(out, "These resources are also stopped (run 'crm resource why' to see the reason): "+
 				strings.Join(stuck[i:], " ")), nil
 		}
-		answer, err := e.Ask(explain.Question{Resource: id})
+		answer, err := e.Ask(explain.Question{Resource: id, CausesOnly: r.Cluster.Instances > maxInstancesForSuggestions})
 		if err != nil {
 			return out, err
 		}

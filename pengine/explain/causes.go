@@ -257,8 +257,8 @@ func (x *search) checkTickets(r *status.Resource) {
 // missingTickets returns the tickets that the resource depends on, and that are not granted or are in standby.
 func (e *Explainer) missingTickets(r *status.Resource) []string {
 	var out []string
-	for i := range e.constraints {
-		if k := &e.constraints[i]; k.tag == "rsc_ticket" && k.mentions(r) {
+	for i := range e.tickets {
+		if k := &e.tickets[i]; k.mentions(r) {
 			id := document.Get(k.e, "ticket")
 			if t := e.v.c.Tickets[id]; t == nil || !t.Granted || t.Standby {
 				out = append(out, id)

@@ -68,6 +68,13 @@ func (e *Explainer) Diagnose(resource string) (Diagnosis, error) {
 	return x.explainRoot(v, r), nil
 }
 
+// IsStarting reports whether [Explainer.Diagnose] would find the condition [Starting]. It does not look for the causes,
+// so it is cheap enough to be called for every resource of a large cluster.
+func (e *Explainer) IsStarting(resource string) bool {
+	r := e.v.resource(resource)
+	return r != nil && e.judgeAll(e.v.parts(r)).condition == Starting
+}
+
 // resource returns the resource with the given ID, or the first instance of that resource. It returns nil if there is
 // no such resource.
 func (v *view) resource(id string) *status.Resource {

@@ -6,6 +6,7 @@ package explain
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/pengine/sched"
@@ -34,6 +35,8 @@ type Question struct {
 	// The Promoted field chooses between two possible questions about an unpromoted clone instance. True means
 	// "why is the instance not promoted?", and false means "why does the instance run on this node?".
 	Promoted bool
+	// CausesOnly skips the search for changes, which runs the scheduler once for each change that it tests.
+	CausesOnly bool
 }
 
 // A Cause is one reason for the scheduler's decision.
@@ -77,6 +80,7 @@ type Explainer struct {
 	in          sched.Input
 	v           *view
 	constraints []constraint
+	tickets     []constraint                     // the rsc_ticket elements among the constraints
 	verdicts    map[*sched.ResourceTrace]verdict // by the first instance of each primitive
 
 	constraintOf map[string]*constraint // by the ID of the constraint or of any element in it
@@ -118,6 +122,7 @@ func New(in sched.Input) (*Explainer, error) {
 		in:           in,
 		v:            newView(base),
 		constraints:  list,
+		tickets:      slices.DeleteFunc(slices.Clone(list), func(k constraint) bool { return k.tag != "rsc_ticket" }),
 		verdicts:     map[*sched.ResourceTrace]verdict{},
 		constraintOf: indexConstraints(list),
 		ruleChanges:  map[ruleSearch]time.Time{},
@@ -174,7 +179,9 @@ func (e *Explainer) Ask(q Question) (*Answer, error) {
 	for _, f := range x.found {
 		a.Causes = append(a.Causes, f.Cause)
 	}
-	a.Changes = x.suggestChanges()
+	if !q.CausesOnly {
+		a.Changes = x.suggestChanges()
+	}
 	a.Trials = x.trials
 	return a, nil
 }

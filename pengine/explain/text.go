@@ -88,6 +88,10 @@ func (a *Answer) Text() string {
 	for _, c := range a.MergedCauses() {
 		b.WriteString("  * " + quote.Line(c.Text) + "\n")
 	}
+	if a.Question.CausesOnly {
+		b.WriteString(quote.Line("To see what would change that, run: crm resource why "+quote.Shell(a.Question.Resource)) + "\n")
+		return b.String()
+	}
 	if len(a.Changes) == 0 {
 		b.WriteString("No change was found that would alter this outcome.\n")
 		return b.String()
