@@ -71,7 +71,7 @@ func (p *Places) put(n *Node, a Allowed) {
 	*p.at(n, 0) = a
 }
 
-// allowByDefault gives a resource and its descendants an entry for each node that a symmetric cluster allows.
+// allowByDefault adds an entry for each node that a symmetric cluster allows to a resource and its descendants.
 func (r *Resource) allowByDefault() {
 	if r.Is(ExclusiveProbes) {
 		return
