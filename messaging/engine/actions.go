@@ -292,10 +292,9 @@ func (e *Engine) flush() {
 	e.arena = e.arena[:0]
 }
 
-// tick advances the link monitor's clock, runs the periodic checks and schedules the next
-// tick.
+// tick advances the link monitor's clock and runs the periodic checks.
 func (e *Engine) tick() {
-	acts := e.links.Tick(e.cfg.Clock.Now())
+	acts := e.links.Tick(e.now)
 	e.stats.late = max(e.stats.late, e.links.Late())
 	if late := e.links.Late(); late > e.cfg.Totem.Token*8/10 {
 		e.recordSchedMiss(late)
@@ -316,7 +315,6 @@ func (e *Engine) tick() {
 		e.multicastHello()
 	}
 	e.step(nil)
-	e.cfg.Clock.AfterFunc(e.cfg.Link.Tick(), func() { e.post(ticked{}) })
 }
 
 // multicastHello multicasts a hello, so that nodes can find each other without a nodelist.

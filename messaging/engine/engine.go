@@ -59,6 +59,7 @@ type Engine struct {
 	votes          *tape.Votes
 	links          *tape.Links
 	timers         map[totem.TimerID]clock.Timer
+	ticks          tickTimer
 	window         clock.Timer // timer for last_man_standing_window
 	peers          map[messaging.NodeID]*peer
 	members        map[uint64]*member
@@ -272,7 +273,9 @@ func (e *Engine) Run(ctx context.Context) error {
 	e.wg.Add(1)
 	go e.reserveRingNumbers(saved)
 	e.runArbiter(ctx)
+	e.now = e.cfg.Clock.Now()
 	e.tick()
+	e.scheduleTick()
 	e.serve(ctx)
 	if e.fatalErr == nil {
 		e.announce("notice", "MAIN", "Node was shut down by a signal")
@@ -300,6 +303,7 @@ func (e *Engine) closeWire() {
 		e.cfg.Log.Warn("cannot close the sockets", "error", err)
 	}
 	close(gone)
+	e.ticks.timer.Stop()
 	for _, t := range e.timers {
 		t.Stop()
 	}
@@ -348,13 +352,16 @@ type (
 
 func (e *Engine) handle(ev any) {
 	e.now = e.cfg.Clock.Now()
+	if e.links.IsTickDue(e.now) {
+		e.tick()
+	}
 	switch ev := ev.(type) {
 	case *rxBatch:
 		e.handleBatch(ev)
 	case timerFired:
 		e.step(&totem.Timer{ID: ev.id})
 	case ticked:
-		e.tick()
+		e.ticks.at = 0 // the timer is no longer running
 	case refused:
 		e.onPeerRefused(ev)
 	case rejected:
@@ -369,6 +376,7 @@ func (e *Engine) handle(ev any) {
 		ev()
 		e.step(nil)
 	}
+	e.scheduleTick()
 }
 
 // maxTodo limits the memory that the event queue Engine.todo keeps between steps. If the queue's capacity exceeds

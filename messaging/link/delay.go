@@ -61,7 +61,7 @@ func (c *Core) dueProbeSize(p *path, step time.Duration) int {
 	if c.cfg.MTU != 0 || !c.cfg.checksDelay() || !p.up {
 		return c.dueConfirmationSize(p, step)
 	}
-	if p.trips.sinceProbe += step; p.trips.sinceProbe+c.cfg.Tick()/2 < confirmEvery*c.cfg.interval(p.link) {
+	if p.trips.sinceProbe += step; p.trips.sinceProbe+c.lead(p, step) < c.probeInterval(p) {
 		return 0
 	}
 	p.trips.sinceProbe = 0

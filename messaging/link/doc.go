@@ -12,8 +12,9 @@
 // The caller can end the wait for a silent member by reporting evidence that the member is gone; see [Core.Gone].
 //
 // Silence is measured by adding up the intervals between the ticks of this process. If a tick is late, at most
-// twice the normal interval is added. As a result, a process that was paused for five seconds does not declare its
-// peers dead when it resumes. A peer is never reported down before its first packet has arrived.
+// one tick more than the planned interval is added; see [Core.NextTick]. As a result, a process that was paused for
+// five seconds does not declare its peers dead when it resumes. A peer is never reported down before its first packet
+// has arrived.
 //
 // The package uses no sockets or clocks and knows nothing about the protocols above it.
 package link

@@ -309,16 +309,15 @@ func (c *Core) Refused(peer messaging.NodeID, link int) []Action {
 	return c.checkTimeouts(peer, c.actOnEvidence(nil))
 }
 
-// Tick advances time. Call it every cfg.Tick(), after passing in all packets that have
-// already arrived.
+// Tick advances time. Call it every cfg.Tick(), or as [Core.NextTick] and [Core.IsTickDue] require.
 func (c *Core) Tick(now time.Duration) []Action {
 	step := c.cfg.Tick()
 	if c.begun {
-		elapsed := now - c.now
-		c.late = max(0, elapsed-step)
+		elapsed, planned := now-c.now, c.tickDelay()
+		c.late = max(0, elapsed-planned)
 		// The time for which this process was paused must not count as silence of the
-		// peers. Therefore count at most twice the nominal tick interval.
-		step = min(elapsed, 2*step)
+		// peers. Therefore count at most one tick interval more than was planned.
+		step = min(elapsed, planned+step)
 	}
 	c.now, c.begun = now, true
 	c.returned = max(c.returned-step, 0)
@@ -355,7 +354,7 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 	out = c.tickMulticast(id, p, step, out)
 	news := p.told != c.hearsPeer(id, p) && len(c.peers[id].links) > 1 || p.group.told != p.group.heard
 	size := c.dueProbeSize(p, step)
-	if p.idle+c.cfg.Tick()/2 >= c.cfg.interval(p.link) || p.refusals > 0 || news || size > 0 {
+	if p.idle+c.lead(p, step) >= c.cfg.interval(p.link) || p.refusals > 0 || news || size > 0 {
 		p.idle = 0
 		out = append(out, c.newHeartbeat(id, p, size))
 	}

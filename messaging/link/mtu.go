@@ -109,6 +109,14 @@ func (c *Core) sendSearchProbes(id messaging.NodeID, p *path, step time.Duration
 	return out
 }
 
+// probeInterval returns the time between the last periodic probe on a link and the next one.
+func (c *Core) probeInterval(p *path) time.Duration {
+	if c.cfg.MTU != 0 && p.mtu.missing > 0 {
+		return c.cfg.interval(p.link) * 2 / 3
+	}
+	return confirmEvery * c.cfg.interval(p.link)
+}
+
 // dueConfirmationSize returns the size of the next probe if it is time to confirm the current path MTU. Otherwise it
 // returns 0.
 func (c *Core) dueConfirmationSize(p *path, step time.Duration) int {
@@ -117,11 +125,7 @@ func (c *Core) dueConfirmationSize(p *path, step time.Duration) int {
 		return 0
 	}
 	m.confirm += step
-	due := confirmEvery * c.cfg.interval(p.link)
-	if m.missing > 0 {
-		due = c.cfg.interval(p.link) * 2 / 3
-	}
-	if m.confirm+c.cfg.Tick()/2 < due {
+	if m.confirm+c.lead(p, step) < c.probeInterval(p) {
 		return 0
 	}
 	m.confirm = 0

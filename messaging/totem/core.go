@@ -182,6 +182,9 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 		c.loop = nil
 		c.receive(c.self, packet)
 	}
+	if !c.left {
+		c.setTimer(TimerPause, c.cfg.Token/5)
+	}
 	return c.out.acts
 }
 

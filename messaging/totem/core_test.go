@@ -4,6 +4,7 @@
 package totem
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -84,20 +85,42 @@ func TestBackwardClockJumpIsIgnored(t *testing.T) {
 	}
 }
 
+func TestIdleRingWakesUpOnlyToForwardTheToken(t *testing.T) {
+	c, err := New(DefaultConfig(1, 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	timers := map[TimerID]time.Duration{}
+	var ev Event = &Start{Durable: 1 << 20}
+	for now := time.Duration(0); now < 10*time.Second; {
+		for _, a := range c.Step(now, ev) {
+			if set, ok := a.(*SetTimer); ok {
+				timers[set.ID] = now + set.After
+			}
+		}
+		next := slices.MinFunc(slices.Sorted(maps.Keys(timers)), func(a, b TimerID) int { return int(timers[a] - timers[b]) })
+		now, ev = timers[next], &Timer{ID: next}
+		delete(timers, next)
+		if now > 3*time.Second && next != TimerHold {
+			t.Fatalf("the timer %v expired at %v", next, now)
+		}
+	}
+}
+
 func TestTimerIsSetAgainIfItFiresEarly(t *testing.T) {
 	c, err := New(DefaultConfig(1, 1))
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.Step(0, &Start{})
-	acts := c.Step(20*time.Millisecond, &Timer{ID: TimerJoin})
-	if len(acts) != 1 || acts[0].(*SetTimer).After != 30*time.Millisecond {
+	acts := c.Step(5*time.Millisecond, &Timer{ID: TimerJoin})
+	if len(acts) != 1 || acts[0].(*SetTimer).After != 45*time.Millisecond {
 		t.Errorf("got %v", acts)
 	}
-	if acts := c.Step(21*time.Millisecond, &Timer{ID: TimerHold}); len(acts) != 0 {
+	if acts := c.Step(6*time.Millisecond, &Timer{ID: TimerHold}); len(acts) != 0 {
 		t.Errorf("a timer that is not set: %v", acts)
 	}
-	if acts := c.Step(21*time.Millisecond, &Timer{ID: 200}); len(acts) != 0 {
+	if acts := c.Step(6*time.Millisecond, &Timer{ID: 200}); len(acts) != 0 {
 		t.Errorf("a timer that does not exist: %v", acts)
 	}
 }

@@ -355,6 +355,14 @@ func (c *Core) broadcastMergeDetect(ask bool) {
 
 func (c *Core) unsuspect(n messaging.NodeID) { c.suspects = c.suspects.minus(nodeSet{n}) }
 
+// sendMergeDetectWithToken sends the next announcement a little early if the token of an idle ring is waking the members
+// anyway.
+func (c *Core) sendMergeDetectWithToken() {
+	if t := c.timers[TimerMerge]; t.armed && c.unchanged > c.cfg.SeqnoUnchanged && t.at-c.now <= c.cfg.Merge/4 {
+		c.sendMergeDetect()
+	}
+}
+
 // sendMergeDetect announces this ring, whether the ring is busy or idle, so that other rings can merge with it.
 // Only the representative (the member with the lowest ID) sends the announcement. Announcements from other members
 // would not help, because a merge succeeds only if the other ring can hear the representative.

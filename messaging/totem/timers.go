@@ -27,8 +27,8 @@ const flushTime = 10 * time.Millisecond
 // real timer for each deadline.
 //
 // Each token visit postpones two deadlines, and restarting the real timers on every visit would be expensive. A
-// real timer is therefore restarted only if its deadline moves earlier. If the deadline moves later, the real
-// timer is left to fire too early, and is then restarted for the remaining time.
+// real timer is therefore restarted only if its deadline moves earlier, or at least minPostponement later.
+// Otherwise the real timer is left to fire too early, and is then restarted for the remaining time.
 type timer struct {
 	armed   bool
 	at      time.Duration // deadline
@@ -36,10 +36,13 @@ type timer struct {
 	shellAt time.Duration // when the caller's real timer expires
 }
 
+// minPostponement is short enough that an idle ring postpones its timers instead of waking up for them.
+const minPostponement = 10 * time.Millisecond
+
 func (c *Core) setTimer(id TimerID, after time.Duration) {
 	t := &c.timers[id]
 	t.armed, t.at = true, c.now+after
-	if !t.shell || t.shellAt > t.at {
+	if !t.shell || t.shellAt > t.at || t.at-t.shellAt >= minPostponement {
 		t.shell, t.shellAt = true, t.at
 		c.out.setTimer(SetTimer{ID: id, After: after})
 	}
@@ -85,14 +88,14 @@ func (c *Core) onTimer(id TimerID) {
 	case TimerMerge:
 		c.sendMergeDetect()
 	case TimerPause:
-		c.setTimer(TimerPause, c.cfg.Token/5)
+		// This timer exists only to trigger a call of Step; see Core.detectPause.
 	case TimerSelf:
 		// This timer exists only to trigger a call of Step, which resumes passing the token on a single-node ring.
 	}
 }
 
 // detectPause checks whether this process was paused, in which case the packets waiting in its sockets may be stale.
-// A periodic timer (TimerPause) makes Step run at least five times per token timeout, so a much longer gap between
+// A timer (TimerPause) makes Step run at least five times per token timeout, so a much longer gap between
 // two calls indicates a pause.
 func (c *Core) detectPause() {
 	gap := c.now - c.lastStep

@@ -57,6 +57,7 @@ func (c *Core) onToken(t *wire.Token) {
 	}
 	c.storeToken(t, hold)
 	if c.state == Operational {
+		c.sendMergeDetectWithToken()
 		c.deliverContiguous()
 	}
 }

@@ -189,7 +189,7 @@ var mutants = []mutant{
 		"_ = accused", "", "^TestDeadNodesAreRemovedWithoutWaitingForConsensus$",
 	},
 	{
-		"a local pause counts as silence of the peers", "link/link.go", "step = min(elapsed, 2*step)",
+		"a local pause counts as silence of the peers", "link/link.go", "step = min(elapsed, planned+step)",
 		"step = elapsed", "", "^TestResumedNodeDoesNotDeclarePeersDead$",
 	},
 	{"a lost token is resent on the same link only", "link/route.go", "vital || token &&", "token &&", "", "^TestRetransmittedTokenIsSentOnAllLinks$"},

@@ -21,6 +21,7 @@ import (
 // encryption. It combines the real authentication layer and link layer in the same way as
 // the daemon.
 type sealedWire struct {
+	tickAt      time.Duration // the deadline of the link monitor's next tick
 	n           *node
 	incarnation int
 	guard       *auth.Guard
@@ -71,10 +72,14 @@ func newSealedWire(n *node, links *tape.Links) *sealedWire {
 	first := n.ports
 	if n.c.lateLinks && n.ports > 1 {
 		first--
-		n.host.After(n.c.w.Between(0, 2*n.c.cfg.Token), func() { w.bringUpLinks(n.ports) })
+		n.host.After(n.c.w.Between(0, 2*n.c.cfg.Token), func() {
+			w.bringUpLinks(n.ports)
+			w.scheduleTick()
+		})
 	}
 	w.bringUpLinks(first)
-	w.tick()
+	w.act(links.Tick(n.host.Now()))
+	w.scheduleTick()
 	return w
 }
 
@@ -94,9 +99,26 @@ func (w *sealedWire) put(l int, to messaging.NodeID, sealed []byte) {
 	w.n.c.net.links[l].Send(w.n.index, int(to)-1, sealed)
 }
 
+// tick ticks the link monitor when the engine would: before a packet if a tick is due, and otherwise at the deadline.
 func (w *sealedWire) tick() {
-	w.act(w.links.Tick(w.n.host.Now()))
-	w.n.host.After(w.n.c.link.Tick(), w.tick)
+	if now := w.n.host.Now(); w.links.IsTickDue(now) {
+		w.act(w.links.Tick(now))
+	}
+}
+
+func (w *sealedWire) scheduleTick() {
+	at := w.links.NextTick()
+	if at == w.tickAt {
+		return
+	}
+	w.tickAt = at
+	w.n.host.After(max(at-w.n.host.Now(), 0), func() {
+		if w.tickAt == at {
+			w.tickAt = 0
+			w.tick()
+			w.scheduleTick()
+		}
+	})
 }
 
 // send encrypts a packet and sends it either to one node or to all reachable nodes.
@@ -149,6 +171,8 @@ func (w *sealedWire) receive(l int, packet []byte) {
 		return
 	}
 	w.n.c.check.checks["sealed packets"]++
+	w.tick()
+	defer w.scheduleTick()
 	if o.Reply {
 		w.hello(l, o.From)
 	}

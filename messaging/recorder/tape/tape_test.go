@@ -234,7 +234,7 @@ func TestAllMutatingCallsAreRecorded(t *testing.T) {
 	quiet := map[string]string{
 		"votes":  "CheckExpected CheckVotes DeviceAlive DeviceDecides Hopeless Info IsDeviceUnconfirmed KeepsQuorum PeersMayShrink Result Voters",
 		"lease":  "Margin On Until Valid",
-		"links":  "Alive Choose Down GroupSettled Late MTU NodeLimit Reached Route SafeMTU Settled Silences States Up Uses",
+		"links":  "Alive Choose Down GroupSettled IsTickDue Late MTU NextTick NodeLimit Reached Route SafeMTU Settled Silences States Up Uses",
 		"reload": "Catching Open Stamp Wants",
 	}
 	known := map[string]bool{}
