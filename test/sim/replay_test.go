@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/messaging/cpg"
 	"github.com/quorate/quorate/messaging/recorder"
 	"github.com/quorate/quorate/messaging/recorder/tape"
 	"github.com/quorate/quorate/messaging/totem"
@@ -102,7 +103,7 @@ func TestReplayDetectsInjectedDifference(t *testing.T) {
 	injected := map[string]int{}
 	injections := map[string]func(*tape.Cores){
 		"ring":   func(c *tape.Cores) { c.Ring.Step(0, &totem.Leave{}) },
-		"groups": func(c *tape.Cores) { c.Groups.Transitional(nil) },
+		"groups": func(c *tape.Cores) { *c.Groups = *cpg.New(99) },
 		"votes":  func(c *tape.Cores) { c.Votes.SetExpected(99) },
 		"lease":  func(c *tape.Cores) { c.Lease.Install(1, true, true) },
 		"links":  func(c *tape.Cores) { c.Links.Remove(c.Links.States()[0].Peer, 0) },
