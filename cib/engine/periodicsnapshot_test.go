@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/cibtest"
+	"github.com/quorate/quorate/cib/replica"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/messaging"
 )
@@ -66,6 +67,40 @@ func TestPeriodicSnapshotAppendsChangesThatSurviveACrash(t *testing.T) {
 			if got := text(t, e); !strings.Contains(got, `call-id="1"`) || !strings.Contains(got, `call-id="2"`) {
 				t.Errorf("a result is missing from\n%s", got)
 			}
+		}
+	})
+}
+
+// After a failed append, the periodic writer encodes the whole snapshot without holding the lock. The event loop can
+// save a later snapshot in the meantime.
+func TestCheckpointIsNotAppendedAfterMissingChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source, dir := startAlone(t, t.TempDir()), t.TempDir()
+		var snapshots [3]*replica.Snapshot
+		for i := range snapshots {
+			recordResult(t, source, i, i)
+			if err := source.runInLoop(t.Context(), func() { snapshots[i] = source.core.Snapshot() }); err != nil {
+				t.Fatal(err)
+			}
+		}
+		writer := &Engine{cfg: source.cfg}
+		f := &writer.snapshot
+		f.open(dir)
+		writer.saveSnapshot(f.nextNumber(), snapshots[0])
+
+		path, periodic := f.path, f.nextNumber()
+		f.path = dir // a directory cannot be opened for writing
+		if f.extend(periodic, snapshots[1]) {
+			t.Fatal("the append did not fail")
+		}
+		f.path = path
+		writer.runActions([]replica.Action{&replica.Checkpoint{Snapshot: snapshots[2]}})
+		writer.saveSnapshot(periodic, snapshots[1])
+
+		restarted := startAlone(t, dir)
+		synctest.Wait()
+		if got := strings.Count(text(t, restarted), "<lrm_rsc_op "); got != len(snapshots) {
+			t.Errorf("%d of %d results survived the crash", got, len(snapshots))
 		}
 	})
 }

@@ -115,15 +115,19 @@ func (f *snapshotFile) extend(number uint64, s *replica.Snapshot) bool {
 	}
 	data := f.record(change)
 	f.room -= len(data)
-	if f.room < 0 {
-		return false
+	if f.room >= 0 && f.appendRecord(data) != nil {
+		f.room = -1 // Later changes build on this one, so none may be appended until the whole file has been rewritten.
 	}
+	return f.room >= 0
+}
+
+func (f *snapshotFile) appendRecord(data []byte) error {
 	file, err := os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND|unix.O_NOFOLLOW, 0)
 	if err != nil {
-		return false
+		return err
 	}
 	_, err = file.Write(data)
-	return errors.Join(err, file.Close()) == nil
+	return errors.Join(err, file.Close())
 }
 
 // isFailing reports whether the latest attempt to write the whole snapshot failed.
