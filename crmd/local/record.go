@@ -262,7 +262,8 @@ func (l *machine) runningOps(rsc string) []lrmd.Op {
 // writeResult adds a result to the local history and to the CIB.
 func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func(cib.Version, error)) {
 	l.history.Know(res.Op.Resource, res.Op.Agent).ContinueAfter(l.HistoryOf(l.uuid, res.Op.Resource))
-	if res.Status != lrmd.StatusPending && history.Failed(res, targetRC(res.Op)) {
+	isFailure := res.Status != lrmd.StatusPending && history.Failed(res, targetRC(res.Op))
+	if isFailure {
 		// Drop any reload that is waiting for metadata. If the reload ran, it would be
 		// recorded as a start, and the scheduler would conclude that the resource had been
 		// recovered from this failure.
@@ -282,10 +283,13 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 			l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.RecordPath(l.uuid, res.Op.Resource, id), Data: document.Compact(e)}, nil)
 		}
 	}
-	l.emitWrite(step.Write{
-		Req:     statusUpdate(l.history.Update(res.Op.Resource, records, history.OriginUpdate)),
-		History: res.Op.Resource, Pending: res.Status == lrmd.StatusPending && then == nil,
-	}, then)
+	w := step.Write{Req: statusUpdate(l.history.Update(res.Op.Resource, records, history.OriginUpdate))}
+	// The failure of a connection is not batched, so that the results of the operations that it interrupts cannot
+	// overtake it. The scheduler would answer those results alone with a restart of the connection, whatever its on-fail.
+	if !isFailure || !res.Op.Agent.IsConnection() {
+		w.History, w.Pending = res.Op.Resource, res.Status == lrmd.StatusPending && then == nil
+	}
+	l.emitWrite(w, then)
 	if wasExpected && !l.history.ExpectsArrival(res.Op.Resource) && l.mayWriteHistory() {
 		l.listActive() // Otherwise a later DC would think that the migration is still in progress.
 	}

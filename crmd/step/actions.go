@@ -61,7 +61,8 @@ type (
 		Token Token
 		Req   cib.Request
 		// History holds the ID of a resource if the request only adds operation records of that resource to the
-		// status section. Such writes may be batched. For any other request, History is empty.
+		// status section. Such writes may be batched. History is empty for any other request, and for records that
+		// must not be overtaken.
 		History string
 		// On is the machine whose status the write changes, or 0 for this node and for all other writes. Operation
 		// records of a remote node may overtake those of other machines.
