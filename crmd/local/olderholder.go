@@ -5,6 +5,7 @@ package local
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
@@ -68,6 +69,9 @@ func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invo
 // upgrade of that node erases the history. If the outdated name remained, the scheduler would
 // see that the previous container is not running, and would consider the guest to be down.
 func (l *Node) recordContainersOfOlderHolders() {
+	if !slices.ContainsFunc(l.Peers.All(), l.isOlderHolder) {
+		return
+	}
 	for _, name := range l.Remotes() {
 		holders := l.Holders(name)
 		if len(holders) != 1 || !l.isOlderHolder(holders[0]) {

@@ -4,6 +4,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -189,16 +190,8 @@ func (c *Cluster) createNode(id, name, typ string, score Score) *Node {
 	} else {
 		c.nodeNamed[name] = n
 	}
-	at := len(c.Nodes)
-	for i, o := range c.Nodes {
-		if CompareNames(o.Name, name) >= 0 {
-			at = i
-			break
-		}
-	}
-	c.Nodes = append(c.Nodes, nil)
-	copy(c.Nodes[at+1:], c.Nodes[at:])
-	c.Nodes[at] = n
+	at, _ := slices.BinarySearchFunc(c.Nodes, name, func(o *Node, name string) int { return CompareNames(o.Name, name) })
+	c.Nodes = slices.Insert(c.Nodes, at, n)
 	for i, o := range c.Nodes {
 		o.Index = i
 	}
