@@ -52,32 +52,11 @@ func (q *queue[T]) pop(ctx context.Context) (x T, ok bool) {
 	}
 }
 
-// A verdict tells [queue.extract] what to do with an item.
-type verdict int
-
-const (
-	takeItem verdict = iota // remove the item and go on
-	skipItem                // leave the item and go on
-	stopHere                // leave the item and all later ones
-)
-
-// extract shows the items to a function in order, and removes those that the function takes.
-func (q *queue[T]) extract(judge func(T) verdict) {
+// edit replaces the queued items with the result of a function, which must not add any.
+func (q *queue[T]) edit(change func([]T) []T) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	var skipped []T
-	seen := 0
-	for _, x := range q.list {
-		v := judge(x)
-		if v == stopHere {
-			break
-		}
-		if seen++; v == skipItem {
-			skipped = append(skipped, x)
-		}
-	}
-	q.list = q.list[seen-len(skipped):]
-	copy(q.list, skipped)
+	q.list = change(q.list)
 }
 
 func (q *queue[T]) isEmpty() bool {

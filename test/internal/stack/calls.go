@@ -6,7 +6,6 @@ package stack
 import (
 	"bytes"
 	"errors"
-	"slices"
 	"strconv"
 	"time"
 
@@ -78,22 +77,12 @@ func (w *writer) next() {
 	}
 }
 
-// batch takes the operation history writes at the head of the queue, and merges them into the given write. It returns
-// the tokens of all merged writes.
+// batch merges waiting writes into the given write, as the real controller does. It returns the tokens of all merged
+// writes.
 func (w *writer) batch(all *step.Write) []step.Token {
-	tokens := []step.Token{all.Token}
-	hasResult := map[string]bool{all.History: !all.Pending}
-	for all.History != "" && len(w.waiting) > 0 {
-		next, ok := w.waiting[0].(step.Write)
-		if !ok || next.History == "" || hasResult[next.History] || next.Req.XPath != all.Req.XPath {
-			break
-		}
-		w.waiting = w.waiting[1:]
-		hasResult[next.History] = !next.Pending
-		all.Req.Data = slices.Concat(
-			bytes.TrimSuffix(all.Req.Data, []byte("</status>")), bytes.TrimPrefix(next.Req.Data, []byte("<status>")))
-		tokens = append(tokens, next.Token)
-	}
+	combined, more, rest := step.Batch(*all, w.waiting)
+	tokens := append([]step.Token{all.Token}, more...)
+	*all, w.waiting = combined.(step.Write), rest //nolint:forcetypeassert // Batch returns a write for a write
 	return tokens
 }
 
