@@ -95,12 +95,14 @@ func (c *cluster) lose(phase string, victim *bare.Node) {
 	observer := c.otherMember(victim)
 	c.kill(victim)
 	c.timeStatus(phase, observer, c.awaitResources)
-	removed := c.lastMembership(observer)
+	removed := c.lastLogged("A new membership", observer)
 	c.report(time.Since(removed).Seconds(), phase+"-idle-s")
 	fenced, ok := c.fencings()[victim.Name]
 	if !ok {
 		c.b.Fatalf("the resources of %s were recovered without a fencing", victim.Name)
 	}
+	requested := c.lastLogged("Requesting fencing", c.members...)
+	c.report(requested.Sub(removed).Seconds(), phase+"-requested-s")
 	c.report(fenced.Sub(removed).Seconds(), phase+"-fenced-s")
 	var starts []time.Time
 	for name, now := range c.running() {

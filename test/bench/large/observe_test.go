@@ -63,17 +63,27 @@ func (c *cluster) fencings() map[string]time.Time {
 	return found
 }
 
-var newMembership = regexp.MustCompile(`time=(\S+) .*A new membership`)
-
-// lastMembership returns the time at which a node last entered a new ring.
-func (c *cluster) lastMembership(n *bare.Node) time.Time {
-	lines := newMembership.FindAllStringSubmatch(n.Log(), -1)
-	if len(lines) == 0 {
-		c.b.Fatalf("the log of %s shows no membership", n.Name)
+// lastLogged returns the time of the latest log line with the given text on any of the given nodes.
+func (c *cluster) lastLogged(text string, nodes ...*bare.Node) (last time.Time) {
+	pattern := regexp.MustCompile(`time=(\S+) `)
+	for _, n := range nodes {
+		for line := range strings.Lines(n.Log()) {
+			if !strings.Contains(line, text) {
+				continue
+			}
+			if m := pattern.FindStringSubmatch(line); m != nil {
+				at, err := time.Parse(time.RFC3339Nano, m[1])
+				must(c.b, err)
+				if at.After(last) {
+					last = at
+				}
+			}
+		}
 	}
-	at, err := time.Parse(time.RFC3339Nano, lines[len(lines)-1][1])
-	must(c.b, err)
-	return at
+	if last.IsZero() {
+		c.b.Fatalf("no log contains %q", text)
+	}
+	return last
 }
 
 var peakMemory = regexp.MustCompile(`VmHWM:\s*(\d+) kB`)
