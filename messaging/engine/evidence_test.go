@@ -75,7 +75,9 @@ func (l *patientLab) awaitSilence() messaging.Evidence {
 func (l *patientLab) report(e messaging.Evidence, want error) {
 	l.t.Helper()
 	if err := l.Nodes[1].Bus.ReportGone(l.t.Context(), e); !errors.Is(err, want) {
-		l.t.Fatalf("the report returned %v, want %v", err, want)
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.t.Fatalf("the report returned %v, want %v:\n%s", err, want, &l.log)
 	}
 }
 

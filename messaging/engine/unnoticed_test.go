@@ -4,6 +4,7 @@
 package engine_test
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 
@@ -16,7 +17,9 @@ func (l *patientLab) restartDuringSilence() messaging.Evidence {
 	l.isolateNode3()
 	evidence := l.awaitSilence()
 	<-time.After(time.Second) // simulated time, here and below
-	l.Kill(2)
+	// Lab.Kill would replace the filter, and let a heartbeat of node 3 through.
+	l.Hub.SetDrop(func(_, _ netip.Addr) bool { return true })
+	l.Stop(2)
 	l.isolateNode3()
 	l.Start(2)
 	return evidence
