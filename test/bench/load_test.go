@@ -13,7 +13,6 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/crm"
-	"github.com/quorate/quorate/internal/paths"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/simulate"
 )
@@ -56,7 +55,7 @@ func installAgent(b *testing.B, root string) {
 echo '<resource-agent name="service"><parameters><parameter name="value"/></parameters>
 <actions><action name="start"/><action name="stop"/><action name="monitor"/></actions></resource-agent>'
 `
-	dir := filepath.Join(paths.Tree{Root: root}.OCFRoot(), "resource.d", "test")
+	dir := filepath.Join(root, "usr/lib/ocf/resource.d/test")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		b.Fatal(err)
 	}
