@@ -26,7 +26,7 @@ var (
 		"$0\nif MUTANT && op.Action != \"start\" { return nil }",
 	}
 	overlookArrivals = edit{
-		"crmd/dc/certify.go", "findMigrationTo(rsc, uuid, name string) *etree.Element {",
+		"crmd/dc/certify.go", "findMigrationTo(rsc, uuid, name string, lastRecord *etree.Element) *etree.Element {",
 		"$0\nif MUTANT { return nil }",
 	}
 )
