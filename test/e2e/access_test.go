@@ -4,6 +4,7 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -128,9 +129,13 @@ while read -r f; do if bzip2 -cdf "$f" 2>/dev/null | grep -q CANARY; then echo "
 			}
 		}
 	}
-	if files := leaks(three); !strings.Contains(files, "pe-input-99.bz2") {
-		t.Fatalf("without ACLs, carol cannot read the scheduler inputs; she finds only %q", files)
-	}
+	// The directories are closed at first, and cibd opens them within a second of its start.
+	lab.Until(t, settleTimeout, "without ACLs, carol can read the scheduler inputs", func() error {
+		if files := leaks(three); !strings.Contains(files, "pe-input-99.bz2") {
+			return fmt.Errorf("she finds only %q", files)
+		}
+		return nil
+	})
 	c.stop(three)
 	c.run(one, "crm_attribute", "--name", "enable-acl", "--update", "true")
 	c.awaitIdle()
