@@ -10,6 +10,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // forFenceDevices returns a CIB without the resources and constraints that cannot affect a fence device. Every
@@ -51,10 +52,10 @@ func referencedIDs(config *etree.Element) map[string]bool {
 		ids[document.Get(e, "id-ref")] = true
 		switch {
 		case e.Tag == "obj_ref":
-			ids[withoutInstance(document.ID(e))] = true
+			ids[status.StripInstance(document.ID(e))] = true
 		case e.Tag == "rsc_location":
 			for ref := range document.All(e, "resource_ref") {
-				ids[withoutInstance(document.ID(ref))] = true
+				ids[status.StripInstance(document.ID(ref))] = true
 			}
 		case e.Tag == "nvpair" && document.Get(e, "name") == "remote-node":
 			ids[document.Get(e, "value")] = true // A guest node is ignored if a resource has its name.
@@ -64,17 +65,12 @@ func referencedIDs(config *etree.Element) map[string]bool {
 	for set := range document.All(document.Child(config, "constraints"), "resource_set") {
 		if ids[document.ID(set)] && document.ID(set) != "" {
 			for ref := range document.Children(set, "resource_ref") {
-				ids[withoutInstance(document.ID(ref))] = true
+				ids[status.StripInstance(document.ID(ref))] = true
 			}
 		}
 	}
 	delete(ids, "")
 	return ids
-}
-
-func withoutInstance(id string) string {
-	id, _, _ = strings.Cut(id, ":")
-	return id
 }
 
 // affectsDevices reports whether a child of the resources section may contain a fence device, may define a node, or is
@@ -85,7 +81,7 @@ func affectsDevices(resources, top *etree.Element, referenced map[string]bool) b
 	}
 	for e := range document.All(top, "") {
 		_, isReference := document.Lookup(e, "id-ref")
-		if isReference || referenced[withoutInstance(document.ID(e))] || referenced[document.ID(e)] ||
+		if isReference || referenced[status.StripInstance(document.ID(e))] || referenced[document.ID(e)] ||
 			e.Tag == "nvpair" && document.Get(e, "name") == "remote-node" {
 			return true
 		}
