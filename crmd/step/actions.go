@@ -64,8 +64,8 @@ type (
 		// status section. Such writes may be batched. History is empty for any other request, and for records that
 		// must not be overtaken.
 		History string
-		// On is the machine whose status the write changes, or 0 for this node and for all other writes. Operation
-		// records of a remote node may overtake those of other machines.
+		// On is the remote node for which the write is made, or 0. The operation records of a remote node may
+		// overtake those of other machines; see [Batch].
 		On Machine
 		// Pending is set if the write holds only records of pending operations. A later result may
 		// overwrite such records.
