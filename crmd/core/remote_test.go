@@ -91,7 +91,7 @@ func TestLostRemoteNodeReconnectsAfterOneFencing(t *testing.T) {
 	for _, params := range []string{"", reconnects} {
 		c, far := formedWithRemotes(t, 2, params)
 		c.cutRemote(far, time.Hour)
-		c.waitFor("r0 elsewhere", 12*time.Second, func() bool { return !far.up && c.allRunning() })
+		c.waitFor("r0 elsewhere", 14500*time.Millisecond, func() bool { return !far.up && c.allRunning() })
 		if params != "" {
 			// Wait until every cluster node has had time for its first attempt to connect.
 			c.runFor(10 * time.Minute)

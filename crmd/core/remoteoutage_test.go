@@ -83,3 +83,17 @@ func TestRemoteOutageCausesNoDuplicateStart(t *testing.T) {
 		c.runFor(5 * time.Minute)
 	})
 }
+
+// The last sign of life precedes an outage, and a new session takes time to begin. Neither may count as part of the outage.
+func TestRemoteNodeSurvivesOutageJustBelowItsTimeout(t *testing.T) {
+	for offset := time.Duration(0); offset < 200*time.Millisecond; offset += 50 * time.Millisecond {
+		c := withEditedRemotes(t, `interval="20s" timeout="10s"`, `interval="1h" timeout="10s"`)
+		far := c.remote("far")
+		c.runFor(offset)
+		c.cutRemote(far, 10*time.Second-time.Millisecond)
+		c.runFor(time.Minute)
+		if stops := c.countLogged("stopped r0"); far.gen > 0 || stops > 0 {
+			c.fatalf("the node was switched off %d times, and its resource was stopped %d times", far.gen, stops)
+		}
+	}
+}

@@ -36,6 +36,10 @@ import (
 const (
 	defaultSilenceLimit = 30 * time.Second // the default; the timeout of the connection's monitor overrides it
 	minSilenceLimit     = 3 * time.Second  // the minimum wait after a session ends, in case this node was paused
+	// silenceMargin is added to the limit, so that every outage that is shorter than the limit is tolerated. The last
+	// keepalive can precede the outage by a second. After the outage, the kernel can take another second to resolve the
+	// address, and only then does a new session begin.
+	silenceMargin = 2500 * time.Millisecond
 )
 
 // reattachAfter is how long this node waits before it tries again to reach a remote node. The node retries only if
@@ -110,7 +114,7 @@ func (l *Node) setSilenceTimer(r *remote, silent time.Duration) {
 	if monitor, ok := l.monitorOf(r.name); ok {
 		limit = monitor.Timeout
 	}
-	l.Emit(step.SetTimer{Name: timerRemote + r.name, At: l.Now.Mono + max(limit-silent, minSilenceLimit)})
+	l.Emit(step.SetTimer{Name: timerRemote + r.name, At: l.Now.Mono + max(limit+silenceMargin-silent, minSilenceLimit)})
 }
 
 func (l *Node) monitorOf(rsc string) (lrmd.Op, bool) {

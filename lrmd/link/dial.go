@@ -69,7 +69,7 @@ func TargetOf(h Hold, params map[string]string) (Target, error) {
 // A Dialer connects to remote nodes.
 type Dialer struct {
 	Files Files
-	// Connect opens a connection to an address. If it is nil, the Dialer uses TCP.
+	// Connect opens a connection to an address. If it is nil, the Dialer uses TCP. Calls can overlap.
 	Connect func(ctx context.Context, address string) (net.Conn, error)
 	// Resolver translates host names to addresses. If it is nil, each connection needs a working name service.
 	Resolver *Resolver
@@ -214,13 +214,4 @@ func (d Dialer) askAt(ctx context.Context, cfg *tls.Config, t Target, v Verb, be
 	}
 	raw.Close()
 	return nil, err
-}
-
-func (d Dialer) connect(ctx context.Context, address string, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	if d.Connect != nil {
-		return d.Connect(ctx, address)
-	}
-	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }
