@@ -15,7 +15,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -227,8 +226,8 @@ type triggeredClock struct {
 	due chan struct{}
 }
 
-func (c triggeredClock) NewTimer(d time.Duration) clock.ChanTimer {
-	t := c.Clock.NewTimer(d)
+func (c triggeredClock) AfterFunc(d time.Duration, f func()) clock.Timer {
+	t := c.Clock.AfterFunc(d, f)
 	if d == time.Minute {
 		go func() { <-c.due; t.Reset(0) }()
 	}
@@ -262,21 +261,49 @@ func TestCancellationKillsProcessGroup(t *testing.T) {
 }
 
 func TestUnkillableProcessIsAbandoned(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithCancel(t.Context())
+	ctx, cancel := context.WithCancel(t.Context())
+	var agent agents.Process
+	c := sh("exec sleep 1000")
+	c.Started = func(p agents.Process) {
+		agent = p
 		cancel()
-		began := time.Now()
-		w := &waiter{exited: make(chan struct{}), reaped: true} // kill does nothing, and the process never exits
-		var o Outcome
-		w.supervise(ctx, clock.Runtime(), time.Hour, &o)
-		if !o.Cancelled || !o.Stuck || time.Since(began) != UnkillableAfter {
-			t.Errorf("%+v after %v", o, time.Since(began))
-		}
-		r := o.Result("Resource agent", "/x", time.Hour, func(int) agents.ExitCode { return agents.OK })
-		if !r.Stuck || r.Status != agents.StatusCancelled || r.Exit == agents.OK {
-			t.Errorf("%+v", r)
-		}
-	})
+	}
+	ck := pausedClock{clock.NewManual(time.Now())}
+	o := runChild(ctx, ck, c, func(int) []int { return nil }) // the kill has no effect
+	if !o.Cancelled || !o.Stuck || ck.Now() != UnkillableAfter {
+		t.Errorf("%+v after %v", o, ck.Now())
+	}
+	r := o.Result("Resource agent", "/x", time.Hour, func(int) agents.ExitCode { return agents.OK })
+	if !r.Stuck || r.Status != agents.StatusCancelled || r.Exit == agents.OK {
+		t.Errorf("%+v", r)
+	}
+	if err := syscall.Kill(agent.PID, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	for syscall.Kill(agent.PID, 0) == nil { // The test times out unless the abandoned process is reaped.
+		time.Sleep(time.Millisecond)
+	}
+}
+
+// This test checks the path for kernels that have no pidfd.
+func TestExitIsNoticedWithoutPidfd(t *testing.T) {
+	s, p, err := start(sh("echo out; exec >&- 2>&-; sleep 0.1; exit 7"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var o Outcome
+	(&waiter{p: p, streams: s, killGroups: killTree}).supervise(t.Context(), clock.Runtime(), 0, &o)
+	if stdout, _ := s.finish(); o.Code != 7 || string(stdout) != "out\n" {
+		t.Errorf("the outcome is %+v with the output %q, want the exit code 7 and \"out\"", o, stdout)
+	}
+}
+
+func TestEndlessOutputDoesNotPreventTimeout(t *testing.T) {
+	c := sh("cat /dev/zero & cat /dev/zero >&2")
+	c.Timeout = 100 * time.Millisecond
+	if o := (Runner{}).Run(t.Context(), c); !o.TimedOut || o.Stuck {
+		t.Errorf("TimedOut is %t and Stuck is %t, want only a timeout", o.TimedOut, o.Stuck)
+	}
 }
 
 func TestRunDoesNotWaitForBackgroundDaemon(t *testing.T) {

@@ -19,11 +19,11 @@ import (
 )
 
 // A pausedClock is a clock that simulates a long pause of the calling process. Each timer has already expired when
-// NewTimer returns it.
+// AfterFunc returns it.
 type pausedClock struct{ *clock.Manual }
 
-func (c pausedClock) NewTimer(d time.Duration) clock.ChanTimer {
-	t := c.Manual.NewTimer(d)
+func (c pausedClock) AfterFunc(d time.Duration, f func()) clock.Timer {
+	t := c.Manual.AfterFunc(d, f)
 	c.Advance(d)
 	return t
 }
