@@ -315,7 +315,7 @@ func (c *Core) handleResult(now time.Duration, e *entry, res lrmd.Result) {
 	case e.recurs():
 		c.reportIfChanged(e, res)
 		e.phase = waiting
-		c.arm(e, now+e.op.Interval)
+		c.arm(e, nextRun(now, e.op.Interval))
 	default:
 		res = resolveDegraded(c.checkProbe(c.withKeptParams(c.chooseResult(e, res))))
 		c.instances.Observe(res)

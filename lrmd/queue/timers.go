@@ -3,6 +3,20 @@
 
 package queue
 
+import "time"
+
+// minRoundedInterval is the shortest interval for which [nextRun] rounds. It keeps the error below a tenth.
+const minRoundedInterval = 10 * time.Second
+
+// nextRun returns when a recurring operation is due again if its last run has just ended. For a long interval, the time
+// is rounded down to a whole second, because operations that start together need less CPU time; see ADR 46.
+func nextRun(now, interval time.Duration) time.Duration {
+	if interval < minRoundedInterval {
+		return now + interval
+	}
+	return (now + interval).Truncate(time.Second)
+}
+
 // timers is a heap of waiting entries, ordered by due time and then by call ID.
 type timers []*entry
 
