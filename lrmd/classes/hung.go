@@ -66,7 +66,8 @@ func (f *agentFiles) await(ctx context.Context, req agents.Request) *agents.Resu
 			}
 		}
 	}()
-	timer := f.clock.NewTimer(req.Timeout)
+	expired := make(chan struct{})
+	timer := f.clock.AfterFunc(req.Timeout, func() { close(expired) }) // cheaper than NewTimer; see ADR 10
 	defer timer.Stop()
 	select {
 	case <-done:
@@ -75,7 +76,7 @@ func (f *agentFiles) await(ctx context.Context, req agents.Request) *agents.Resu
 		// The operation was canceled, so its read of the agent file is not recorded as hung. Many monitors can be
 		// canceled at once, and recording their reads could exceed maxHungReads.
 		return &agents.Result{Exit: agents.GenericError, Status: agents.StatusCancelled}
-	case <-timer.C():
+	case <-expired:
 	}
 	f.addHung(name, 1)
 	go func() {
@@ -112,14 +113,15 @@ func readHead(path string) (head string, found bool) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return "", false
 	}
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	// This runs twice for every agent, and package os would try to add the file to Go's poller.
+	fd, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
 	if err != nil {
 		return "", true
 	}
-	defer file.Close()
-	var buffer [256]byte         // the kernel's limit for the line that names an interpreter
-	n, _ := file.Read(buffer[:]) // An error is reported later, when the agent runs.
-	return string(buffer[:n]), true
+	defer func() { _ = syscall.Close(fd) }()
+	var buffer [256]byte                // the kernel's limit for the line that names an interpreter
+	n, _ := syscall.Read(fd, buffer[:]) // An error is reported later, when the agent runs.
+	return string(buffer[:max(n, 0)]), true
 }
 
 // A scriptClass is an agent class whose agents are scripts. An operation times out if reading its script hangs.

@@ -54,6 +54,15 @@ func (e *Executor) isHandedOver(resource string) bool {
 	return err == nil
 }
 
+// mustTakeOver reports whether a request is affected by an operation that an earlier executor has handed over. A saved
+// result does not affect a recurring operation.
+func (e *Executor) mustTakeOver(req agents.Request) bool {
+	if req.Interval > 0 {
+		return len(e.inheritedRuns(req.Instance)) > 0
+	}
+	return e.isHandedOver(req.Instance)
+}
+
 // endInheritedRuns prevents req from running concurrently with an earlier executor's agent for the same resource. It
 // reports whether all such agents have exited.
 //

@@ -305,10 +305,10 @@ func (e *Executor) run(ctx context.Context, s queue.Start) (agents.Result, time.
 		res = agents.NoSuchName(s.Op.Action, "unknown agent class %q", s.Op.Agent.Class)
 	} else if err := certificate.Check(s.Op); err != nil {
 		res = agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
-	} else if e.isHandedOver(s.Op.Resource) {
-		res = e.runAfterHandover(ctx, c, e.buildRequest(s))
+	} else if req := e.buildRequest(s); e.mustTakeOver(req) {
+		res = e.runAfterHandover(ctx, c, req)
 	} else {
-		res = e.runConclusively(ctx, c, e.buildRequest(s))
+		res = e.runConclusively(ctx, c, req)
 	}
 	took := e.cfg.Clock.Now() - began
 	if res.Started.IsZero() {
