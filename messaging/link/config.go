@@ -13,6 +13,9 @@ import (
 type Config struct {
 	// Interval is the longest time between two packets to a peer on one link.
 	Interval time.Duration
+	// If Rests is set, a node that has just exchanged packets with all of its peers may sleep for a second Interval,
+	// which does not count as silence. This applies only in a uniform ring; see [Core.SetMembers].
+	Rests bool
 	// Limit is how long a link may be silent before it counts as down, provided that the
 	// peer is still heard on another link.
 	Limit time.Duration
@@ -116,6 +119,8 @@ func DefaultConfig(token time.Duration) Config {
 //   - The peer's last packet may be one interval and half a tick old when the outage begins.
 //   - After the outage, the peer is not heard until it sends its next packet.
 //   - Silence is measured in whole ticks.
+//
+// Every outage is tolerated that lasts at most 90% of the token timeout, rounded down to whole intervals.
 func NodeLimit(token time.Duration, c Config) time.Duration {
 	return max(token*nodeLimitPercent/100+c.longestInterval()+2*c.Tick(), c.Limit)
 }

@@ -314,6 +314,7 @@ func (c *Core) Tick(now time.Duration) []Action {
 	step := c.cfg.Tick()
 	if c.begun {
 		elapsed, planned := now-c.now, c.tickDelay()
+		elapsed -= min(c.rest(), max(elapsed-planned, 0))
 		c.late = max(0, elapsed-planned)
 		// The time for which this process was paused must not count as silence of the
 		// peers. Therefore count at most one tick interval more than was planned.

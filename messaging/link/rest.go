@@ -13,14 +13,31 @@ import (
 
 // NextTick returns the time by which the caller must call [Core.Tick] again. That is Config.Tick after the last call,
 // or later if no tick before then would have anything to do. Any method that changes the state can change the result.
-func (c *Core) NextTick() time.Duration { return c.now + c.tickDelay() }
+func (c *Core) NextTick() time.Duration { return c.now + c.tickDelay() + c.rest() }
 
 // IsTickDue reports whether Config.Tick has passed since the last call of [Core.Tick]. If so, a caller that relies on
 // [Core.NextTick] must call Tick before it passes in anything else. Otherwise the next tick would count the time before
 // a packet as silence after it.
 func (c *Core) IsTickDue(now time.Duration) bool { return now-c.now >= c.cfg.Tick() }
 
-// tickDelay returns the longest permitted time between the last tick and the next one.
+// rest returns how much longer than tickDelay this node may sleep; see [Config.Rests]. The monitor's time stands still
+// during the rest, so every timeout and margin keeps its meaning. A silence includes at most one rest, at its beginning.
+//
+// Any packet ends the rest, and then the overdue heartbeats are sent at once. A peer that does not rest therefore hears
+// this node about as often as ever.
+func (c *Core) rest() time.Duration {
+	if !c.cfg.Rests || !c.isUniform || c.tickDelay() < c.cfg.Interval {
+		return 0
+	}
+	for _, id := range c.order {
+		if c.peerSilence(id) > 0 {
+			return 0
+		}
+	}
+	return c.cfg.Interval
+}
+
+// tickDelay returns the longest permitted time between the last tick and the next one, apart from a rest.
 func (c *Core) tickDelay() time.Duration {
 	tick, delay := c.cfg.Tick(), c.cfg.longestInterval()
 	if c.stall.length > 0 || c.returned > 0 || slices.Contains(c.cfg.Group[:], true) {

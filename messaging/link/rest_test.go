@@ -26,17 +26,20 @@ type restingCluster struct {
 	lastHeard  map[[3]int]time.Duration
 	longestGap time.Duration // between two packets on one link in one direction
 	downAfter  []time.Duration
+	downAt     map[int]time.Duration // when each node last declared a peer down
 }
 
 func newRestingCluster(t *rapid.T) *restingCluster {
 	links := rapid.IntRange(1, 2).Draw(t, "links")
 	cfg := DefaultConfig(restToken)
 	if links == 1 {
-		cfg.Interval = LoneInterval(restToken)
+		cfg.Interval, cfg.Rests = LoneInterval(restToken), rapid.Bool().Draw(t, "rests")
 	}
 	cfg.NodeLimit, cfg.CheckLoss = NodeLimit(restToken, cfg), true
 	cfg.MTU = rapid.SampledFrom([]int{0, 1500}).Draw(t, "mtu")
-	r := &restingCluster{cfg: cfg, wakeups: map[time.Duration]bool{}, lastHeard: map[[3]int]time.Duration{}}
+	r := &restingCluster{
+		cfg: cfg, wakeups: map[time.Duration]bool{}, lastHeard: map[[3]int]time.Duration{}, downAt: map[int]time.Duration{},
+	}
 	r.cores = make([]*Core, rapid.IntRange(2, 3).Draw(t, "nodes"))
 	for i := range r.cores {
 		c, err := New(cfg)
@@ -48,6 +51,7 @@ func newRestingCluster(t *rapid.T) *restingCluster {
 				c.Add(messaging.NodeID(peer+1), l)
 			}
 		}
+		c.SetMembers([]messaging.NodeID{1, 2, 3}[:len(r.cores)], true)
 		r.cores[i] = c
 		r.now += drawTime(t, "start", cfg.Tick())
 		c.Tick(r.now)
@@ -88,6 +92,7 @@ func (r *restingCluster) act(node int, as []Action) {
 	for _, a := range as {
 		switch a := a.(type) {
 		case *PeerDown:
+			r.downAt[node] = r.now
 			last := max(r.lastHeard[[3]int{int(a.Peer) - 1, node, 0}], r.lastHeard[[3]int{int(a.Peer) - 1, node, 1}])
 			if node != 0 || len(r.cores) == 2 { // a node that loses several peers waits for the last of them
 				r.downAfter = append(r.downAfter, r.now-last)
@@ -106,10 +111,18 @@ func (r *restingCluster) act(node int, as []Action) {
 	}
 }
 
+// rest returns the time by which a rest can prolong a gap between two packets.
+func (r *restingCluster) rest() time.Duration {
+	if r.cfg.Rests {
+		return r.cfg.Interval
+	}
+	return 0
+}
+
 // disturb wakes random nodes for other reasons than heartbeats.
 func (r *restingCluster) disturb(t *rapid.T) {
 	for range rapid.IntRange(0, 10).Draw(t, "events") {
-		r.run(drawTime(t, "pause", r.cfg.Interval))
+		r.run(drawTime(t, "pause", r.cfg.Interval+r.rest()))
 		r.wake(rapid.IntRange(0, len(r.cores)-1).Draw(t, "node"))
 	}
 }
@@ -121,12 +134,12 @@ func TestHealthyNodeTicksOncePerHeartbeat(t *testing.T) {
 		const rounds = 12
 		r.run(time.Second)
 		clear(r.wakeups)
-		r.run(rounds * r.cfg.Interval)
+		r.run(rounds * (r.cfg.Interval + r.rest()))
 		// Three groups of nodes can keep each other from sleeping for half an interval, and then never unite.
 		if len(r.cores) == 2 && len(r.wakeups) > rounds+1 {
-			t.Errorf("%d nodes woke up at %d different times in %d heartbeat intervals", len(r.cores), len(r.wakeups), rounds)
+			t.Errorf("%d nodes woke up at %d different times in %d rounds of heartbeats", len(r.cores), len(r.wakeups), rounds)
 		}
-		if limit := r.cfg.Interval + r.cfg.Tick()/2; r.longestGap > limit {
+		if limit := r.cfg.Interval + r.rest() + r.cfg.Tick()/2; r.longestGap > limit {
 			t.Errorf("a link was idle for %v, want at most %v", r.longestGap, limit)
 		}
 	})
@@ -142,8 +155,14 @@ func TestRestingNodeDeclaresSilentPeerDownOnTime(t *testing.T) {
 			t.Fatalf("only %d of %d nodes noticed the silence", len(r.downAfter), len(r.cores))
 		}
 		for _, silence := range r.downAfter {
-			if (silence - r.cfg.NodeLimit).Abs() > r.cfg.Tick() {
-				t.Errorf("a peer was down after %v of silence, want %v ± %v", silence, r.cfg.NodeLimit, r.cfg.Tick())
+			if least, most := r.cfg.NodeLimit-r.cfg.Tick(), r.cfg.NodeLimit+r.rest()+r.cfg.Tick(); silence < least || silence > most {
+				t.Errorf("a peer was down after %v of silence, want %v to %v", silence, least, most)
+			}
+		}
+		// Without fencing, the others rely on the isolated node noticing the fault when they do; see ADR 5.
+		for node := 1; node < len(r.cores); node++ {
+			if lag, limit := r.downAt[0]-r.downAt[node], r.cfg.Interval+r.cfg.Tick(); lag > limit {
+				t.Errorf("the isolated node noticed the silence %v after node %d, want at most %v", lag, node+1, limit)
 			}
 		}
 	})
@@ -154,7 +173,7 @@ func TestRestingNodesSurviveShortOutageAndCommonPause(t *testing.T) {
 		r := newRestingCluster(t)
 		r.disturb(t)
 		if r.isCut = rapid.Bool().Draw(t, "outage"); r.isCut {
-			r.run(restToken * nodeLimitPercent / 100)
+			r.run((restToken * nodeLimitPercent / 100).Truncate(r.cfg.Interval))
 		} else {
 			r.now += time.Minute
 		}
@@ -162,6 +181,21 @@ func TestRestingNodesSurviveShortOutageAndCommonPause(t *testing.T) {
 		r.run(2 * r.cfg.NodeLimit)
 		if len(r.downAfter) > 0 {
 			t.Errorf("peers were declared down after silences of %v", r.downAfter)
+		}
+	})
+}
+
+func TestNodeDoesNotRestBesideOlderRelease(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := newRestingCluster(t)
+		for _, c := range r.cores {
+			c.SetMembers(c.members, false)
+		}
+		r.run(time.Second)
+		r.longestGap = 0
+		r.run(time.Second)
+		if limit := r.cfg.Interval + r.cfg.Tick()/2; r.longestGap > limit {
+			t.Errorf("a link was idle for %v, want at most %v", r.longestGap, limit)
 		}
 	})
 }

@@ -28,6 +28,7 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 		l.Tuned[n] = linkTuning(f, &l)
 	}
 	l.NodeLimit = max(c.Timers.NodeDown.Millis(link.NodeLimit(t.Token, l)), l.Limit)
+	l.Rests = len(c.Links()) < 2 && hasDefaultDetection(c)
 	l.IgnoreRefusals = c.IgnoreClosedPorts
 	if c.Timers.Consensus.Set && !c.Timers.NodeDown.Set {
 		// corosync tolerates a pause of token + consensus. The margin is the same as in link.NodeLimit.
@@ -39,6 +40,18 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 	l.MTU = min(cmp.Or(c.KnetMTU, c.NetMTU), link.MaxMTU)
 	l.ProbeEvery = time.Duration(c.ProbeEvery.Or(uint64(link.DefaultProbeEvery/time.Second))) * time.Second
 	return l
+}
+
+// hasDefaultDetection reports whether the file sets none of the timers that determine when a node counts as dead. A rest
+// delays that moment a little, so it would make such a setting inexact.
+func hasDefaultDetection(c *conf.Config) bool {
+	for _, f := range c.Interfaces {
+		if f.PingInterval.Set {
+			return false
+		}
+	}
+	t := &c.Timers
+	return !t.Token.Set && !t.Consensus.Set && !t.NodeDown.Set && !t.HeartbeatInterval.Set && !t.HeartbeatFailures.Set
 }
 
 // leaseHolds is the part of the quorum lease that is not available for waiting for a silent node, in token hold times.

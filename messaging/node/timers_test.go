@@ -142,3 +142,19 @@ func TestToleranceEndsBeforeQuorumLease(t *testing.T) {
 		}
 	}
 }
+
+func TestNodesRestOnlyWithDefaultTimers(t *testing.T) {
+	for lines, want := range map[string]bool{
+		"":                          true,
+		"token_coefficient: 200\n":  true,
+		"token: 800\n":              false,
+		"consensus: 2000\n":         false,
+		"node_down_timeout: 1000\n": false,
+		"heartbeat_interval: 80\n":  false,
+		"interface {\nlinknumber: 0\nknet_ping_interval: 80\n}\n": false,
+	} {
+		if cfg, _ := buildTestConfig(t, lines); cfg.Link.Rests != want {
+			t.Errorf("Rests is %t with %q, want %t", cfg.Link.Rests, lines, want)
+		}
+	}
+}

@@ -183,7 +183,7 @@ func sumGroups(sum uint32, as []cpg.Action) uint32 {
 
 // sumOf returns a checksum of any value. The checksum of nil is 0.
 func sumOf(v any) uint32 {
-	b := image.Append(nil, v)
+	b := image.Append(make([]byte, 0, 128), v)
 	if len(b) == 1 {
 		return uint32(b[0])
 	}
