@@ -7,15 +7,15 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"time"
 
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/replica"
+	"github.com/quorate/quorate/internal/clock"
 )
 
 // guardInterval is the time between two checks of the directories' modes. Other programs change the modes too. For
 // example, systemd resets the mode of a state directory whenever it starts a unit.
-const guardInterval = time.Second
+const guardInterval = clock.Housekeeping
 
 // The permission bits that closing a directory clears, and those that opening it sets.
 const (
@@ -39,7 +39,7 @@ func (e *Engine) guardDirectories() {
 			e.cfg.Log.Error(modeFailure, "err", err)
 		}
 		failing = err != nil
-		timer := e.clk.NewTimer(guardInterval)
+		timer := e.clk.NewTimer(clock.UntilMultiple(e.clk, guardInterval))
 		select {
 		case <-timer.C():
 		case <-e.aclEnabled:

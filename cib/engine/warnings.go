@@ -15,17 +15,18 @@ import (
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/replica"
+	"github.com/quorate/quorate/internal/clock"
 )
 
-// joinWait is the maximum time, in seconds, for which this node waits before it reports a discarded configuration. (A
+// joinWait is the maximum time for which this node waits before it reports a discarded configuration. (A
 // configuration can be discarded when partitions merge.) The node waits until it has joined a DC, because only the DC
 // sends alerts. An earlier report would appear in crm_mon, but would trigger no alert.
-const joinWait = 10
+const joinWait = 10 * time.Second
 
 // reportStorage keeps this node's attributes cib.AttrStorage and cib.AttrDiscarded up to date.
 func (e *Engine) reportStorage() {
-	waited := 0
-	for e.sleep(time.Second) {
+	var waited time.Duration
+	for e.sleep(clock.UntilMultiple(e.clk, clock.Housekeeping)) {
 		e.mu.Lock()
 		id, name := strconv.FormatUint(uint64(e.id), 10), e.name
 		e.mu.Unlock()
@@ -44,7 +45,7 @@ func (e *Engine) reportStorage() {
 		switch {
 		case err != nil: // cib.AttrStorage already reports that the directory is unusable
 		case discarded != "" && document.Get(state, "join") != "member" && waited < joinWait:
-			waited++
+			waited += clock.Housekeeping
 		default:
 			waited = 0
 			e.ensureAttr(id, name, cib.AttrDiscarded, discarded)

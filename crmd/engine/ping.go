@@ -8,11 +8,15 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/clock"
 )
 
 const (
 	// pingInterval is the time between two pings of a local daemon.
-	pingInterval = 2 * time.Second
+	pingInterval = clock.Housekeeping
+	// sparePingInterval applies to pengined and transitiond while they answer. Only the DC uses these daemons, and it
+	// also notices their failed requests.
+	sparePingInterval = 2 * pingInterval
 	// pingTimeout is how long a daemon may take to answer a ping.
 	pingTimeout = 4 * time.Second
 )
@@ -21,7 +25,13 @@ const (
 // resumes answering. Pings are needed because the connection to a hung daemon stays open.
 func (e *Engine) watchDaemon(ctx context.Context, daemon step.Daemon) {
 	lost := false
-	for e.sleep(ctx, pingInterval-e.cfg.Clock.Now()%pingInterval) { // all daemons are pinged in one wakeup
+	interval := func() time.Duration {
+		if !lost && (daemon == step.SchedulerDaemon || daemon == step.TransitionDaemon) {
+			return sparePingInterval
+		}
+		return pingInterval
+	}
+	for e.sleep(ctx, clock.UntilMultiple(e.cfg.Clock, interval())) {
 		limited, cancel := context.WithTimeout(ctx, pingTimeout)
 		err := e.cfg.Ping(limited, daemon)
 		cancel()

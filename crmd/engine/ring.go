@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/clock"
 )
 
 const (
@@ -21,7 +22,7 @@ const (
 	nodeKeys = "nodelist.node."
 	// settingsPollInterval is how often the ring's settings are read. A reload can change them
 	// without changing the quorum view.
-	settingsPollInterval = 5 * time.Second
+	settingsPollInterval = 2 * clock.Housekeeping
 )
 
 // ringSettings holds the settings that were last reported to the core.
@@ -33,7 +34,7 @@ type ringSettings struct {
 
 // watchSettings reports changes of the ring's settings to the core.
 func (e *Engine) watchSettings(ctx context.Context) {
-	for e.sleep(ctx, settingsPollInterval) {
+	for e.sleep(ctx, clock.UntilMultiple(e.cfg.Clock, settingsPollInterval)) {
 		e.readSettings(ctx)
 	}
 }

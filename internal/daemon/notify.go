@@ -98,7 +98,7 @@ func (e *Env) KillIfHung() {
 	e.onHealthy = func() { _ = timer.reset(timeout()) } // The first call of reset succeeded, so ignore the error.
 }
 
-// pingWatchdog pings systemd three times per watchdog interval while the daemon is healthy.
+// pingWatchdog pings systemd at least three times per watchdog interval while the daemon is healthy.
 // If the health check hangs or fails, the pings stop, and systemd kills and restarts the
 // daemon.
 func (e *Env) pingWatchdog(ctx context.Context) {
@@ -107,13 +107,15 @@ func (e *Env) pingWatchdog(ctx context.Context) {
 		return
 	}
 	pings := &notifier{clock: e.Clock}
-	tick := time.NewTicker(interval / 3)
-	defer tick.Stop()
+	period := interval / 3
+	if period > clock.Housekeeping {
+		period = period.Truncate(clock.Housekeeping)
+	}
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-time.After(clock.UntilMultiple(e.Clock, period)):
 		}
 		check, cancel := context.WithTimeout(ctx, interval/3)
 		err := e.healthy(check)

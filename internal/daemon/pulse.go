@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/clock"
 )
 
 // This file detects hung daemons while [Env.ToleratePause] has lengthened their systemd watchdogs. The controller gives
@@ -171,16 +173,18 @@ type watchedPulse struct {
 // KillHungDaemons kills each of the node's other daemons that has sent no watchdog ping for its unit's WatchdogSec, not
 // counting pauses of the machine. The daemon that calls [Env.ToleratePause] must run it. It returns when ctx is done.
 func (e *Env) KillHungDaemons(ctx context.Context) {
-	tick := time.NewTicker(pulseTick) // A ticker drops the ticks of a pause.
-	defer tick.Stop()
 	watch := pulseWatch{}
 	for {
+		isNeeded, period := e.toleratesLongPause.Load(), 2*clock.Housekeeping
+		if isNeeded {
+			period = pulseTick
+		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-time.After(clock.UntilMultiple(clock.Boottime(), period)): // A pause counts as one tick.
 		}
-		if e.toleratesLongPause.Load() {
+		if isNeeded {
 			e.checkPulses(watch)
 		}
 	}

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/clock"
 )
 
 var errLimited = errors.New("the process may lock only a limited amount of memory")
@@ -29,7 +31,7 @@ func LockMemory() error {
 }
 
 // pollInterval is how often LockWhileExists looks for its file.
-const pollInterval = 2 * time.Second
+const pollInterval = clock.Housekeeping
 
 // LockWhileExists keeps the memory of this process locked whenever the file at path exists. It watches the file
 // until stop is called. Unlike a [Protector], LockWhileExists does not change the priority of the process.
@@ -47,7 +49,7 @@ func LockWhileExists(log *slog.Logger, path string) (stop func()) {
 			locked = err == nil
 			select {
 			case <-ctx.Done():
-			case <-time.After(pollInterval):
+			case <-time.After(clock.UntilMultiple(clock.Boottime(), pollInterval)):
 			}
 		}
 	})

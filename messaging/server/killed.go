@@ -14,7 +14,7 @@ import (
 // killedCheckInterval is how often the server checks whether a client process has been killed. The server checks a
 // client only if the client has joined a reserved process group. Reserved groups are those of the cluster's own
 // daemons.
-const killedCheckInterval = 3 * time.Second
+const killedCheckInterval = 2 * clock.Housekeeping
 
 // closeWhenKilled waits until a client process has been sent SIGKILL, and then closes that client's bus. It
 // returns early if ctx is done. A killed process never runs again, but its connections stay open as long as one of
@@ -22,12 +22,12 @@ const killedCheckInterval = 3 * time.Second
 // would keep waiting for the killed process.
 func closeWhenKilled(ctx context.Context, pid int, bus Bus) {
 	for !procstate.IsKilled(pid) {
-		t := clock.Runtime().NewTimer(killedCheckInterval)
+		t := time.NewTimer(clock.UntilMultiple(clock.Boottime(), killedCheckInterval))
 		select {
 		case <-ctx.Done():
 			t.Stop()
 			return
-		case <-t.C():
+		case <-t.C:
 		}
 	}
 	_ = bus.Close()

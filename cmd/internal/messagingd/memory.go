@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/realtime"
 )
@@ -25,7 +26,7 @@ const gcPercent = 200
 // The daemon returns unused heap memory to the operating system when both of these are true: no
 // garbage collection has run for releaseInterval, and at least minRelease bytes are unused.
 const (
-	releaseInterval = 4 * time.Second
+	releaseInterval = 2 * clock.Housekeeping
 	minRelease      = 8 << 20
 )
 
@@ -51,8 +52,6 @@ func releaseMemory(ctx context.Context, log *slog.Logger, locked bool) {
 		debug.SetGCPercent(gcPercent)
 		daemon.CollectRarely()
 	}
-	t := time.NewTicker(releaseInterval)
-	defer t.Stop()
 	samples := []metrics.Sample{
 		{Name: "/gc/cycles/total:gc-cycles"},
 		{Name: "/gc/heap/live:bytes"},
@@ -65,7 +64,7 @@ func releaseMemory(ctx context.Context, log *slog.Logger, locked bool) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-t.C:
+		case <-time.After(clock.UntilMultiple(clock.Boottime(), releaseInterval)):
 		}
 		metrics.Read(samples)
 		now, live, held := samples[0].Value.Uint64(), samples[1].Value.Uint64(), uint64(0)

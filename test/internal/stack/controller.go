@@ -164,7 +164,11 @@ func (c *controller) ping(name step.Daemon, lost bool) {
 		}
 		c.ping(name, !answers)
 	}
-	c.after(pingEvery, func() {
+	interval := pingEvery
+	if !lost && (name == step.SchedulerDaemon || name == step.TransitionDaemon) {
+		interval *= 2
+	}
+	c.after(interval, func() {
 		if p := c.m.procs[d]; p.alive() && !p.running() {
 			c.after(pingTimeout, judge)
 			return
