@@ -79,6 +79,7 @@ func Schedule(in Input) (*Result, error) {
 			!s.withholdStartsOnUnconnectableNodes() {
 			s.warnAboutStalledActions()
 			s.warnAboutAbandonedResources()
+			s.warnAboutTooManyProbes()
 			s.reportUnpromotableClones()
 			return s.result(), nil
 		}
