@@ -111,12 +111,16 @@ func (e *Env) pingWatchdog(ctx context.Context) {
 	if period > clock.Housekeeping {
 		period = period.Truncate(clock.Housekeeping)
 	}
+	timer := time.NewTimer(clock.UntilMultiple(e.Clock, period))
+	defer timer.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(clock.UntilMultiple(e.Clock, period)):
+		case <-timer.C:
 		}
+		// Set the timer before the check, so that a check that times out is repeated at once.
+		timer.Reset(clock.UntilMultiple(e.Clock, period))
 		check, cancel := context.WithTimeout(ctx, interval/3)
 		err := e.healthy(check)
 		cancel()

@@ -173,7 +173,7 @@ type watchedPulse struct {
 // KillHungDaemons kills each of the node's other daemons that has sent no watchdog ping for its unit's WatchdogSec, not
 // counting pauses of the machine. The daemon that calls [Env.ToleratePause] must run it. It returns when ctx is done.
 func (e *Env) KillHungDaemons(ctx context.Context) {
-	watch := pulseWatch{}
+	watch, ck := pulseWatch{}, clock.Boottime()
 	for {
 		isNeeded, period := e.toleratesLongPause.Load(), 2*clock.Housekeeping
 		if isNeeded {
@@ -182,7 +182,7 @@ func (e *Env) KillHungDaemons(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(clock.UntilMultiple(clock.Boottime(), period)): // A pause counts as one tick.
+		case <-time.After(clock.UntilMultiple(ck, period)): // A pause counts as one tick.
 		}
 		if isNeeded {
 			e.checkPulses(watch)
