@@ -154,7 +154,7 @@ func (t *alarm) Stop() bool {
 func (t *alarm) Reset(d time.Duration) bool {
 	t.of.mu.Lock()
 	defer t.of.mu.Unlock()
-	t.at = time.Since(t.of.start) + max(d, 0)
+	t.at = time.Since(t.of.start) + min(max(d, 0), never/2) // the limit prevents an overflow
 	active := t.index >= 0
 	if active {
 		heap.Fix(&t.of.queue, t.index)
