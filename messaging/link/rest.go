@@ -6,6 +6,8 @@ package link
 import (
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/messaging"
 )
 
 // This file lets a node with healthy links sleep from one heartbeat to the next. Waking up costs an idle process far
@@ -20,21 +22,33 @@ func (c *Core) NextTick() time.Duration { return c.now + c.tickDelay() + c.rest(
 // a packet as silence after it.
 func (c *Core) IsTickDue(now time.Duration) bool { return now-c.now >= c.cfg.Tick() }
 
-// rest returns how much longer than tickDelay this node may sleep; see [Config.Rests]. The monitor's time stands still
-// during the rest, so every timeout and margin keeps its meaning. A silence includes at most one rest, at its beginning.
-//
-// Any packet ends the rest, and then the overdue heartbeats are sent at once. A peer that does not rest therefore hears
-// this node about as often as ever.
-func (c *Core) rest() time.Duration {
-	if !c.cfg.Rests || !c.isUniform || c.tickDelay() < c.cfg.Interval {
+// restLength returns the longest rest of any node, or 0 if nodes do not rest; see [Config.Rests].
+func (c *Core) restLength() time.Duration {
+	if !c.cfg.Rests || !c.isUniform {
 		return 0
 	}
-	for _, id := range c.order {
-		if c.peerSilence(id) > 0 {
-			return 0
-		}
-	}
 	return c.cfg.Interval
+}
+
+// rest returns how much longer than tickDelay this node may sleep. Only [path.addSilence] learns of that time, so a rest
+// is neither a pause nor a reason for more probes. The next tick sends the overdue heartbeats.
+func (c *Core) rest() time.Duration {
+	isUnheard := func(id messaging.NodeID) bool { return c.peerSilence(id) > 0 }
+	if c.restLength() == 0 || c.tickDelay() < c.cfg.Interval || slices.ContainsFunc(c.order, isUnheard) {
+		return 0
+	}
+	return c.restLength()
+}
+
+// addSilence counts the time in which nothing was received. It leaves out the time after the first interval in which the
+// peer may have been resting, so that every timeout and margin keeps its meaning.
+//
+// It does so whether or not this node has rested. Otherwise, an isolated node that has rested would notice the fault
+// later than a peer that has not.
+func (p *path) addSilence(elapsed, interval time.Duration) {
+	rested := min(p.mayRest, max(p.silence+elapsed-interval, 0))
+	p.mayRest -= rested
+	p.silence += elapsed - rested
 }
 
 // tickDelay returns the longest permitted time between the last tick and the next one, apart from a rest.
