@@ -19,7 +19,7 @@ func TestColocationWithUnmanagedCloneDoesNotDelayRecovery(t *testing.T) {
 	c.runFor(time.Minute)
 	c.modify("resources", `<clone id="base"><meta_attributes id="base-meta">
 <nvpair id="base-managed" name="is-managed" value="false"/></meta_attributes></clone>`)
-	c.runFor(10 * time.Second)
+	c.runFor(9 * time.Second) // The guest fails shortly before its next monitor.
 	c.slow["vm start"] = 15 * time.Second
 	c.crashResource("vm")
 	c.crashRemote(c.remote("inner"))

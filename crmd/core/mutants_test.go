@@ -56,7 +56,7 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"a failed stop counts as stopped", "crmd/history/node.go", "case r.probeInconclusive && !pending", "case !pending"},
 	{"a new controller ignores running operations", "crmd/history/node.go", "if op.Interval == 0 && op.Action != \"notify\" {", "if false {"},
 	{"operations of a resource overlap", "lrmd/queue/queue.go", "\tr.busy = e\n", "\n"},
-	{"a monitor runs once", "lrmd/queue/queue.go", "c.arm(e, now+e.op.Interval)", ""},
+	{"a monitor runs once", "lrmd/queue/queue.go", "c.arm(e, nextRun(now, e.op.Interval))", ""},
 	{"a monitor reports only its first result", "lrmd/queue/queue.go", "if e.reported && v == e.last && !e.op.Every {", "if e.reported {"},
 	{"results are not remembered", "lrmd/queue/queue.go", "c.history[KeyOf(res.Op)] = res", ""},
 	{"a lost operation counts as done", "lrmd/queue/state.go", "res := lostResult(p, wall)", "res := lrmd.Result{Op: p.Op, CallID: p.CallID}"},
