@@ -197,7 +197,7 @@ var buffers = sync.Pool{New: func() any { return new([32 << 10]byte) }}
 func (c *capture) read() int {
 	b := buffers.Get().(*[32 << 10]byte)
 	defer buffers.Put(b)
-	n, err := unix.Read(c.fd, b[:]) // A signal cannot interrupt a read that does not block.
+	n, err := syscall.Read(c.fd, b[:]) // A signal cannot interrupt a read that does not block.
 	if n <= 0 {
 		c.isClosed = !errors.Is(err, unix.EAGAIN)
 		return 0
