@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"runtime"
 
 	"github.com/vishvananda/netlink"
@@ -49,7 +50,24 @@ func newHub() (*hub, error) {
 		h.close()
 		return nil, fmt.Errorf("lab: hub: %w", err)
 	}
+	// Give each node a small table of TCP connections. A node would otherwise share the machine's table, and a witness
+	// would spend most of a core on reading it. Linux has the setting since 6.1, so ignore an error.
+	_ = h.inside(func() error { return os.WriteFile("/proc/sys/net/ipv4/tcp_child_ehash_entries", []byte("1024"), 0) })
 	return h, nil
+}
+
+// inside calls f on a thread that is in the hub's network namespace.
+func (h *hub) inside(f func() error) error {
+	done := make(chan error)
+	go func() {
+		runtime.LockOSThread() // never unlocked, so the thread stays in the namespace and exits with the goroutine
+		err := netns.Set(h.ns)
+		if err == nil {
+			err = f()
+		}
+		done <- err
+	}()
+	return <-done
 }
 
 // NewNamespace creates a network namespace. Creating a namespace moves the calling thread into it. The function
@@ -154,20 +172,10 @@ func (h *hub) dial(ctx context.Context, network, address string) (net.Conn, erro
 	if _, err := netip.ParseAddrPort(address); err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
 	}
-	type result struct {
-		conn net.Conn
-		err  error
-	}
-	done := make(chan result, 1)
-	go func() {
-		runtime.LockOSThread() // never unlocked, so the thread stays in the bridge's namespace and exits with the goroutine
-		if err := netns.Set(h.ns); err != nil {
-			done <- result{nil, err}
-			return
-		}
-		conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
-		done <- result{conn, err}
-	}()
-	r := <-done
-	return r.conn, r.err
+	var conn net.Conn
+	err := h.inside(func() (err error) {
+		conn, err = (&net.Dialer{}).DialContext(ctx, network, address)
+		return err
+	})
+	return conn, err
 }

@@ -234,7 +234,7 @@ func (n *Node) startSupervisor() (int, error) {
 	cmd := exec.Command("/bin/sh", args...)
 	cmd.Stdout, cmd.Stderr = console, console
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := cmd.Start(); err != nil {
+	if err := n.lab.hub.inside(cmd.Start); err != nil { // The node's network inherits a setting from the hub; see newHub.
 		return 0, fmt.Errorf("lab: %s: %w", n.Name, err)
 	}
 	go func() { _ = cmd.Wait() }()
