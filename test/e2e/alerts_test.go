@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -41,6 +42,7 @@ else
 fi`
 
 func TestLossOfNodeTriggersAlertsAndNotifications(t *testing.T) {
+	tier.RequireFull(t)
 	t.Parallel()
 	c := startedCluster(t, 3)
 	one := c.Node(1)

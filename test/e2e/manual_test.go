@@ -6,6 +6,8 @@ package e2e
 import (
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // fakeIPMI is a fence agent that accepts the parameters of fence_ipmilan but controls the lab's power switch.
@@ -48,6 +50,7 @@ func TestToolsSuggestInitCommandOnUnconfiguredMachine(t *testing.T) {
 }
 
 func TestDocumentedTicketCommandsWork(t *testing.T) {
+	tier.RequireFull(t)
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{}, fenceDevice)
 	c.runManualPage("tickets")

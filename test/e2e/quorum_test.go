@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/bare"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
@@ -228,6 +229,7 @@ func TestQuorumDiskGivesQuorumToOnePartition(t *testing.T) {
 // This test checks that the surviving node of a two-node cluster keeps quorum when its peer dies. The quorum disk
 // is a shared file.
 func TestQuorumDiskLetsSurvivingNodeKeepQuorum(t *testing.T) {
+	tier.RequireFull(t)
 	if testing.Short() {
 		t.Skip("cluster tests do not run with -short")
 	}

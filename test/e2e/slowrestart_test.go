@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -15,6 +16,7 @@ import (
 // the daemon, the peers must wait for up to the token timeout, because a restart can take seconds on a busy
 // machine. If systemd is not going to restart the daemon, the peers must remove the node without waiting.
 func TestPeersWaitForDeadMessagingDaemonOnlyIfSystemdWillRestartIt(t *testing.T) {
+	tier.RequireFull(t)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {\n", "totem {\n\ttoken: 15000\n", 1))
