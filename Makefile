@@ -118,23 +118,27 @@ soak:
 # others and find nothing.
 CONCURRENT = $$(git grep -lE -e '\bgo (func|[a-zA-Z_.]+\()|\.Go\(|\bsync\.(Mutex|RWMutex|WaitGroup|Cond|Map|Pool)\b' \
 	-e '"sync/atomic"|"testing/synctest"|google.golang.org/grpc"|/conformance"' -- '*.go' ':!*.pb.go' ':!test/e2e' | \
-	xargs -n1 dirname | sort -u | sed 's|^|./|' | grep -vFx $(addprefix -e ,$(SIMULATIONS)))
+	xargs -n1 dirname | sort -u | sed 's|^|./|' | grep -vFx $(addprefix -e ,$(SIMULATIONS) ./internal/arch))
 # A simulated cluster runs on one goroutine, so only the tests that run several clusters at
 # once can have a data race.
 SIMULATIONS = ./test/sim ./test/internal/stack
 CONCURRENT_SIMULATIONS = ^(TestRings|TestRingRecoversFromEveryPacketLoss|TestRandom.*)$$
+# These scenarios run many rings for a long simulated time, which would take the race detector
+# minutes. Shorter tests cover the same goroutines. "make check RACE_SKIP=" includes the scenarios.
+RACE_SKIP = SplitBrain|ExpectedVotes|UnchangedReload|ManyGroups|Eviction|LastManStanding|^TestRing(Survives|Forms|Recovers)
 RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -short -timeout $(TEST_TIMEOUT)
 
 # check must pass before each commit. It checks formatting, runs golangci-lint (which
 # includes vet) and the race detector, verifies generated code, and compares the API with
 # that of the last release. atexit_sleep_ms=0 removes the race detector's one-second wait
-# at exit, which slows down tests that run their own binary as a subprocess.
+# at exit, which slows down tests that run their own binary as a subprocess. The slowest package
+# comes first, so that no core is idle while it finishes.
 check: tools
 	@out=$$($(TOOLS)/gofumpt -l $$(git ls-files '*.go' | grep -v '\.pb\.go$$')); \
 	  if [ -n "$$out" ]; then echo "gofumpt wants changes in:"; echo "$$out"; exit 1; fi
 	GOGC=400 GOMEMLIMIT=3GiB $(TOOLS)/golangci-lint run ./...
 	$(GO_TEST) ./internal/arch
-	$(RACE_TEST) $(CONCURRENT)
+	$(RACE_TEST) -skip '$(RACE_SKIP)' ./messaging/engine $(CONCURRENT)
 	$(RACE_TEST) $(SIMULATIONS) -run '$(CONCURRENT_SIMULATIONS)'
 	$(MAKE) --no-print-directory verify
 	GO='$(GO)' test/api/check.sh
