@@ -23,7 +23,7 @@ power-off node=far for=60m
 	restarts := strings.Repeat("shutdown node=node2 for=5s after=40s\n", 20)
 	keepsGuarantees(t, variant{text: text}, variant{text: text + restarts}, func(trace string) string {
 		before, _, found := strings.Cut(trace, "the fence agent starts: off far with strips-b")
-		// The level may begin again once. Node2's attempts do not count, because its own shutdown ends them.
+		// The level may begin again once. Node2's attempts are ignored, because its own shutdown ends them.
 		if n := strings.Count(before, "node1 the fence agent starts: off far with strips-a"); !found || n > 2 {
 			return fmt.Sprintf("node1 switched the first outlet off %d times before the second one", n)
 		}
