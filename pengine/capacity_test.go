@@ -48,7 +48,7 @@ func TestSchedulerWarnsIfProbeResultsWouldFillTheCIB(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.Contains(w, "the CIB has room") }); got != tc.want {
+		if got := slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.Contains(w, "may fill the CIB") }); got != tc.want {
 			t.Errorf("%s: the warnings are %q; want one about the size: %t", name, r.Warnings, tc.want)
 		}
 	}

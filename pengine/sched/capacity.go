@@ -33,7 +33,7 @@ func (s *scheduler) warnAboutTooManyProbes() {
 	}
 	if total > maxProbeResults {
 		s.c.Warnings = append(s.c.Warnings, fmt.Sprintf(
-			"probing the resources on %d nodes produces about %d results, but the CIB has room for only about 85000; "+
+			"probing the resources on %d nodes produces about %d results, which may fill the CIB (it holds about 85000); "+
 				"limit resources to a few nodes with location constraints that have resource-discovery=exclusive",
 			len(s.nodes), total))
 	}
