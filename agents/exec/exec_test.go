@@ -280,8 +280,11 @@ func TestUnkillableProcessIsAbandoned(t *testing.T) {
 	if err := syscall.Kill(agent.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	for syscall.Kill(agent.PID, 0) == nil { // The test times out unless the abandoned process is reaped.
-		time.Sleep(time.Millisecond)
+	// The PID exists until the process is reaped. Only the reaping parent is told of that, so the test has to poll.
+	for deadline := time.Now().Add(time.Minute); syscall.Kill(agent.PID, 0) == nil; time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the abandoned process was not reaped after its exit")
+		}
 	}
 }
 

@@ -4,14 +4,11 @@
 package exec
 
 import (
-	"errors"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
@@ -29,11 +26,7 @@ func (c pausedClock) AfterFunc(d time.Duration, f func()) clock.Timer {
 }
 
 // awaitZombie waits until a child has exited, without reaping it.
-func awaitZombie(p agents.Process) {
-	for errors.Is(unix.Waitid(unix.P_PID, p.PID, new(unix.Siginfo), unix.WEXITED|unix.WNOWAIT, nil), unix.EINTR) {
-		continue
-	}
-}
+func awaitZombie(p agents.Process) { _, _ = peekExit(p.PID, 0) }
 
 // This test checks that a program does not count as timed out merely because its caller was paused. The program
 // starts a service and exits in time, but the caller notices the exit only after the deadline. Run must report the
