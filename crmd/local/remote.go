@@ -36,7 +36,7 @@ import (
 const (
 	defaultSilenceLimit = 30 * time.Second // the default; the timeout of the connection's monitor overrides it
 	minSilenceLimit     = 3 * time.Second  // the minimum wait after a session ends, in case this node was paused
-	// silenceMargin is added to the limit, so that every outage that is shorter than the limit is tolerated. The last
+	// silenceMargin is added to the limit, so that a session is resumed after any shorter outage. The last
 	// keepalive can precede the outage by a second. After the outage, the kernel can take another second to resolve the
 	// address, and only then does a new session begin.
 	silenceMargin = 2500 * time.Millisecond
