@@ -39,6 +39,14 @@ var clusterOptions = []Option{
 		Text:      "The name of the cluster, available to rules as #cluster-name",
 	},
 	{
+		Name:      "waived-rules",
+		Type:      String,
+		Advanced:  true,
+		Documents: Controld,
+		UsedBy:    []string{"cib"},
+		Text:      "The safety rules that do not apply, as a list of RULE or RULE:OBJECT separated by spaces",
+	},
+	{
 		Name:      "dc-deadtime",
 		Type:      Duration,
 		Default:   "20s",

@@ -116,7 +116,7 @@ var purePackages = []string{
 	"messaging/totem", "messaging/protocol", "messaging/link", "messaging/cpg",
 	"messaging/quorum", "messaging/qnet", "messaging/qnetd", "messaging/qdevice", "messaging/qdevice/disk",
 	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs",
-	"cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/merge", "cib/trial",
+	"cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/hazard", "cib/merge", "cib/trial",
 	"admin/config", "cli/crm/forecast", "admin/grammar", "cli/crm/prefs", "cli/crm/synopsis", "admin/words",
 	"transition/graph", "transition/machine", "transition/throttle",
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",

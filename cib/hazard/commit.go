@@ -1,0 +1,6 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package hazard
+
+func commitRules() []rule { return nil }
