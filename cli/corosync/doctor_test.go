@@ -20,25 +20,25 @@ func TestDoctorRecommendsTokenTimeout(t *testing.T) {
 		want  []string
 		never string
 	}{
-		{"nothing seen", cmapKeys{}, []string{"timeout: 900 ms", "No token has arrived from another node"}, "sufficient"},
+		{"nothing seen", cmapKeys{}, []string{"timeout: 3650 ms", "No token has arrived from another node"}, "sufficient"},
 		{
 			"a quiet cluster",
 			cmapKeys{"stats.token_gap.worst.delay": "200.000000", "stats.token_gap.0.delay": "190.000000", "stats.token_gap.1.delay": "195.000000"},
 			[]string{"1970-01-01", ": 200 ms (ended at ", "last 24 hours: 195 ms", "sufficient: at least 400 ms"},
 			"totem.token",
 		},
-		// To get a timeout of 2000 ms, the tool must recommend totem.token=1900, because the cluster's third node
-		// adds 100 ms to the configured value. In this test case, corosync.conf does not set totem.token.
+		// To get a timeout of 6000 ms, the tool must recommend totem.token=5350, because the cluster's third node
+		// adds 650 ms to the configured value. In this test case, corosync.conf does not set totem.token.
 		{
 			"a late token",
-			cmapKeys{"stats.token_gap.worst.delay": "1000.000000"},
-			[]string{"too short: at least 2000 ms", "Set totem.token to 1900 "},
+			cmapKeys{"stats.token_gap.worst.delay": "3000.000000"},
+			[]string{"too short: at least 6000 ms", "Set totem.token to 5350 "},
 			"sufficient",
 		},
 		{
 			"a value in the file",
-			cmapKeys{"stats.token_gap.worst.delay": "1000.000000", "totem.token": "700"},
-			[]string{"Set totem.token to 1800 "},
+			cmapKeys{"stats.token_gap.worst.delay": "3000.000000", "totem.token": "2900"},
+			[]string{"Set totem.token to 5250 "},
 			"sufficient",
 		},
 		{
@@ -48,7 +48,7 @@ func TestDoctorRecommendsTokenTimeout(t *testing.T) {
 			"sufficient",
 		},
 	} {
-		tc.keys["runtime.config.totem.token"] = "900"
+		tc.keys["runtime.config.totem.token"] = "3650"
 		tc.keys["stats.token_gap.since"] = "43200000"
 		got := tokenAdvice(tc.keys)
 		for _, want := range tc.want {

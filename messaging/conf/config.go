@@ -24,13 +24,9 @@ const (
 	MinMTU = 576
 	MaxMTU = 65536
 	// DefaultToken is the token timeout for up to two nodes. DefaultTokenCoefficient is added for each further
-	// node.
-	//
-	// In corosync, the two defaults are 3000 ms and 650 ms. Corosync's values date from a time when the token timeout
-	// was its only way to detect a failure. Quorate can use lower defaults, because it also detects failures by
-	// monitoring its links.
-	DefaultToken            = 800 * time.Millisecond
-	DefaultTokenCoefficient = 100 * time.Millisecond
+	// node. Both values are corosync's.
+	DefaultToken            = 3000 * time.Millisecond
+	DefaultTokenCoefficient = 650 * time.Millisecond
 )
 
 // A Transport is a value of totem.transport.

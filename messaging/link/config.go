@@ -13,9 +13,6 @@ import (
 type Config struct {
 	// Interval is the longest time between two packets to a peer on one link.
 	Interval time.Duration
-	// If Rests is set, a node that has just exchanged packets with all of its peers may sleep for a second Interval.
-	// The second Interval of a silence is then not counted. This applies only in a uniform ring; see [Core.SetMembers].
-	Rests bool
 	// Limit is how long a link may be silent before it counts as down, provided that the
 	// peer is still heard on another link.
 	Limit time.Duration

@@ -40,7 +40,7 @@ type suspicion struct {
 }
 
 // SetMembers records which nodes are in the ring. The argument isUniform must be true only if every
-// member is known to support [Config.Tolerance], [Config.IgnoreRefusals], [Config.Rests] and [Core.Gone]. Otherwise
+// member is known to support [Config.Tolerance], [Config.IgnoreRefusals] and [Core.Gone]. Otherwise
 // all of them are disabled.
 //
 // The reason is that an older release assumes that a node notices its isolation when the others do. If this node waited

@@ -69,7 +69,6 @@ type path struct {
 	wellUs   bool          // the peer reports that it loses almost none of our heartbeats
 	told     bool          // whether our last heartbeat said that we hear the peer
 	silence  time.Duration // time since the last packet received
-	mayRest  time.Duration // how much more time is left out of the silence; see [path.addSilence]
 	idle     time.Duration // time since the last packet sent
 	refusals int
 	seq      uint32 // sequence number of our last heartbeat
@@ -184,7 +183,7 @@ func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 	if stale && ps.up && p.silence >= c.cfg.NodeLimit-c.maxNormalSilence() && c.peerSilence(peer) == p.silence {
 		c.returned = c.maxNormalSilence()
 	}
-	p.silence, p.refusals, p.mayRest = 0, 0, c.restLength()
+	p.silence, p.refusals = 0, 0
 	ps.check.wasHeard = true
 	if p.up && ps.up && !stale {
 		return out
@@ -312,11 +311,9 @@ func (c *Core) Refused(peer messaging.NodeID, link int) []Action {
 
 // Tick advances time. Call it every cfg.Tick(), or as [Core.NextTick] and [Core.IsTickDue] require.
 func (c *Core) Tick(now time.Duration) []Action {
-	step, rested := c.cfg.Tick(), time.Duration(0)
+	step := c.cfg.Tick()
 	if c.begun {
 		elapsed, planned := now-c.now, c.tickDelay()
-		rested = min(c.rest(), max(elapsed-planned, 0))
-		elapsed -= rested
 		c.late = max(0, elapsed-planned)
 		// The time for which this process was paused must not count as silence of the
 		// peers. Therefore count at most one tick interval more than was planned.
@@ -329,7 +326,7 @@ func (c *Core) Tick(now time.Duration) []Action {
 	for _, id := range c.order {
 		for _, l := range c.peers[id].links {
 			p := c.peers[id].paths[l]
-			p.addSilence(step+rested, c.cfg.Interval)
+			p.silence += step
 			out = c.tickPath(id, p, step, out)
 		}
 	}

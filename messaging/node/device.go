@@ -47,7 +47,7 @@ const heartbeatDivisor = 5
 func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir string) error {
 	q := &c.Quorum
 	cfg.Lease = q.Lease.Millis(0)
-	if least := 3 * tokenHoldTime(cfg); cfg.Lease > 0 && cfg.Lease < least {
+	if least := 3 * cfg.Totem.Hold; cfg.Lease > 0 && cfg.Lease < least {
 		return fmt.Errorf("conf: %s: quorum.lease is %s, but must be at least %s "+
 			"(three times the token hold time); a shorter lease would expire while the ring is idle",
 			c.File, cfg.Lease, least.Round(time.Millisecond))
@@ -156,15 +156,6 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 func quorumHold(cfg *engine.Config) time.Duration {
 	lease := quorum.NewLease(cfg.Lease, 0)
 	return max(cfg.Lease+lease.Margin(), min(cfg.Device.Failover, cfg.Device.SyncTimeout))
-}
-
-// tokenHoldTime returns how long an idle ring holds the token.
-func tokenHoldTime(cfg *engine.Config) time.Duration {
-	if cfg.Totem.Hold > 0 {
-		return cfg.Totem.Hold
-	}
-	share := float64(cfg.Totem.Token) / (float64(cfg.Totem.TokenRetransmitsBeforeLoss) + 0.2)
-	return time.Duration(share*0.8) - 10*time.Millisecond
 }
 
 func newHeuristicsRunner(s Source, h *conf.Heuristics) (*heuristics.Runner, error) {

@@ -335,7 +335,6 @@ func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
 	t.HoldForSync = true
 	t.Token = c.Token()
 	t.TokenRetransmit = f.TokenRetransmit.Millis(0)
-	t.Hold = f.Hold.Millis(0)
 	t.Join = f.Join.Millis(t.Join)
 	t.SendJoin = f.SendJoin.Millis(t.SendJoin)
 	t.Consensus = f.Consensus.Millis(0)
@@ -359,6 +358,7 @@ func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
 			*n.to = int(n.from.Value)
 		}
 	}
+	t.Hold = f.Hold.Millis(defaultHold(t))
 	if size := cmp.Or(c.KnetMTU, c.NetMTU); size != conf.DefaultMTU {
 		t.MTU = min(size-ipUDPHeaders-auth.Overhead, maxPacket)
 	}

@@ -158,7 +158,7 @@ func TestReloadRequiresValidMatchingFilesOnAllNodes(t *testing.T) {
 	if want = ": authkey is "; !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
-	if got := a.key(t, "runtime.config.totem.token") + " " + b.key(t, "runtime.config.totem.token"); got != "800 800" {
+	if got := a.key(t, "runtime.config.totem.token") + " " + b.key(t, "runtime.config.totem.token"); got != "3000 3000" {
 		t.Errorf("after three refusals the timeouts are %s", got)
 	}
 
@@ -185,11 +185,11 @@ func TestReloadRequiresValidMatchingFilesOnAllNodes(t *testing.T) {
 	if len(report.Kept) != 1 {
 		t.Errorf("kept %q", report.Kept)
 	}
-	// The effective token timeout is the configured 2500 ms plus 100 ms for the third node.
+	// The effective token timeout is the configured 2500 ms plus 650 ms for the third node.
 	cs, err := w.Next(t.Context())
 	if err != nil || cs[0] != (messaging.CmapChange{
 		Event: messaging.CmapModified,
-		Entry: messaging.CmapEntry{Key: "runtime.config.totem.token", Type: "u32", Value: "2600"},
+		Entry: messaging.CmapEntry{Key: "runtime.config.totem.token", Type: "u32", Value: "3150"},
 	}) {
 		t.Errorf("%+v, %v", cs, err)
 	}

@@ -27,12 +27,11 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 		l.Priority[n] = uint8(f.Priority.Or(link.DefaultPriority))
 		l.Tuned[n] = linkTuning(f, &l)
 	}
-	l.NodeLimit = max(c.Timers.NodeDown.Millis(link.NodeLimit(t.Token, l)), l.Limit)
-	l.Rests = len(c.Links()) < 2 && hasDefaultDetection(c)
+	l.NodeLimit = max(c.Timers.NodeDown.Millis(defaultNodeLimit(t.Token, l)), l.Limit)
 	l.IgnoreRefusals = c.IgnoreClosedPorts
 	if c.Timers.Consensus.Set && !c.Timers.NodeDown.Set {
-		// corosync tolerates a pause of token + consensus. The margin is the same as in link.NodeLimit.
-		l.Tolerance = t.Token + t.Consensus + link.NodeLimit(0, link.Config{Interval: l.Interval, Tuned: l.Tuned})
+		// corosync tolerates a pause of token + consensus.
+		l.Tolerance = t.Token + t.Consensus + silenceMargin(l)
 	}
 	// Run path MTU discovery even if knet_mtu is set. Without discovery, one node might keep sending packets that
 	// are too large for the network. The other nodes would fail to receive those packets and would leave the ring,
@@ -42,16 +41,30 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 	return l
 }
 
-// hasDefaultDetection reports whether the file sets none of the timers that determine when a node counts as dead. A rest
-// delays that moment a little, so it would make such a setting inexact.
-func hasDefaultDetection(c *conf.Config) bool {
-	for _, f := range c.Interfaces {
-		if f.PingInterval.Set {
-			return false
-		}
+// defaultNodeLimit returns the default of node_down_timeout. It tolerates a silence of 90% of the token timeout. From the
+// default timeout upward it tolerates at least that default, so that two nodes survive a pause of 3 s too.
+func defaultNodeLimit(token time.Duration, l link.Config) time.Duration {
+	limit := link.NodeLimit(token, l)
+	if token < conf.DefaultToken {
+		return limit
 	}
-	t := &c.Timers
-	return !t.Token.Set && !t.Consensus.Set && !t.NodeDown.Set && !t.HeartbeatInterval.Set && !t.HeartbeatFailures.Set
+	return max(limit, conf.DefaultToken+silenceMargin(l))
+}
+
+// silenceMargin returns how much longer than a fault the resulting silence can appear to be; see [link.NodeLimit].
+func silenceMargin(l link.Config) time.Duration {
+	return link.NodeLimit(0, link.Config{Interval: l.Interval, Tuned: l.Tuned})
+}
+
+// maxDefaultHold limits the default time for which an idle ring holds the token. It is just below the longest default
+// heartbeat interval, so the token arrives when the nodes wake up anyway. A quorum lease counts from the last token but
+// one, so a longer hold would make it slow.
+const maxDefaultHold = 240 * time.Millisecond
+
+// defaultHold returns the default of totem.hold.
+func defaultHold(t totem.Config) time.Duration {
+	t.Derive()
+	return min(t.Hold, maxDefaultHold)
 }
 
 // leaseHolds is the part of the quorum lease that is not available for waiting for a silent node, in token hold times.
@@ -60,7 +73,7 @@ const leaseHolds = 4
 
 // fitToleranceToLease shortens the wait for a silent node if the other nodes' quorum leases would expire during it.
 func fitToleranceToLease(s Source, cfg *engine.Config) {
-	reserve := leaseHolds*tokenHoldTime(cfg) + cfg.Device.Failover
+	reserve := leaseHolds*cfg.Totem.Hold + cfg.Device.Failover
 	if l := &cfg.Link; cfg.Lease > 0 && l.Tolerance > max(cfg.Lease-reserve, l.NodeLimit) {
 		needed := l.Tolerance + reserve
 		l.Tolerance = max(cfg.Lease-reserve, l.NodeLimit)
@@ -83,9 +96,8 @@ func linkTuning(f conf.Interface, l *link.Config) link.Tuning {
 }
 
 // tokenPatience returns how much longer a node waits for the token after the token timeout has
-// passed. This extra time applies only while all members are still sending heartbeats. By
-// default, the extra time is twice the token timeout. The total wait is then close to
-// corosync's default token timeout.
+// passed. This extra time applies only while all members are still sending heartbeats. For a
+// short timeout, the extra time is twice the token timeout.
 //
 // The extra time is capped at the consensus timeout or two seconds, whichever is longer. The
 // cap is needed because a faulty member can send heartbeats but receive nothing. The ring then

@@ -48,7 +48,7 @@ func TestHeartbeatsUsePingSettingsOfKnet(t *testing.T) {
 			"a timeout of less than three heartbeats", "knet_ping_interval: 200\nknet_ping_timeout: 300\n",
 			link.Tuning{Interval: 200 * time.Millisecond, Limit: 600 * time.Millisecond},
 		},
-		{"interval alone", "knet_ping_interval: 500\n", link.Tuning{Interval: 500 * time.Millisecond, Limit: 1500 * time.Millisecond}},
+		{"interval alone", "knet_ping_interval: 500\n", link.Tuning{Interval: 500 * time.Millisecond, Limit: 1800 * time.Millisecond}},
 		{"more pongs than are kept", "knet_pong_count: 99\n", link.Tuning{Beats: link.MaxBeats}},
 	} {
 		cfg, _ := buildTestConfig(t, iface(tc.lines))
@@ -77,12 +77,12 @@ func TestAllowedHeartbeatFailuresDetermineTokenTimeout(t *testing.T) {
 	cfg, _ := buildTestConfig(t, " heartbeat_failures_allowed: 2\n")
 	usual, _ := buildTestConfig(t, "")
 	usual.Totem.Derive()
-	// The retransmit interval is 800 ms / 4.2 = 190 ms. The timeout is two such intervals
+	// The retransmit interval is 3000 ms / 4.2 = 714 ms. The timeout is two such intervals
 	// plus 50 ms of network delay.
-	if cfg.Totem.Token != 430*time.Millisecond || cfg.Totem.TokenRetransmit != usual.Totem.TokenRetransmit || cfg.Totem.Consensus != usual.Totem.Consensus {
+	if cfg.Totem.Token != 1478*time.Millisecond || cfg.Totem.TokenRetransmit != usual.Totem.TokenRetransmit || cfg.Totem.Consensus != usual.Totem.Consensus {
 		t.Errorf("token %s, sent again after %s, consensus %s", cfg.Totem.Token, cfg.Totem.TokenRetransmit, cfg.Totem.Consensus)
 	}
-	cfg, log := buildTestConfig(t, " heartbeat_failures_allowed: 4\n max_network_delay: 70\n")
+	cfg, log := buildTestConfig(t, " heartbeat_failures_allowed: 4\n max_network_delay: 150\n")
 	if cfg.Totem.Token != conf.DefaultToken || !strings.Contains(log, "must be less than the token timeout") {
 		t.Errorf("token %s, log %s", cfg.Totem.Token, log)
 	}
@@ -90,7 +90,7 @@ func TestAllowedHeartbeatFailuresDetermineTokenTimeout(t *testing.T) {
 
 func TestTokenWarningIsPercentageOfTokenTimeout(t *testing.T) {
 	for lines, want := range map[string]time.Duration{
-		"":                                   600 * time.Millisecond,
+		"":                                   2250 * time.Millisecond,
 		" token: 3000\n token_warning: 50\n": 1500 * time.Millisecond,
 		" token_warning: 0\n":                0,
 	} {
@@ -143,18 +143,25 @@ func TestToleranceEndsBeforeQuorumLease(t *testing.T) {
 	}
 }
 
-func TestNodesRestOnlyWithDefaultTimers(t *testing.T) {
-	for lines, want := range map[string]bool{
-		"":                          true,
-		"token_coefficient: 200\n":  true,
-		"token: 800\n":              false,
-		"consensus: 2000\n":         false,
-		"node_down_timeout: 1000\n": false,
-		"heartbeat_interval: 80\n":  false,
-		"interface {\nlinknumber: 0\nknet_ping_interval: 80\n}\n": false,
-	} {
-		if cfg, _ := buildTestConfig(t, lines); cfg.Link.Rests != want {
-			t.Errorf("Rests is %t with %q, want %t", cfg.Link.Rests, lines, want)
+// The last packet before a pause can be one heartbeat interval and half a tick old.
+func TestDefaultTimersToleratePauseOfThreeSeconds(t *testing.T) {
+	for nodes, token := range map[int]time.Duration{2: 3000 * time.Millisecond, 3: 3650 * time.Millisecond, 5: 4950 * time.Millisecond} {
+		s := newTestSource(t, t.TempDir(), "node1", confText(9, nodes, ""), 1)
+		c, err := Load(s)
+		if err != nil {
+			t.Fatal(err)
+		}
+		cfg, err := Build(s, c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if cfg.Totem.Token != token || cfg.Totem.Hold != maxDefaultHold {
+			t.Errorf("%d nodes: token is %s and hold is %s, want %s and %s", nodes, cfg.Totem.Token, cfg.Totem.Hold, token, maxDefaultHold)
+		}
+		// corosync needs token + consensus, which is 2.2 times the token timeout, and holds the token for longer.
+		l := cfg.Link
+		if least, most := 3*time.Second+l.Interval+l.Tick(), token*11/10+l.Interval/2; l.NodeLimit <= least || l.NodeLimit > most {
+			t.Errorf("%d nodes: a node is lost after %s, want more than %s and at most %s", nodes, l.NodeLimit, least, most)
 		}
 	}
 }

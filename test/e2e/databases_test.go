@@ -182,7 +182,7 @@ func databaseCluster(t *testing.T) *cluster {
 	})
 	c := newCluster(t, 3)
 	// Three database servers that start at once can keep a small machine busy for several seconds.
-	conf := strings.Replace(lab.CorosyncConf(3), "totem {\n", "totem {\n\ttoken: 10000\n", 1)
+	conf := strings.Replace(lab.CorosyncConf(3), "token: 800", "token: 10000", 1)
 	for _, n := range c.members() {
 		c.configureNode(n, conf)
 	}

@@ -80,7 +80,7 @@ func startToolCluster(t *testing.T) toolCluster {
 		tier.Missing(t, "Debian's corosync tools are missing; run test/dependencies.sh: %v", err)
 	}
 	c := toolCluster{newCluster(t, 2)}
-	conf := strings.Replace(lab.CorosyncConf(2), "udpu", "knet\n\ttoken: 10000", 1) + "uidgid {\n\tuid: 4002\n}\n"
+	conf := strings.Replace(lab.DefaultCorosyncConf(2), "udpu", "knet\n\ttoken: 10000", 1) + "uidgid {\n\tuid: 4002\n}\n"
 	for _, n := range c.members() {
 		c.configureNode(n, conf)
 		if out, err := exec.CommandContext(t.Context(), "cp", "-a", tools+"/usr", n.Root()+"/opt/debian").CombinedOutput(); err != nil {

@@ -18,7 +18,7 @@ func startWithTotem(t *testing.T, lines ...string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
-		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {\n", "totem {\n\t"+strings.Join(lines, "\n\t")+"\n", 1))
+		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "version: 2", "version: 2\n\t"+strings.Join(lines, "\n\t"), 1))
 	}
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)

@@ -19,7 +19,7 @@ func TestPeersWaitForDeadMessagingDaemonOnlyIfSystemdWillRestartIt(t *testing.T)
 	tier.RequireFull(t)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
-		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {\n", "totem {\n\ttoken: 15000\n", 1))
+		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "token: 800", "token: 15000", 1))
 	}
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)

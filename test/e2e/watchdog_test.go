@@ -49,7 +49,7 @@ func TestWatchdogFencesNodeAfterOneWayLinkFailure(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
-		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {", "totem {\n\ttoken: 5000", 1))
+		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "token: 800", "token: 5000", 1))
 		c.run(n, "sh", "-c", "echo WATCHDOG_DEVICE=software >>/etc/default/quorate")
 	}
 	c.start(c.members()...)

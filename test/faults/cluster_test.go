@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// tokenTimeout is somewhat longer than the real token timeout, which defaults to 900 ms for
+	// tokenTimeout is somewhat longer than the real token timeout, which is 900 ms for
 	// three nodes. The tests express the duration of a fault as a multiple of this constant.
 	tokenTimeout = 1125 * time.Millisecond
 	// formLimit is the timeout for connected nodes to form a ring. It is long enough for a busy machine.
@@ -117,7 +117,8 @@ func (c *cluster) addNode(id int, name string) *node {
 
 func (c *cluster) conf() string {
 	var b strings.Builder
-	b.WriteString("totem {\n\tversion: 2\n\tcluster_name: faults\n\ttransport: " + map[bool]string{false: "udpu", true: "knet"}[c.links > 1] + "\n")
+	b.WriteString("totem {\n" + lab.ShortTimers)
+	b.WriteString("\tversion: 2\n\tcluster_name: faults\n\ttransport: " + map[bool]string{false: "udpu", true: "knet"}[c.links > 1] + "\n")
 	for _, l := range c.totem {
 		b.WriteString("\t" + l + "\n")
 	}

@@ -104,7 +104,7 @@ func (s *site) start(device ...string) {
 		"device {", "model: net", "votes: 1", "timeout: 3000", "sync_timeout: 6000",
 		"net {", "host: " + s.server.Address().String(), "tls: required",
 	}, device...)
-	conf := lab.CorosyncConf(2, append(lines, "}")...)
+	conf := lab.DefaultCorosyncConf(2, append(lines, "}")...)
 	key := string(lab.NewKey())
 	for _, n := range []*lab.Node{s.first, s.second} {
 		if err := errors.Join(n.WriteFile("/etc/corosync/corosync.conf", 0o644, conf), n.WriteFile("/etc/corosync/authkey", 0o400, key)); err != nil {

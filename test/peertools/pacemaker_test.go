@@ -73,7 +73,7 @@ func newPacemakerCluster(t *testing.T) *pacemakerCluster {
 	}
 	t.Cleanup(func() { _ = l.Down() })
 	c := &pacemakerCluster{l, t}
-	conf := strings.Replace(lab.CorosyncConf(ringSize), "transport: udpu", "transport: udpu\n\ttoken: 3000", 1)
+	conf := strings.Replace(lab.DefaultCorosyncConf(ringSize), "transport: udpu", "transport: udpu\n\ttoken: 3000", 1)
 	key := string(lab.NewKey())
 	for _, n := range l.Nodes() {
 		if err := errors.Join(n.WriteFile("/opt/messagingd", 0o755, string(binary)),

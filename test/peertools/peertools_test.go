@@ -91,7 +91,7 @@ func (s stack) run(t *testing.T, table []step) []string {
 		t.Fatal(err)
 	}
 	defer func() { _ = l.Down() }()
-	conf := strings.Replace(lab.CorosyncConf(ringSize), "transport: udpu", "transport: knet", 1)
+	conf := strings.Replace(lab.DefaultCorosyncConf(ringSize), "transport: udpu", "transport: knet", 1)
 	key := string(lab.NewKey())
 	var g errgroup.Group
 	for _, n := range l.Nodes() {

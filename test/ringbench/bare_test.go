@@ -128,7 +128,7 @@ func startBare(tb testing.TB, k stackKind, n int, group string) *bareLab {
 	l.ip(tb, "link", "add", "br0", "type", "bridge", "mcast_snooping", "0")
 	l.ip(tb, "link", "set", "br0", "up")
 	key := lab.NewKey()
-	conf := k.conf(strings.Replace(lab.CorosyncConf(n), "\ttransport: udpu\n", "", 1))
+	conf := k.conf(strings.Replace(lab.DefaultCorosyncConf(n), "\ttransport: udpu\n", "", 1))
 	for i := range n {
 		m := &bareNode{lab: l, index: i + 1, dir: filepath.Join(l.dir, strconv.Itoa(i+1))}
 		l.nodes = append(l.nodes, m)

@@ -89,7 +89,7 @@ func formRing(b *testing.B, s stack, nodes int) *ring {
 	r := &ring{stack: s, nodes: l.Nodes()}
 	b.Cleanup(func() { _ = l.Down() })
 	key := string(lab.NewKey())
-	conf := strings.Replace(lab.CorosyncConf(nodes), "transport: udpu", s.conf, 1)
+	conf := strings.Replace(lab.DefaultCorosyncConf(nodes), "transport: udpu", s.conf, 1)
 	bin := filepath.Join(b.TempDir(), "cpgbench")
 	s.build(b, bin)
 	text, err := os.ReadFile(bin)

@@ -272,8 +272,8 @@ func newEvidenceScenario(seed uint64) *scenario {
 	if seed%4 == 0 {
 		s.olderNode = 1
 	}
-	if seed%3 == 0 { // As with the default timers, there is no long tolerance, and idle nodes rest.
-		s.link.Tolerance, s.link.Rests = 0, true
+	if seed%3 == 0 { // As with the default timers, there is no long tolerance.
+		s.link.Tolerance = 0
 	}
 	return s
 }

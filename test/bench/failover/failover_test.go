@@ -224,7 +224,7 @@ func (s stack) startCluster(b *testing.B, f fault) (dc *lab.Node) {
 	if f.setsConsensus {
 		totem += "\n\tconsensus: 36000"
 	}
-	conf := strings.Replace(lab.CorosyncConf(nodes), "version: 2", totem, 1)
+	conf := strings.Replace(lab.DefaultCorosyncConf(nodes), "version: 2", totem, 1)
 	key := string(lab.NewKey())
 	var g errgroup.Group
 	for _, n := range s.Nodes() {

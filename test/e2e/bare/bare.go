@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/testkit"
+	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 // nobody is the UID and GID of the user "nobody". If the test runs as root, the nodes run as this
@@ -83,7 +84,7 @@ func (c *Cluster) Service() netip.AddrPort { return netip.AddrPortFrom(c.address
 
 func (c *Cluster) conf(n int) string {
 	var b strings.Builder
-	b.WriteString("totem {\n\tversion: 2\n\tcluster_name: bare\n\ttransport: udpu\n}\nnodelist {\n")
+	b.WriteString("totem {\n" + lab.ShortTimers + "\tversion: 2\n\tcluster_name: bare\n\ttransport: udpu\n}\nnodelist {\n")
 	for i := 1; i <= n; i++ {
 		fmt.Fprintf(&b, "\tnode {\n\t\tname: node%d\n\t\tnodeid: %d\n\t\tring0_addr: %s\n\t}\n", i, i, c.address(i))
 	}

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 // Options describes the cluster to create.
@@ -105,7 +107,7 @@ func (c *Cluster) conf(self int) string {
 	if c.opt.System != "" {
 		b.WriteString("system {\n" + c.opt.System + "}\n")
 	}
-	b.WriteString("totem {\n\tversion: 2\n\tcluster_name: cables\n" + c.opt.Totem)
+	b.WriteString("totem {\n" + lab.ShortTimers + "\tversion: 2\n\tcluster_name: cables\n" + c.opt.Totem)
 	for l := range c.opt.Links {
 		text := c.opt.Interface[l]
 		if c.opt.NoList {

@@ -72,9 +72,18 @@ func hostsFile(nodes int) string {
 	return b.String()
 }
 
-// CorosyncConf returns a corosync.conf for the first n nodes. The quorum argument holds
-// additional lines for the quorum section, such as "two_node: 1".
+// ShortTimers holds lines for the totem section that make a ring notice a fault within a second. Tests use them unless
+// the default timers are their subject. A later line with the same key takes precedence.
+const ShortTimers = "\ttoken: 800\n\ttoken_coefficient: 100\n"
+
+// CorosyncConf is like [DefaultCorosyncConf], but begins the totem section with [ShortTimers].
 func CorosyncConf(n int, quorum ...string) string {
+	return strings.Replace(DefaultCorosyncConf(n, quorum...), "totem {\n", "totem {\n"+ShortTimers, 1)
+}
+
+// DefaultCorosyncConf returns a corosync.conf for the first n nodes, with the default timers. The quorum argument holds
+// additional lines for the quorum section, such as "two_node: 1".
+func DefaultCorosyncConf(n int, quorum ...string) string {
 	var b strings.Builder
 	b.WriteString("totem {\n\tversion: 2\n\tcluster_name: lab\n\ttransport: udpu\n}\nnodelist {\n")
 	for i := 1; i <= n; i++ {

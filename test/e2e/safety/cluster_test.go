@@ -66,7 +66,7 @@ func newCluster(t *testing.T, size int, totem ...string) *cluster {
 	})
 	c.inNamespace("ip", "link", "set", "lo", "up")
 
-	conf := "totem {\nversion: 2\ncluster_name: safety\ntransport: udpu\n" + strings.Join(totem, "\n") + "\n}\nnodelist {\n"
+	conf := "totem {\nversion: 2\ncluster_name: safety\ntransport: udpu\n" + lab.ShortTimers + strings.Join(totem, "\n") + "\n}\nnodelist {\n"
 	for n := 1; n <= size; n++ {
 		conf += fmt.Sprintf("node {\nname: node%d\nnodeid: %[1]d\nring0_addr: 127.0.0.1%[1]d\n}\n", n)
 	}

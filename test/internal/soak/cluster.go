@@ -96,8 +96,8 @@ func newCluster(ctx context.Context, l *lab.Lab, token time.Duration) (*cluster,
 		c.power[n.Name] = &sync.Mutex{}
 		err = errors.Join(err, n.WriteFile(agentPath, 0o755, agent), n.WriteFile("/etc/pacemaker/authkey", 0o600, key))
 		if n.Name != layout.Remote {
-			totem := fmt.Sprintf("totem {\n\ttoken: %d", token.Milliseconds())
-			conf := strings.Replace(lab.CorosyncConf(len(layout.Nodes)), "totem {", totem, 1)
+			totem := fmt.Sprintf("token: %d", token.Milliseconds())
+			conf := strings.Replace(lab.CorosyncConf(len(layout.Nodes)), "token: 800", totem, 1)
 			err = errors.Join(err, n.WriteFile("/etc/corosync/corosync.conf", 0o644, conf),
 				n.WriteFile("/etc/corosync/authkey", 0o400, key))
 		}

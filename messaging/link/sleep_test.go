@@ -12,11 +12,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-const restToken = 900 * time.Millisecond
+const sleepToken = 900 * time.Millisecond
 
-// A restingCluster is a set of link monitors that tick only when NextTick and IsTickDue require it. Packets arrive at
+// A sleepingCluster is a set of link monitors that tick only when NextTick and IsTickDue require it. Packets arrive at
 // once.
-type restingCluster struct {
+type sleepingCluster struct {
 	cfg   Config
 	cores []*Core // indexed by node ID minus 1
 	now   time.Duration
@@ -29,15 +29,15 @@ type restingCluster struct {
 	downAt     map[int]time.Duration // when each node last declared a peer down
 }
 
-func newRestingCluster(t *rapid.T) *restingCluster {
+func newSleepingCluster(t *rapid.T) *sleepingCluster {
 	links := rapid.IntRange(1, 2).Draw(t, "links")
-	cfg := DefaultConfig(restToken)
+	cfg := DefaultConfig(sleepToken)
 	if links == 1 {
-		cfg.Interval, cfg.Rests = LoneInterval(restToken), rapid.Bool().Draw(t, "rests")
+		cfg.Interval = LoneInterval(sleepToken)
 	}
-	cfg.NodeLimit, cfg.CheckLoss = NodeLimit(restToken, cfg), true
+	cfg.NodeLimit, cfg.CheckLoss = NodeLimit(sleepToken, cfg), true
 	cfg.MTU = rapid.SampledFrom([]int{0, 1500}).Draw(t, "mtu")
-	r := &restingCluster{
+	r := &sleepingCluster{
 		cfg: cfg, wakeups: map[time.Duration]bool{}, lastHeard: map[[3]int]time.Duration{}, downAt: map[int]time.Duration{},
 	}
 	r.cores = make([]*Core, rapid.IntRange(2, 3).Draw(t, "nodes"))
@@ -66,7 +66,7 @@ func drawTime(t *rapid.T, name string, limit time.Duration) time.Duration {
 	return time.Duration(rapid.Int64Range(0, limit.Milliseconds()).Draw(t, name)) * time.Millisecond
 }
 
-func (r *restingCluster) run(d time.Duration) {
+func (r *sleepingCluster) run(d time.Duration) {
 	for end := r.now + d; ; {
 		first := 0
 		for i, c := range r.cores {
@@ -81,14 +81,14 @@ func (r *restingCluster) run(d time.Duration) {
 	}
 }
 
-func (r *restingCluster) wake(node int) {
+func (r *sleepingCluster) wake(node int) {
 	if c := r.cores[node]; c.IsTickDue(r.now) {
 		r.wakeups[r.now] = true
 		r.act(node, c.Tick(r.now))
 	}
 }
 
-func (r *restingCluster) act(node int, as []Action) {
+func (r *sleepingCluster) act(node int, as []Action) {
 	for _, a := range as {
 		switch a := a.(type) {
 		case *PeerDown:
@@ -111,43 +111,35 @@ func (r *restingCluster) act(node int, as []Action) {
 	}
 }
 
-// rest returns the time by which a rest can prolong a gap between two packets.
-func (r *restingCluster) rest() time.Duration {
-	if r.cfg.Rests {
-		return r.cfg.Interval
-	}
-	return 0
-}
-
 // disturb wakes random nodes for other reasons than heartbeats.
-func (r *restingCluster) disturb(t *rapid.T) {
+func (r *sleepingCluster) disturb(t *rapid.T) {
 	for range rapid.IntRange(0, 10).Draw(t, "events") {
-		r.run(drawTime(t, "pause", r.cfg.Interval+r.rest()))
+		r.run(drawTime(t, "pause", r.cfg.Interval))
 		r.wake(rapid.IntRange(0, len(r.cores)-1).Draw(t, "node"))
 	}
 }
 
 func TestHealthyNodeTicksOncePerHeartbeat(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		r := newRestingCluster(t)
+		r := newSleepingCluster(t)
 		r.disturb(t)
 		const rounds = 12
 		r.run(time.Second)
 		clear(r.wakeups)
-		r.run(rounds * (r.cfg.Interval + r.rest()))
+		r.run(rounds * r.cfg.Interval)
 		// Three groups of nodes can keep each other from sleeping for half an interval, and then never unite.
 		if len(r.cores) == 2 && len(r.wakeups) > rounds+1 {
 			t.Errorf("%d nodes woke up at %d different times in %d rounds of heartbeats", len(r.cores), len(r.wakeups), rounds)
 		}
-		if limit := r.cfg.Interval + r.rest() + r.cfg.Tick()/2; r.longestGap > limit {
+		if limit := r.cfg.Interval + r.cfg.Tick()/2; r.longestGap > limit {
 			t.Errorf("a link was idle for %v, want at most %v", r.longestGap, limit)
 		}
 	})
 }
 
-func TestRestingNodeDeclaresSilentPeerDownOnTime(t *testing.T) {
+func TestSleepingNodeDeclaresSilentPeerDownOnTime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		r := newRestingCluster(t)
+		r := newSleepingCluster(t)
 		r.disturb(t)
 		r.isCut = true
 		r.run(2 * r.cfg.NodeLimit)
@@ -155,7 +147,7 @@ func TestRestingNodeDeclaresSilentPeerDownOnTime(t *testing.T) {
 			t.Fatalf("only %d of %d nodes noticed the silence", len(r.downAfter), len(r.cores))
 		}
 		for _, silence := range r.downAfter {
-			if least, most := r.cfg.NodeLimit-r.cfg.Tick(), r.cfg.NodeLimit+r.rest()+r.cfg.Tick(); silence < least || silence > most {
+			if least, most := r.cfg.NodeLimit-r.cfg.Tick(), r.cfg.NodeLimit+r.cfg.Tick(); silence < least || silence > most {
 				t.Errorf("a peer was down after %v of silence, want %v to %v", silence, least, most)
 			}
 		}
@@ -168,12 +160,12 @@ func TestRestingNodeDeclaresSilentPeerDownOnTime(t *testing.T) {
 	})
 }
 
-func TestRestingNodesSurviveShortOutageAndCommonPause(t *testing.T) {
+func TestSleepingNodesSurviveShortOutageAndCommonPause(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		r := newRestingCluster(t)
+		r := newSleepingCluster(t)
 		r.disturb(t)
 		if r.isCut = rapid.Bool().Draw(t, "outage"); r.isCut {
-			r.run((restToken * nodeLimitPercent / 100).Truncate(r.cfg.Interval))
+			r.run((sleepToken * nodeLimitPercent / 100).Truncate(r.cfg.Interval))
 		} else {
 			r.now += time.Minute
 		}
@@ -181,21 +173,6 @@ func TestRestingNodesSurviveShortOutageAndCommonPause(t *testing.T) {
 		r.run(2 * r.cfg.NodeLimit)
 		if len(r.downAfter) > 0 {
 			t.Errorf("peers were declared down after silences of %v", r.downAfter)
-		}
-	})
-}
-
-func TestNodeDoesNotRestBesideOlderRelease(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		r := newRestingCluster(t)
-		for _, c := range r.cores {
-			c.SetMembers(c.members, false)
-		}
-		r.run(time.Second)
-		r.longestGap = 0
-		r.run(time.Second)
-		if limit := r.cfg.Interval + r.cfg.Tick()/2; r.longestGap > limit {
-			t.Errorf("a link was idle for %v, want at most %v", r.longestGap, limit)
 		}
 	})
 }

@@ -6,8 +6,6 @@ package link
 import (
 	"slices"
 	"time"
-
-	"github.com/quorate/quorate/messaging"
 )
 
 // This file lets a node with healthy links sleep from one heartbeat to the next. Waking up costs an idle process far
@@ -15,43 +13,14 @@ import (
 
 // NextTick returns the time by which the caller must call [Core.Tick] again. That is Config.Tick after the last call,
 // or later if no tick before then would have anything to do. Any method that changes the state can change the result.
-func (c *Core) NextTick() time.Duration { return c.now + c.tickDelay() + c.rest() }
+func (c *Core) NextTick() time.Duration { return c.now + c.tickDelay() }
 
 // IsTickDue reports whether Config.Tick has passed since the last call of [Core.Tick]. If so, a caller that relies on
 // [Core.NextTick] must call Tick before it passes in anything else. Otherwise the next tick would count the time before
 // a packet as silence after it.
 func (c *Core) IsTickDue(now time.Duration) bool { return now-c.now >= c.cfg.Tick() }
 
-// restLength returns the longest rest of any node, or 0 if nodes do not rest; see [Config.Rests].
-func (c *Core) restLength() time.Duration {
-	if !c.cfg.Rests || !c.isUniform {
-		return 0
-	}
-	return c.cfg.Interval
-}
-
-// rest returns how much longer than tickDelay this node may sleep. Only [path.addSilence] learns of that time, so a rest
-// is neither a pause nor a reason for more probes. The next tick sends the overdue heartbeats.
-func (c *Core) rest() time.Duration {
-	isUnheard := func(id messaging.NodeID) bool { return c.peerSilence(id) > 0 }
-	if c.restLength() == 0 || c.tickDelay() < c.cfg.Interval || slices.ContainsFunc(c.order, isUnheard) {
-		return 0
-	}
-	return c.restLength()
-}
-
-// addSilence counts the time in which nothing was received. It leaves out the time after the first interval in which the
-// peer may have been resting, so that every timeout and margin keeps its meaning.
-//
-// It does so whether or not this node has rested. Otherwise, an isolated node that has rested would notice the fault
-// later than a peer that has not.
-func (p *path) addSilence(elapsed, interval time.Duration) {
-	rested := min(p.mayRest, max(p.silence+elapsed-interval, 0))
-	p.mayRest -= rested
-	p.silence += elapsed - rested
-}
-
-// tickDelay returns the longest permitted time between the last tick and the next one, apart from a rest.
+// tickDelay returns the longest permitted time between the last tick and the next one.
 func (c *Core) tickDelay() time.Duration {
 	tick, delay := c.cfg.Tick(), c.cfg.longestInterval()
 	if c.stall.length > 0 || c.returned > 0 || slices.Contains(c.cfg.Group[:], true) {
