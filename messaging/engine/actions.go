@@ -302,6 +302,7 @@ func (e *Engine) tick() {
 			"Consider token timeout increase.",
 			e.cfg.Clock.Wall().UnixMilli(), late.Milliseconds(), (e.cfg.Totem.Token * 8 / 10).Milliseconds())
 	}
+	e.prolongAutomaticLease()
 	e.handleLinkActions(acts)
 	e.checkUnnoticedLosses()
 	e.publishSilences()

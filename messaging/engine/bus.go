@@ -449,6 +449,8 @@ func (b *Bus) SetCmap(ctx context.Context, entry messaging.CmapEntry) error {
 			return err
 		}
 		return b.e.cfg.Cmap.Set(entry)
+	case messaging.FencingKey:
+		return b.setFencing(ctx, entry)
 	case gatherKey:
 		if entry.Value == "yes" {
 			return b.e.call(ctx, func() { b.e.step(&totem.ForceGather{}) })

@@ -72,6 +72,8 @@ type Config struct {
 	// until the membership changes.
 	Device DeviceConfig
 	Lease  time.Duration
+	// NoAutomaticLease keeps the lease off even if fencing is disabled; see [messaging.FencingKey].
+	NoAutomaticLease bool
 	// Tracker persists the highest value that the expected votes have ever had. Tracker may be nil.
 	Tracker Tracker
 	// SaveDevice persists which quorum device the cluster has adopted, and how many votes that device has.
@@ -97,6 +99,8 @@ type Config struct {
 	// Announce receives corosync's traditional log messages, which administrators and their tools look for. If Announce
 	// is nil, the messages are dropped.
 	Announce func(Announcement)
+
+	fencing string // the value of [messaging.FencingKey], or "" until a client sets it
 }
 
 // A Node is one configured node.
@@ -120,6 +124,7 @@ type Link struct {
 // linkConfig returns the configuration of the link monitor.
 func (c *Config) linkConfig() link.Config {
 	out := c.Link
+	out.IgnoreRefusals = out.IgnoreRefusals || c.fencing == messaging.FencingSome || c.fencing == messaging.FencingNone
 	for _, l := range c.Links {
 		out.Group[l.Number] = l.Group.IsValid()
 	}

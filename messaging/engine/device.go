@@ -81,12 +81,13 @@ type Tracker interface {
 // An arbitration holds the engine's state for the quorum lease and the quorum device.
 type arbitration struct {
 	lease       *tape.Lease
-	expiryTimer clock.Timer  // fires when the lease expires
-	expired     bool         // the lease is known to have expired
-	expiry      atomic.Int64 // expiry time of the lease, for readers without the engine's lock
-	tokens      uint64       // number of tokens accepted at the last check
-	device      clock.Timer  // fires if the device stops polling
-	start       func()       // starts the configured device
+	prolonged   time.Duration // the automatic lease lasts at least until then; see prolongAutomaticLease
+	expiryTimer clock.Timer   // fires when the lease expires
+	expired     bool          // the lease is known to have expired
+	expiry      atomic.Int64  // expiry time of the lease, for readers without the engine's lock
+	tokens      uint64        // number of tokens accepted at the last check
+	device      clock.Timer   // fires if the device stops polling
+	start       func()        // starts the configured device
 	stop        context.CancelFunc
 	denied      bool // forces loss of quorum after a refused device vote, a hung disk or a rejected sync message
 	holding     bool // this node's sync message is being delayed
@@ -194,7 +195,7 @@ func (e *Engine) releaseSync() {
 	}
 	a.holding = false
 	info := e.votes.Info()
-	if a.expired || !a.lease.Valid(e.cfg.Clock.Now()) {
+	if at, bounded := e.leaseEnd(); a.expired || bounded && e.cfg.Clock.Now() >= at {
 		info.Flags &^= quorum.FlagQuorate
 	}
 	extra, err := encodeSyncPayload(syncPayload{
@@ -249,7 +250,7 @@ func (e *Engine) extendLease() {
 func (e *Engine) checkLease() bool {
 	a := &e.arbitration
 	e.publishLeaseExpiry()
-	at, bounded := a.lease.Until()
+	at, bounded := e.leaseEnd()
 	now := e.cfg.Clock.Now()
 	a.expired = bounded && now >= at
 	if bounded && !a.expired {
@@ -264,7 +265,7 @@ func (e *Engine) checkLease() bool {
 
 // publishLeaseExpiry publishes the lease's expiry time for readers of the view.
 func (e *Engine) publishLeaseExpiry() {
-	at, bounded := e.arbitration.lease.Until()
+	at, bounded := e.leaseEnd()
 	if !bounded {
 		at = 1<<63 - 1
 	}
@@ -293,7 +294,8 @@ func (e *Engine) onLeaseTimer() {
 	was := e.arbitration.expired
 	e.publishView()
 	if e.arbitration.expired && !was {
-		e.cfg.Log.Warn("no token arrived before the quorum lease expired; this node has suspended its quorum", "lease", e.cfg.Lease)
+		e.cfg.Log.Warn("no token arrived before the quorum lease expired; this node has suspended its quorum",
+			"lease", e.arbitration.lease.Length())
 	}
 }
 

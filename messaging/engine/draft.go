@@ -208,7 +208,7 @@ func (e *Engine) applyDraft(d *Draft) error {
 	// Both the old and the new addresses are accepted until retireOldConfig is called.
 	e.known.staged.Store(sourcesOf(&old))
 	e.known.present.Store(sourcesOf(c))
-	if err := e.links.Reconfigure(c.linkConfig()); err != nil {
+	if err := e.links.Reconfigure(e.cfg.linkConfig()); err != nil {
 		return err
 	}
 	for _, p := range e.peers {
@@ -219,6 +219,7 @@ func (e *Engine) applyDraft(d *Draft) error {
 	e.reconfigureRing(c.Totem)
 	absentMayBeQuorate := !e.votes.Result().Quorate || old.Quorum.TwoNode || old.Device.Arbiter != nil
 	e.reconfigureVotes(c.quorumConfig(), c.Device)
+	e.adjustLease()
 	if c.quorumConfig().ChangesVotesOf(old.quorumConfig()) {
 		e.cfg.Log.Warn("the reload changed node votes; "+
 			"check that all nodes have applied it, because otherwise two partitions may become quorate",

@@ -319,6 +319,7 @@ func (e *Engine) publishVotes(r quorum.Result) {
 	e.setCmapUint(prefix+"two_node", 8, bit(slices.Contains(r.Flags, "2Node")))
 	e.setCmapUint(prefix+"atb_type", 32, bit(slices.Contains(r.Flags, "AutoTieBreaker")))
 	e.setCmapUint(prefix+"ev_barrier", 32, uint64(r.ExpectedVotes))
+	e.setCmapUint(prefix+"lease", 32, uint64(e.arbitration.lease.Length().Milliseconds()))
 	e.setCmapUint(prefix+"this_node_id", 32, uint64(e.cfg.Self))
 }
 

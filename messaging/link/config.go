@@ -119,8 +119,11 @@ func DefaultConfig(token time.Duration) Config {
 //
 // Every outage is tolerated that lasts at most 90% of the token timeout, rounded down to whole intervals.
 func NodeLimit(token time.Duration, c Config) time.Duration {
-	return max(token*nodeLimitPercent/100+c.longestInterval()+2*c.Tick(), c.Limit)
+	return max(token*nodeLimitPercent/100+c.Margin(), c.Limit)
 }
+
+// Margin returns how much longer than an outage the resulting silence can appear to be; see [NodeLimit].
+func (c *Config) Margin() time.Duration { return c.longestInterval() + 2*c.Tick() }
 
 func (c *Config) validate() error {
 	if c.NodeLimit < c.Limit {

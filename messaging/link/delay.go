@@ -5,6 +5,7 @@ package link
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/messaging"
@@ -84,6 +85,15 @@ func (c *Core) fastestLink(id messaging.NodeID) (best roundTrips) {
 		}
 	}
 	return best
+}
+
+// HasAnsweredWithin reports whether a peer has answered a probe within the given time, which shows that packets pass in
+// both directions.
+func (c *Core) HasAnsweredWithin(id messaging.NodeID, limit time.Duration) bool {
+	return c.Up(id) && slices.ContainsFunc(c.peers[id].links, func(l int) bool {
+		p := c.peers[id].paths[l]
+		return p.up && p.trips.hasReply && p.trips.age < limit
+	})
 }
 
 func (c *Core) isPrompt(id messaging.NodeID) bool {

@@ -368,7 +368,7 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 
 // maxNormalSilence returns the longest time that a live peer can be silent while the
 // network works.
-func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval() + 2*c.cfg.Tick() }
+func (c *Core) maxNormalSilence() time.Duration { return c.cfg.Margin() }
 
 // shouldDelayPeerDown reports whether to wait before declaring a silent peer dead. It returns
 // true if a second peer is in trouble too, which suggests that the fault is on this node. A

@@ -46,11 +46,15 @@ const heartbeatDivisor = 5
 // the quorum device. The dir argument is the state directory.
 func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir string) error {
 	q := &c.Quorum
-	cfg.Lease = q.Lease.Millis(0)
+	cfg.Lease, cfg.NoAutomaticLease = q.Lease.Millis(0), q.Lease.Set
 	if least := 3 * cfg.Totem.Hold; cfg.Lease > 0 && cfg.Lease < least {
 		return fmt.Errorf("conf: %s: quorum.lease is %s, but must be at least %s "+
 			"(three times the token hold time); a shorter lease would expire while the ring is idle",
 			c.File, cfg.Lease, least.Round(time.Millisecond))
+	}
+	if cfg.Lease > 0 && cfg.Lease < cfg.Link.NodeLimit {
+		s.Log.Warn("quorum.lease is shorter than the wait for a silent node, so the loss of one node interrupts quorum "+
+			"on all nodes; remove the key, raise it, or lower totem.token", "lease", cfg.Lease, "wait", cfg.Link.NodeLimit)
 	}
 	if cfg.Quorum.Tracking || cfg.Quorum.AllowDownscale {
 		t := &trackFile{path: filepath.Join(dir, "ev_tracking")}

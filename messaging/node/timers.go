@@ -31,7 +31,7 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 	l.IgnoreRefusals = c.IgnoreClosedPorts
 	if c.Timers.Consensus.Set && !c.Timers.NodeDown.Set {
 		// corosync tolerates a pause of token + consensus.
-		l.Tolerance = t.Token + t.Consensus + silenceMargin(l)
+		l.Tolerance = t.Token + t.Consensus + l.Margin()
 	}
 	// Run path MTU discovery even if knet_mtu is set. Without discovery, one node might keep sending packets that
 	// are too large for the network. The other nodes would fail to receive those packets and would leave the ring,
@@ -48,12 +48,7 @@ func defaultNodeLimit(token time.Duration, l link.Config) time.Duration {
 	if token < conf.DefaultToken {
 		return limit
 	}
-	return max(limit, conf.DefaultToken+silenceMargin(l))
-}
-
-// silenceMargin returns how much longer than a fault the resulting silence can appear to be; see [link.NodeLimit].
-func silenceMargin(l link.Config) time.Duration {
-	return link.NodeLimit(0, link.Config{Interval: l.Interval, Tuned: l.Tuned})
+	return max(limit, conf.DefaultToken+l.Margin())
 }
 
 // maxDefaultHold limits the default time for which an idle ring holds the token. It is just below the longest default

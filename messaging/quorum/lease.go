@@ -74,6 +74,18 @@ func (l *Lease) allExpiredBy(last time.Duration) time.Duration { return last + l
 // The On method reports whether the lease is enabled.
 func (l *Lease) On() bool { return l.length > 0 }
 
+// Length returns the length of the lease, or 0 if it is disabled.
+func (l *Lease) Length() time.Duration { return l.length }
+
+// SetLength changes the length of the lease, and disables it if the length is 0. A disabled lease is not told of
+// tokens, so a lease that is enabled counts from now.
+func (l *Lease) SetLength(now, length time.Duration) {
+	if !l.On() {
+		l.before, l.last, l.started, l.ended, l.late = now, now, now, now, now
+	}
+	l.length = length
+}
+
 // Margin returns the extra time that a node waits to allow for clock drift.
 func (l *Lease) Margin() time.Duration { return l.length / driftDivisor }
 

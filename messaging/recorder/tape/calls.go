@@ -70,6 +70,7 @@ var methods = [...]method{
 	{"lease.Extend", (*quorum.Lease).Extend},
 	{"links.SetMembers", (*link.Core).SetMembers},
 	{"links.Gone", (*link.Core).Gone},
+	{"lease.SetLength", (*quorum.Lease).SetLength},
 }
 
 // ringEvent is the first byte of a record that holds an event for the Totem state machine. All other records describe
@@ -230,6 +231,11 @@ func (l *Lease) Install(now time.Duration, lost, alone bool) time.Duration {
 // Extend calls [quorum.Lease.Extend] and records the call.
 func (l *Lease) Extend(now time.Duration) {
 	recordVoidCall(l.t, now, "lease.Extend", func() { l.Lease.Extend(now) })
+}
+
+// SetLength calls [quorum.Lease.SetLength] and records the call.
+func (l *Lease) SetLength(now, length time.Duration) {
+	recordVoidCall(l.t, now, "lease.SetLength", func() { l.Lease.SetLength(now, length) }, length)
 }
 
 // View calls [quorum.Lease.View] and records the call.

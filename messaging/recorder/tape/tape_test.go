@@ -145,6 +145,7 @@ func (l *testNode) makeAllCalls() {
 	l.lease.Install(l.now+2, true, false)
 	l.lease.Extend(l.now + 3)
 	l.lease.View()
+	l.lease.SetLength(l.now+4, time.Minute)
 
 	l.links.Add(2, 0)
 	l.links.Add(2, 1)
@@ -233,8 +234,8 @@ func TestAllMutatingCallsAreRecorded(t *testing.T) {
 	}
 	quiet := map[string]string{
 		"votes":  "CheckExpected CheckVotes DeviceAlive DeviceDecides Hopeless Info IsDeviceUnconfirmed KeepsQuorum PeersMayShrink Result Voters",
-		"lease":  "Margin On Until Valid",
-		"links":  "Alive Choose Down GroupSettled IsTickDue Late MTU NextTick NodeLimit Reached Route SafeMTU Settled Silences States Up Uses",
+		"lease":  "Length Margin On Until Valid",
+		"links":  "Alive Choose Down GroupSettled HasAnsweredWithin IsTickDue Late MTU NextTick NodeLimit Reached Route SafeMTU Settled Silences States Up Uses",
 		"reload": "Catching Open Stamp Wants",
 	}
 	known := map[string]bool{}
