@@ -31,6 +31,7 @@ BUILT     = GO='$(GO)' BIN='$(PROGRAMS)' HOST_BIN='$(BIN)'
 TOOLS   := $(BIN)/tools
 TOOL_PACKAGES := github.com/bufbuild/buf/cmd/buf \
 	github.com/golangci/golangci-lint/v2/cmd/golangci-lint \
+	golang.org/x/exp/cmd/apidiff \
 	google.golang.org/grpc/cmd/protoc-gen-go-grpc \
 	mvdan.cc/gofumpt
 # The commit being built. safe.directory lets git read a clone that another user owns.

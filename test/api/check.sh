@@ -4,32 +4,35 @@
 #
 # Usage: test/api/check.sh [COMMIT]
 #
-# This script fails if the exported Go API or the .proto files have changed incompatibly since COMMIT. The default is
-# the last release. See "The Go API and the .proto files" in docs/contributing.md.
+# This script fails if the Go packages that docs/operations/api.md lists, or the .proto files, have changed incompatibly
+# since COMMIT. The default is the latest release. "make check" builds the tools and runs the script.
 set -eu
 cd "$(dirname "$0")/../.."
-tree=$(pwd -P)
-go=${GO:-go}
-# A commit hook inherits these variables. They would hide the repositories that the tests create.
-unset GIT_DIR GIT_INDEX_FILE GIT_WORK_TREE
-
+PATH=$(pwd -P)/bin/tools:$("${GO:-go}" env GOROOT)/bin:$PATH
 release=${1:-$(sed -n 's/^const Latest = "\(.*\)"$/\1/p' test/release/release.go)}
-if [ -z "$release" ]; then
-	echo "$0: test/release/release.go has no line 'const Latest = \"COMMIT\"': restore it, or pass the commit as an argument" >&2
+
+old=$(mktemp -d)
+trap 'rm -rf "$old"' EXIT
+if ! git -c safe.directory='*' archive --output "$old/release.tar" "$release"; then
+	echo "$0: the Git history lacks release $release: in a shallow clone, run 'git fetch --unshallow'" >&2
 	exit 2
 fi
+tar -C "$old" -xf "$old/release.tar"
 
-# These are the settings of the Makefile, so that the build cache is shared.
-export CGO_ENABLED=0 GOFLAGS="${GOFLAGS:--trimpath -buildvcs=false -tags=grpcnotrace}"
+buf breaking --against "$old"
 
-# The checker runs "go list", and must use the same Go release.
-PATH=$("$go" env GOROOT)/bin:$PATH
-
-BUF=$tree/bin/tools/buf
-[ -x "$BUF" ] || BUF=$(go -C tools tool -n buf)
-export BUF
-
-# The checker is a module of its own, so "make test" does not run its tests.
-go -C test/api test -vet=off .
-go -C test/api build -o "$tree/bin/apicheck" .
-exec bin/apicheck -tree "$tree" -release "$release" -buf "$BUF"
+packages=$(sed -n '/^## Packages/,/^## /s/^|.*| \(`.*`\) |$/\1/p' "$old/docs/operations/api.md" | tr -d '`,')
+if [ -z "$packages" ]; then
+	echo "$0: found no packages in the first table of docs/operations/api.md" >&2
+	exit 2
+fi
+status=0
+for package in $packages; do
+	(cd "$old" && apidiff -w "$old/api" "./$package")
+	changes=$(apidiff -incompatible "$old/api" "./$package")
+	if [ -n "$changes" ]; then
+		printf '%s has changed incompatibly since %s:\n%s\n' "$package" "$release" "$changes" >&2
+		status=1
+	fi
+done
+exit $status

@@ -68,8 +68,8 @@ func checkEveryTestFileIsListed(t *testing.T, packages []*testPackage) {
 			listed[path.Join(p.relativeDir(), file)] = true
 		}
 	}
-	// The directory bin holds build output. test/api is a module whose tests "make check" runs.
-	ignored := []string{".git", "bin", "test/api"}
+	// The directory bin holds build output.
+	ignored := []string{".git", "bin"}
 	err := fs.WalkDir(os.DirFS(moduleRoot), ".", func(file string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
