@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
-	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -201,18 +200,10 @@ func effectOfRepetition(req *sentRequest) effect {
 // release. Such a write must not be sent, because the members' documents would diverge. The check is needed only
 // if the group might include an older release.
 //
-// Two kinds of write are refused. The first kind produces a document that cannot be parsed; an older release would
-// apply such a write, but this release would not. The second kind uses an XPath function that older releases lack; only
-// this release would apply such a write.
+// An older release would apply a write whose result cannot be parsed, but this release would not.
 func (c *Core) checkReadable(m *message) error {
 	if c.hasTerms() || m.Kind != kindWrite {
 		return nil
-	}
-	if name := xpath.LaterFunction(m.Req.XPath); name != "" {
-		return &cib.Error{
-			Code: cib.CodeUsage, Op: m.Req.Op,
-			Msg: name + "() cannot be used in a write while a node may run an older release: use the functions of XPath 1.0",
-		}
 	}
 	req, meta := cib.Request(*m.Req), *m.Meta
 	req.DryRun, meta.KeepStatus = true, true

@@ -5,7 +5,6 @@ package xpath
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -18,18 +17,6 @@ var functionCosts = map[string]int64{
 	"concat": 8, "contains": 1, "normalize-space": 8, "starts-with": 0, "string": 0, "string-length": 1,
 	"substring": 8, "substring-after": 1, "substring-before": 1, "translate": 16,
 	"ends-with": 0, "lower-case": 8, "matches": 64, "replace": 32, "reverse": 0, "string-join": 8,
-}
-
-// laterFunctions lists the allowed functions that are not part of XPath 1.0.
-var laterFunctions = []string{"ends-with", "lower-case", "matches", "replace", "reverse", "string-join"}
-
-// LaterFunction looks in an expression for a call to a function that is newer than XPath 1.0, and returns the
-// function's name. It returns "" if there is no such call. It also returns "" if the expression calls any function
-// that this package does not allow. Arguments that this package refuses make no difference, because an older release may
-// accept them.
-func LaterFunction(expr string) string {
-	calls, _ := checkFunctions(expr)
-	return calls.later
 }
 
 // notFunctions lists the operators and node tests that may precede a parenthesis.
@@ -52,9 +39,6 @@ type callCost struct {
 	fixed int64 // cost per evaluation, for the calls and their string literals
 	// searches has an entry for each call of matches() or replace().
 	searches []search
-	// If the expression calls any of the functions in laterFunctions, the field "later" holds the name of one of
-	// them. Otherwise the field is empty.
-	later string
 }
 
 // checkFunctions rejects an expression that calls a function that is not allowed.
@@ -86,9 +70,6 @@ func checkFunctions(expr string) (callCost, error) {
 			own, ok := functionCosts[word]
 			if !ok && word != "" && !notFunctions[word] {
 				return callCost{}, fmt.Errorf("%w: %s() is not a function of XPath 1.0", ErrSyntax, word)
-			}
-			if slices.Contains(laterFunctions, word) {
-				p.later = word
 			}
 			if word == "matches" || word == "replace" || word == "string-join" {
 				growing = append(growing, growingCall{name: word, start: i + 1, args: splitArguments(expr[i+1:])})

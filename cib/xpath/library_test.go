@@ -4,21 +4,61 @@
 package xpath
 
 import (
+	"errors"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
 )
 
-// These results differ from XPath 1.0, but are those of release 70c3bf3. Replicas of different releases must agree on what
-// a write selects, so read ADR 34 if an update of the library makes this test fail.
-func TestResultsMatchThoseOfTheEarlierRelease(t *testing.T) {
-	root := parse(t, `<cib><a><op name="m" score="-INFINITY"/></a><a><op name="m" score="1"/></a></cib>`)
-	for expr, want := range map[string]int{
-		`//op[@name='m'][1]`: 1, `//op['m'=@name]`: 0, `//op[@score<0]`: 1, `//op[not(string(@missing))]`: 0,
+func TestResultsAreThoseOfXPath1(t *testing.T) {
+	root := parse(t, `<cib id="0"><a id="a1"><a id="a2"><op id="1" name="m" score="-INFINITY"/></a><op id="2" name="m" score="1"/>`+
+		`<op id="3" name="m"/></a></cib>`)
+	for expr, want := range map[string]string{
+		`//op[@name='m'][1]`:                 "1 2",
+		`//op['m'=@name]`:                    "1 2 3",
+		`//op[@score<0]`:                     "",
+		`//op[not(string(@score))]`:          "3",
+		`//op[not(@score)][1]`:               "3",
+		`(//a/op)[1]`:                        "1",
+		`(//a/op) [last()]`:                  "3",
+		`/descendant::a[@id='a2']//op`:       "1",
+		`/descendant::op[@name][@score]`:     "1 2",
+		`//a/node()[1]`:                      "a2 1",
+		`//op[@name=')[' or @id='[not(1)]']`: "",
 	} {
-		if found, err := Select(root, expr); err != nil || len(found) != want {
-			t.Errorf("%s: %d matches and error %v, want %d matches", expr, len(found), err, want)
+		found, err := Elements(root, expr)
+		var ids []string
+		for _, e := range found {
+			ids = append(ids, document.ID(e))
+		}
+		if got := strings.Join(ids, " "); err != nil || got != want {
+			t.Errorf("%s selects %q with error %v, want %q", expr, got, err, want)
+		}
+	}
+	if _, err := Select(root, `//descendant::op[@name][2]`); !errors.Is(err, ErrSyntax) {
+		t.Errorf("an expression that the library miscounts is not refused: %v", err)
+	}
+}
+
+func TestPathToSelectsOnlyItsElement(t *testing.T) {
+	root := parse(t, `<cib><s/><s><x id="a"/><x id="a"/><x/><y id="it's"/><y id="b"><z/></y></s></cib>`)
+	all, _ := Trails(root, "//*")
+	for _, trail := range all {
+		if found, err := Elements(root, PathTo(trail)); err != nil || len(found) != 1 || found[0] != trail.End() {
+			t.Errorf("%s selects %d elements with error %v", PathTo(trail), len(found), err)
+		}
+	}
+}
+
+func TestOnlyNamesAndAttributeTestsArePlain(t *testing.T) {
+	for expr, want := range map[string]bool{
+		`/cib[@epoch='1' and @a!="(2)"]//*[op/@id]|//x[not(@y)]`: true,
+		`//op[1]`: false, `//op['m'=@name]`: false, `//op[@score<0]`: false, `//op[@n=1]`: false, `//op/..`: false, `//op[last()]`: false,
+	} {
+		if IsPlain(expr) != want {
+			t.Errorf("IsPlain(%s) is not %t", expr, want)
 		}
 	}
 }

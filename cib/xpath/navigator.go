@@ -47,6 +47,8 @@ type budget struct {
 	left  int64
 	step  int64 // cost of one navigator step
 	price callCost
+	// The numbers map holds a number for each element whose identity the library has asked for.
+	numbers map[*etree.Element]uint64
 }
 
 func (b *budget) spend(n int64) {
@@ -97,6 +99,20 @@ func (n *navigator) match() Match {
 		m.Text, m.Value = true, n.Value()
 	}
 	return m
+}
+
+// Identity implements xpath.NodeIdentity. Without it, the library would walk all preceding siblings to identify a node.
+func (n *navigator) Identity() uint64 {
+	if n.at == nil {
+		return 0
+	}
+	number := n.budget.numbers[n.at.Element]
+	if number == 0 {
+		number = uint64(len(n.budget.numbers) + 1)
+		n.budget.numbers[n.at.Element] = number
+	}
+	// An attribute has a positive offset within its element, and a text node has a negative one.
+	return number<<32 | uint64(uint32(n.attr-n.text)) //nolint:gosec // the offset is meant to wrap
 }
 
 // NodeType implements xpath.NodeNavigator.

@@ -109,6 +109,9 @@ func selectBounded(root *etree.Element, expr string, steps int) (found []Match, 
 	if err != nil {
 		return nil, err
 	}
+	if expr, err = rewrite(expr); err != nil {
+		return nil, err
+	}
 	defer func() {
 		switch r := recover().(type) {
 		case nil:
@@ -124,7 +127,7 @@ func selectBounded(root *etree.Element, expr string, steps int) (found []Match, 
 		return nil, fmt.Errorf("%w: %w", ErrSyntax, err)
 	}
 	top := &navigator{root: root, attr: onElement, text: onElement, budget: &budget{
-		left: int64(steps), step: 1 + price.fixed/bytesPerStep, price: price,
+		left: int64(steps), step: 1 + price.fixed/bytesPerStep, price: price, numbers: map[*etree.Element]uint64{},
 	}}
 	if len(price.searches) > 0 {
 		top.step() // A call whose arguments are all literals runs before the first step.

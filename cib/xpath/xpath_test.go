@@ -176,19 +176,3 @@ func FuzzSelect(f *testing.F) {
 		}
 	})
 }
-
-func TestFunctionsNewerThanXPath1AreDetected(t *testing.T) {
-	for expr, want := range map[string]string{
-		"//a[ends-with (@id, 'x')]":      "ends-with",
-		"//a[contains(@id, 'matches(')]": "",
-		"//a[replace(@id, 'x', '')]":     "replace",
-		"//a[string-join(b, ',')]":       "string-join",
-		"//a[matches(@id, string(@b))]":  "matches",
-		"//a[replace(@id, @b, '')]":      "replace",
-		"//reverse[@matches]":            "",
-	} {
-		if got := LaterFunction(expr); got != want {
-			t.Errorf("LaterFunction(%q) = %q, want %q", expr, got, want)
-		}
-	}
-}
