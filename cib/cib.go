@@ -69,8 +69,8 @@ type Request struct {
 	NodePath bool
 	// Score evaluates "value++" and "value+=n" in attribute values as increments.
 	Score bool
-	// Force lets [OpReplace] replace the document with one that has an older version. Other operations ignore
-	// Force.
+	// Force accepts a configuration change that a later merge could discard, such as one without quorum. It also
+	// lets [OpReplace] replace the document with one that has an older version.
 	Force bool
 	// DryRun computes the result without changing the document.
 	DryRun bool

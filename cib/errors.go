@@ -25,6 +25,8 @@ const (
 	CodeOld        Code = 103
 	CodeDigest     Code = 104
 	CodeNoSuch     Code = 105
+	CodeQuorum     Code = 106 // a later merge could discard the change; see [Request.Force]
+	CodeUnsafe     Code = 107 // the change breaks a safety rule
 	CodeExists     Code = 108
 	CodeMultiple   Code = 109
 	CodeTimeout    Code = 124

@@ -65,6 +65,8 @@ type IO struct {
 	Tool string
 	// Program is the first word of the process's command line. It may be empty.
 	Program string
+	// Force is set if the user has asked to change the configuration even where a later merge could discard the change.
+	Force bool
 	// Objects returns the names of the cluster's objects of one kind, "node" or "resource", for
 	// shell completion. It may be nil.
 	Objects func(kind string) []string

@@ -163,6 +163,7 @@ func (c *checker) checkAll() {
 		c.checkOperationNames()
 		c.checkCharacters()
 		c.checkAlerts()
+		c.checkHazards()
 	}
 	// For an unknown schema, the only advice is how to name a known one.
 	if valid || !schema.Known(document.Get(c.CIB, "validate-with")) {

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/admin/check"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/hazard"
 	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/fencing"
@@ -45,6 +46,9 @@ func (c *checker) checkStatus(cluster *status.Cluster, hasStatus bool) {
 	if !cluster.Options.FencingEnabled {
 		c.add(Warning, NoFencing, nil, "there is no fencing, so a service can run on two nodes if one of them hangs; "+
 			"add a fence device and set stonith-enabled=true").next("crm ra list stonith")
+	}
+	if off := hazard.ProtectionsOff(cluster.Root, c.Now); len(off) > 0 {
+		c.add(Warning, ProtectionOff, nil, "the guarantees do not hold with these settings: %s", list(off)).next("crm configure show")
 	}
 	if !hasStatus {
 		return

@@ -51,6 +51,7 @@ const (
 	RingConfig    Code = "corosync-conf"
 	Authkey       Code = "authkey"
 	NoFencing     Code = "no-fencing"
+	ProtectionOff Code = "protection-off"
 	FenceDevice   Code = "fence-device"
 	Unfenceable   Code = "unfenceable"
 	Watchdog      Code = "watchdog"
@@ -73,7 +74,7 @@ func Codes() []Code {
 	return []Code{
 		Unchecked, DLM, Daemon, NodeUnclean, NodeOffline, Link, NoQuorum, QuorumDevice, Disk, NoFencing, FenceDevice, Unfenceable,
 		Watchdog, SBD, ServiceDown, Duplicate, Blocked, AgentMissing, Failure, Token, Pause, Clock, Certificate, RingConfig, Authkey,
-		Standby, Maintenance, LeftoverBan, Discarded, Configuration,
+		ProtectionOff, Standby, Maintenance, LeftoverBan, Discarded, Configuration,
 	}
 }
 

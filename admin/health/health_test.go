@@ -283,5 +283,5 @@ func TestBlockedActionIsNotAlsoAConfigurationProblem(t *testing.T) {
 func TestQuorumThatIsIgnoredGivesOnlyAWarning(t *testing.T) {
 	o := scenario{options: `<nvpair id="q" name="no-quorum-policy" value="ignore"/>`}.observe(t)
 	document.Set(o.CIB, "have-quorum", "0")
-	expect(t, o, "WARNING no-quorum", "WARNING no-fencing")
+	expect(t, o, "WARNING no-quorum", "WARNING no-fencing", "WARNING protection-off")
 }

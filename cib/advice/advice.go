@@ -58,7 +58,6 @@ func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
 	c.checkOperations()
 	c.checkIgnoredFailures()
 	c.checkFencing()
-	c.checkMountPoints()
 	c.checkLockManager()
 	slices.SortStableFunc(c.hints, func(a, b Hint) int { return a.Line - b.Line })
 	return c.hints

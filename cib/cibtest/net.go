@@ -15,6 +15,9 @@ import (
 
 // A Net simulates the cluster's messaging layer in memory. It is safe for concurrent use.
 type Net struct {
+	// TwoNode gives quorum to a single node, as two_node does without wait_for_all. Set it before the first call.
+	TwoNode bool
+
 	mu     sync.Mutex
 	nodes  map[messaging.NodeID]*Bus // guarded by mu, as are the fields below
 	groups []*group
@@ -283,6 +286,9 @@ func (b *Bus) viewLocked() messaging.QuorumView {
 	}
 	slices.SortFunc(v.Nodes, func(a, c messaging.Node) int { return cmp.Compare(a.ID, c.ID) })
 	v.Quorum = v.ExpectedVotes/2 + 1
+	if b.net.TwoNode {
+		v.Quorum = 1
+	}
 	v.Quorate = v.TotalVotes >= v.Quorum
 	return v
 }

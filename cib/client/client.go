@@ -28,6 +28,7 @@ type Client struct {
 	user string // the user to act as; "" means the user of this process
 	// anyDisks is the default for [cib.Request.AnyDisks].
 	anyDisks   bool
+	isForced   bool          // see [Client.Forced]
 	retryLimit time.Duration // see [Client.WithRetries]
 	batcher    *updateBatcher
 	reads      *callStream[cibv1.Store_QueriesClient]
@@ -71,6 +72,14 @@ func (c *Client) WithAnyDisks() *Client {
 	return &other
 }
 
+// Forced returns a client that shares c's connection and sets [cib.Request.Force] in its writes. It leaves a replacement
+// alone, because the flag would also let an older document replace a newer one.
+func (c *Client) Forced() *Client {
+	other := *c
+	other.isForced = true
+	return &other
+}
+
 // Do implements [cib.Store].
 func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	if len(req.Data) > cib.MaxRequest {
@@ -81,6 +90,7 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 		req.Data = text
 	}
 	req.User, req.AnyDisks = cmp.Or(req.User, c.user), req.AnyDisks || c.anyDisks
+	req.Force = req.Force || c.isForced && req.Op != cib.OpReplace
 	resp, err := c.do(ctx, wire.FromRequest(req))
 	if err != nil {
 		return cib.Result{}, err

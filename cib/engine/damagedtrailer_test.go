@@ -49,7 +49,7 @@ func TestNodeWithDamagedDigestLineLosesMerge(t *testing.T) {
 				c.net.Split([]messaging.NodeID{1, 2}, []messaging.NodeID{3})
 				time.Sleep(2 * settleLatest)
 				for _, id := range []string{"a", "b", "c"} {
-					c.must(create(t.Context(), c.engines[2], id))
+					c.must(forceCreate(t.Context(), c.engines[2], id))
 				}
 				c.must(create(t.Context(), c.engines[0], "acknowledged"))
 				c.must(c.engines[2].Close())

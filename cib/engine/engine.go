@@ -189,6 +189,7 @@ func Open(cfg Config) (*Engine, error) {
 		return nil, err
 	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
+	e.publishState()
 	for _, f := range []func(){e.run, e.readGroup, e.saveAll, e.reportStorage, e.saveSnapshotsPeriodically, e.guardDirectories} {
 		e.done.Go(f)
 	}
@@ -310,9 +311,16 @@ func (e *Engine) run() {
 // wakes the disk writer if a reply is waiting for the disk, wakes the snapshot writer after a change, and schedules
 // the next tick.
 func (e *Engine) publishState() {
-	now := coreState{mode: e.core.Mode(), members: e.core.Members(), diskHangs: e.core.DiskHangs()}
-	if *e.met.state.Load() != now {
+	now := coreState{mode: e.core.Mode(), members: e.core.Members(), diskHangs: e.core.DiskHangs(), isolation: e.core.Isolation()}
+	last := *e.met.state.Load()
+	now.isolatedAt, now.replaced = last.isolatedAt, last.replaced
+	if now.isolation != "" && (last.isolation == "" || last.mode == replica.ModeAlone) {
+		now.isolatedAt = e.clk.Now()
+	}
+	if last != now {
+		now.replaced = make(chan struct{})
 		e.met.state.Store(&now)
+		close(last.replaced)
 	}
 	if now.mode == replica.ModeReady {
 		e.reads.open()

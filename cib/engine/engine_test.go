@@ -72,6 +72,14 @@ func create(ctx context.Context, s cib.Store, id string) error {
 	return err
 }
 
+// forceCreate is like create, but also works without quorum.
+func forceCreate(ctx context.Context, s cib.Store, id string) error {
+	_, err := s.Do(ctx, cib.Request{
+		Op: cib.OpCreate, Section: "resources", Force: true, Data: fmt.Appendf(nil, `<primitive id=%q class="lsb" type="x"/>`, id),
+	})
+	return err
+}
+
 func text(t testing.TB, s cib.Store) string {
 	t.Helper()
 	res, err := s.Do(context.Background(), cib.Request{Op: cib.OpQuery})
@@ -112,7 +120,7 @@ func TestThreeNodesConvergeAfterFailures(t *testing.T) {
 		// majority partition must remain and the change of the minority partition must be gone.
 		net.Split([]messaging.NodeID{1}, []messaging.NodeID{2, 3})
 		synctest.Wait()
-		if err := create(ctx, es[0], "lost"); err != nil {
+		if err := forceCreate(ctx, es[0], "lost"); err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range []string{"kept1", "kept2"} {

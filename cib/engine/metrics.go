@@ -31,6 +31,11 @@ type coreState struct {
 	mode      replica.Mode
 	members   int
 	diskHangs bool
+	// The isolation field is the result of [replica.Core.Isolation]. It has been set without a break since isolatedAt, on
+	// the monotonic clock.
+	isolation  string
+	isolatedAt time.Duration
+	replaced   chan struct{} // closed when a later state is published
 }
 
 func newMetrics(reg prometheus.Registerer, e *Engine) (*metrics, error) {
@@ -54,7 +59,7 @@ func newMetrics(reg prometheus.Registerer, e *Engine) (*metrics, error) {
 			Help: "Replication events, such as synchronizations, replaced documents and differences between replicas.",
 		}, []string{"event"}),
 	}
-	m.state.Store(&coreState{mode: replica.ModeAlone})
+	m.state.Store(&coreState{replaced: make(chan struct{}), mode: replica.ModeAlone})
 	if reg == nil {
 		return m, nil
 	}

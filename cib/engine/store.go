@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/cib/replica"
+	"github.com/quorate/quorate/cib/xpath"
 )
 
 // Do implements cib.Store.
@@ -67,7 +68,15 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 		Node: name, Client: req.Client, User: req.User,
 		Written: e.clk.Wall().Format(operation.WrittenLayout), KeepStatus: true,
 	}
+	req, err := e.resolve(ctx, req, meta)
+	if err != nil {
+		return cib.Result{}, err
+	}
 	if err := e.checkRoom(req, p, meta); err != nil {
+		return cib.Result{}, err
+	}
+	needsQuorum, err := e.checkHazards(ctx, req, meta)
+	if err != nil {
 		return cib.Result{}, err
 	}
 	if req.DryRun {
@@ -76,7 +85,21 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	}
 	e.requests.Add(1)
 	defer e.requests.Add(-1)
-	return e.submit(ctx, req.Op, len(req.Data), &replica.Write{Req: req, Meta: meta})
+	return e.submit(ctx, req.Op, len(req.Data), &replica.Write{Req: req, Meta: meta, NeedsQuorum: needsQuorum})
+}
+
+// resolve replaces a write's XPath expression by the elements that it selects on this node. A plain expression stays, and is
+// evaluated at the write's position in the order. The controllers and the tools use that for conditional writes.
+func (e *Engine) resolve(ctx context.Context, req cib.Request, meta operation.Meta) (cib.Request, error) {
+	if isFromController(req) || xpath.IsPlain(req.XPath) {
+		return req, nil
+	}
+	// Wait until this node has the writes that other nodes have acknowledged.
+	sync := cib.Request{Op: cib.OpSync, Client: req.Client, AnyDisks: req.AnyDisks}
+	if _, err := e.submit(ctx, req.Op, 0, &replica.Write{Req: sync, Meta: meta}); err != nil {
+		return req, notAttempted(err)
+	}
+	return operation.Resolve(e.current.Load().root, req, meta)
 }
 
 // withDefaultTimeout applies Config.Timeout to a context that has no deadline.

@@ -48,8 +48,8 @@ func restartWithTicket(t *testing.T, ticket string) {
 	_, err := engines[0].Do(t.Context(), cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data})
 	must(err)
 	must(create(t.Context(), engines[0], "with-quorum"))
-	must(create(t.Context(), engines[2], "isolated1"))
-	must(create(t.Context(), engines[2], "isolated2"))
+	must(forceCreate(t.Context(), engines[2], "isolated1"))
+	must(forceCreate(t.Context(), engines[2], "isolated2"))
 	for _, e := range engines {
 		must(e.Close())
 	}

@@ -82,10 +82,18 @@ func Apply(root *etree.Element, req cib.Request, meta Meta) (Outcome, error) {
 }
 
 func (w *writer) write() (Outcome, error) {
+	if err := w.edit(); err != nil {
+		return Outcome{}, err
+	}
+	return w.finish()
+}
+
+// edit makes the requested change in a draft of the document, without validating the result.
+func (w *writer) edit() error {
 	if w.req.Op == cib.OpModifyIfCurrent && !w.meta.OlderRelease { // older releases refuse this operation
 		base, now := w.req.Base, VersionOf(w.old)
 		if base == nil || base.AdminEpoch != now.AdminEpoch || base.Epoch != now.Epoch {
-			return Outcome{}, w.refuse(cib.CodeOld, msgOld)
+			return w.refuse(cib.CodeOld, msgOld)
 		}
 		w.req.Op = cib.OpModify
 	}
@@ -99,7 +107,7 @@ func (w *writer) write() (Outcome, error) {
 		}
 		data, err := read(w.req.Data)
 		if err != nil {
-			return Outcome{}, w.refuse(cib.CodeDataErr, "Could not parse input: "+err.Error())
+			return w.refuse(cib.CodeDataErr, "Could not parse input: "+err.Error())
 		}
 		w.data = data
 	}
@@ -110,13 +118,10 @@ func (w *writer) write() (Outcome, error) {
 		case w.req.Op == cib.OpDelete:
 			w.req.Section = "" // as in Pacemaker, deleting from an unknown section is not an error
 		default:
-			return Outcome{}, w.refuse(cib.CodeConfig, fmt.Sprintf("%s: unknown section %q", msgSchema, w.req.Section))
+			return w.refuse(cib.CodeConfig, fmt.Sprintf("%s: unknown section %q", msgSchema, w.req.Section))
 		}
 	}
-	if err := w.runWithACLs(); err != nil {
-		return Outcome{}, err
-	}
-	return w.finish()
+	return w.runWithACLs()
 }
 
 // startDraft starts a new draft from the given document.

@@ -78,6 +78,8 @@ type Write struct {
 	ID   uint64
 	Req  cib.Request
 	Meta operation.Meta
+	// NeedsQuorum makes a configuration change fail if the node loses quorum before the change is applied.
+	NeedsQuorum bool
 }
 
 // SetAttr submits an update of a transient attribute.

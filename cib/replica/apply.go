@@ -124,7 +124,7 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	if o != nil {
 		o.applied, o.pos, o.result, o.err = true, c.applied, res, cmp.Or(err, c.checkSync(&m))
 		if durable {
-			o.effect, o.persist, o.quorate = eff, c.persisted, c.hadQuorum && c.hasTerms()
+			o.effect, o.persist, o.quorate = eff, c.persisted, (o.quorate || c.hadQuorum) && c.hasTerms()
 			o.unconfirmed = c.hasTerms() && !c.writesInTerm(c.self) && c.standingOf(c.self) != standingNone
 		}
 		c.waits = append(c.waits, o)
@@ -157,7 +157,7 @@ func (c *Core) applyOnce(from messaging.MemberID, m *message, o *pendingWrite) (
 		return a.Result, a.effectOfRetry(m), a.error()
 	}
 	res, eff, err := c.execute(from, m)
-	c.results.put(cachedResult{Key: key, Result: res, Err: asError(err), Light: eff == affectsStatus})
+	c.results.put(cachedResult{Key: key, Result: res, Err: asError(err), Light: eff == affectsStatus}, c.negotiated.version)
 	return res, eff, err
 }
 

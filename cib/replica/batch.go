@@ -200,7 +200,7 @@ func (c *Core) applyBatch(from messaging.MemberID, list []attrs.Update) []error 
 		if _, known := c.results.byKey[key]; key == "" || known || cib.OutcomeOf(errs[i]) == cib.OutcomeLater {
 			continue // a temporary failure is not remembered, so that a retry is executed
 		}
-		c.results.put(cachedResult{Key: key, Result: cib.Result{Version: version}, Err: asError(errs[i]), Light: true})
+		c.results.put(cachedResult{Key: key, Result: cib.Result{Version: version}, Err: asError(errs[i]), Light: true}, c.negotiated.version)
 	}
 	return errs
 }

@@ -96,6 +96,7 @@ type ringState struct {
 	ringID      messaging.RingID // the most recent ring ID from any kind of event
 	groupRing   uint64           // the latest ring number in the group's views and ring reports, on which all members agree
 	ring        *ringReport      // the latest quorum view
+	completeIn  uint64           // the ring in which the previous process had missed no change, or 0
 }
 
 // A position tracks how far the writes of the current group have been applied and
@@ -150,7 +151,7 @@ type pendingWrite struct {
 	// The unconfirmed flag is set if the write was applied before the current [term] began. Before such a write can be
 	// acknowledged, the group must give it a write number ([stamp]) in the current term and store it again.
 	unconfirmed bool
-	quorate     bool // the group had quorum when the write was applied
+	quorate     bool // the write was accepted or applied with quorum, and must not be acknowledged without it
 	anyDisks    bool // see [cib.Request.AnyDisks]
 	ticks       int  // how long the write has waited since it was applied
 	result      cib.Result
@@ -241,6 +242,9 @@ func (c *Core) Step(ev Event) []Action {
 		c.onGroupLost()
 	case *Write:
 		c.submit(ev.ID, message{Kind: kindWrite, Req: (*sentRequest)(&ev.Req), Meta: &ev.Meta})
+		if o := c.ops[c.byID[ev.ID]]; o != nil {
+			o.quorate = ev.NeedsQuorum
+		}
 	case *SetAttr:
 		c.submitUpdate(ev.ID, ev.Up)
 	case *Stored:

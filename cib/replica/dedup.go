@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/messaging/protocol"
 )
 
 // Limits on the remembered results of requests that have an ID.
@@ -21,6 +22,9 @@ const (
 
 // versionRequestIDs is the protocol version that introduced the deduplication of requests by ID.
 const versionRequestIDs = 2
+
+// versionErrorCodes is the first protocol version in which replicas may word an error differently.
+const versionErrorCodes = 6
 
 // A cachedResult is the remembered result of a request that has an ID.
 type cachedResult struct {
@@ -52,7 +56,7 @@ type resultCache struct {
 	byKey map[string]cachedResult
 	order []string // keys, oldest first
 	bytes int
-	sum   []byte // running hash of every answer that was added, including its error text
+	sum   []byte // running hash of every answer that was added
 }
 
 // resultCacheWire is the wire form of a resultCache.
@@ -79,13 +83,17 @@ func updateKey(up *attrs.Update) string {
 	return up.User + "\x00" + up.ID
 }
 
-func (as *resultCache) put(a cachedResult) {
+func (as *resultCache) put(a cachedResult, version protocol.Version) {
 	if len(a.Result.Output) > maxOutput {
 		a.Result.Output = nil
 	}
+	compared := a
+	if a.Err != nil && version >= versionErrorCodes {
+		compared.Err = &cib.Error{Code: a.Err.Code}
+	}
 	h := sha256.New()
 	h.Write(as.sum)
-	h.Write(encode(&a))
+	h.Write(encode(&compared))
 	as.sum = h.Sum(nil)
 	as.add(a)
 	for len(as.order) > maxAnswers || as.bytes > maxAnswerBytes {

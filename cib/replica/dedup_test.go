@@ -83,13 +83,13 @@ func TestOldProtocolIgnoresRequestIDs(t *testing.T) {
 func TestCacheOfRequestResultsHasLimitedSize(t *testing.T) {
 	var as resultCache
 	for i := range 3 * maxAnswers {
-		as.put(cachedResult{Key: fmt.Sprint(i), Result: cib.Result{Output: make([]byte, i%2*2*maxOutput)}})
+		as.put(cachedResult{Key: fmt.Sprint(i), Result: cib.Result{Output: make([]byte, i%2*2*maxOutput)}}, Newest)
 	}
 	if len(as.order) != maxAnswers || len(as.byKey) != maxAnswers || as.order[0] != fmt.Sprint(2*maxAnswers) {
 		t.Errorf("%d are kept, the oldest is %s", len(as.order), as.order[0])
 	}
 	for i := range 200 {
-		as.put(cachedResult{Key: fmt.Sprint("large", i), Result: cib.Result{Output: make([]byte, maxOutput)}})
+		as.put(cachedResult{Key: fmt.Sprint("large", i), Result: cib.Result{Output: make([]byte, maxOutput)}}, Newest)
 	}
 	if as.bytes > maxAnswerBytes || len(as.order) == 0 || len(as.byKey) != len(as.order) {
 		t.Errorf("%d bytes are kept for %d requests", as.bytes, len(as.order))
@@ -139,5 +139,19 @@ func TestControllerWritesDoNotWaitForDisk(t *testing.T) {
 		if answered[id] != want {
 			t.Errorf("request %d answered: %t", id, answered[id])
 		}
+	}
+}
+
+func TestReplicasMayWordAnErrorDifferently(t *testing.T) {
+	sum := func(code cib.Code, text string) string {
+		var results resultCache
+		results.put(cachedResult{Key: "k", Err: &cib.Error{Code: code, Msg: text}}, Newest)
+		return string(results.sum)
+	}
+	if sum(cib.CodeNoSuch, "one") != sum(cib.CodeNoSuch, "another") {
+		t.Error("the digest depends on the text of an error")
+	}
+	if sum(cib.CodeNoSuch, "one") == sum(cib.CodeExists, "one") {
+		t.Error("the digest does not depend on the code of an error")
 	}
 }

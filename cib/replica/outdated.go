@@ -43,6 +43,10 @@ type freshness struct {
 	// out of the group. [Core.checkCompanions] can clear it too. The flag normally stays set
 	// when another member leaves.
 	hadAllWrites bool
+	// The missedNothing flag is set if no other node can have acknowledged a change that this replica lacks. It is
+	// cleared together with hadAllWrites, but quorum alone does not set it: a node that starts alone may have quorum
+	// through two_node or a device. See [Core.learnCompleteness].
+	missedNothing bool
 	// The companions field lists the nodes that have stayed in this node's ring, as far as this replica knows. The list
 	// covers the time since the latest call to [Core.checkCompanions].
 	companions []messaging.NodeID
@@ -83,7 +87,7 @@ func (c *Core) checkCompanions() {
 	}
 	stayed := countIn(c.ring.Members, c.fresh.companions)
 	if stayed < len(c.ring.Members) && 2*stayed < len(c.ring.Nodes) {
-		c.fresh.hadAllWrites = false
+		c.fresh.hadAllWrites, c.fresh.missedNothing = false, false
 	}
 	c.fresh.companions = slices.Clone(c.ring.Members)
 }

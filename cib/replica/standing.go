@@ -29,6 +29,8 @@ type ringReport struct {
 	Members []messaging.NodeID `codec:"m"`           // the nodes that are in the ring
 	Seed    string             `codec:"s"`           // used to derive an identity for a document that has none
 	Current bool               `codec:"c,omitempty"` // the sender's hadAllWrites flag; see [freshness]
+	// Complete is the sender's missedNothing flag; see [freshness].
+	Complete bool `codec:"k,omitempty"`
 
 	NeedsDevice bool `codec:"d,omitempty"` // the ring, or a majority of the replicas, has quorum only with a device's vote
 	Interrupted bool `codec:"i,omitempty"` // the sender's status section may have missed a revocation; see [continuity]
@@ -50,6 +52,9 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 	c.lostQuorum = c.lostQuorum || !view.Quorate
 	c.fresh.upToDate = c.fresh.upToDate && view.Quorate
 	c.fresh.hadAllWrites = c.fresh.hadAllWrites && view.Quorate
+	if !view.Quorate {
+		c.fresh.missedNothing, c.completeIn = false, 0
+	}
 	if view.Ring.Seq > c.ringID.Seq {
 		c.enterRing(view.Ring)
 		c.checkpoint()
@@ -65,6 +70,7 @@ func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
 		report := *c.ring
 		report.Current, report.Interrupted = c.fresh.hadAllWrites, c.continuity == interrupted
+		report.Complete = c.fresh.missedNothing
 		report.NeedsDevice = report.NeedsDevice || c.replicasNeedDevice()
 		c.send(message{Kind: kindRing, Tag: c.tag, Ring: &report})
 	}
@@ -87,6 +93,7 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	if c.ring != nil && c.ring.Quorate && report.Seq == c.ring.Seq && (c.speaksForCluster() || report.Current) {
 		c.fresh.hadAllWrites = true
 	}
+	c.learnCompleteness(report)
 	if now := c.standingOf(c.self); now != own {
 		c.hadQuorum = now > standingNone || now == standingUnknown && c.hadQuorum
 		c.requireNewStamps()

@@ -72,6 +72,9 @@ func Start(cfg Config) *Core {
 		c.had.restore(saved.Had)
 		c.record.Denied = c.record.Denied.union(saved.Denied)
 		c.revisions = saved.Status.Revisions
+		if saved.MissedNothing {
+			c.completeIn = saved.Ring.Seq
+		}
 		if !saved.Interrupted {
 			c.continuity = continuous
 		}
@@ -107,6 +110,8 @@ type savedStatus struct {
 	Denied denials `codec:"d,omitempty"`
 	// Promise is the replica's latest promise, which a failed disk lacks.
 	Promise promise `codec:"p"`
+	// MissedNothing is the flag of that name in [freshness].
+	MissedNothing bool `codec:"m,omitempty"`
 }
 
 // Snapshot returns the present state, or nil if the replica is not in a working group.
@@ -125,7 +130,7 @@ func (c *Core) Snapshot() *Snapshot {
 		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants, Doubts: c.doubts},
 	}
 	saved.Status.Revisions = c.revisions.forSnapshot()
-	saved.Interrupted = c.continuity != continuous
+	saved.Interrupted, saved.MissedNothing = c.continuity != continuous, c.fresh.missedNothing
 	return &Snapshot{saved: saved, status: document.Child(c.root, "status"), group: c.group}
 }
 

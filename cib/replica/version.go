@@ -21,10 +21,11 @@ import (
 //  3. ACL checks on every replica;
 //  4. batched attribute updates, and attribute properties that are shared by all nodes;
 //  5. document identities, terms, echoes that report what is on disk, and attribute deletions
-//     that name the node.
+//     that name the node;
+//  6. digests that cover the codes of remembered errors instead of their texts.
 const (
 	Oldest protocol.Version = 1
-	Newest protocol.Version = 5
+	Newest protocol.Version = 6
 )
 
 // supported returns the protocol versions that a member claims to support.

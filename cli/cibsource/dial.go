@@ -24,6 +24,9 @@ func dial(io *cli.IO, user string) (cib.Store, error) {
 	if IsCalledByAgent(io) {
 		c = c.WithAnyDisks().WithRetries(monitorRetryLimit(io))
 	}
+	if io.Force {
+		c = c.Forced()
+	}
 	return c.As(user), nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -117,7 +118,11 @@ func (f *file) Do(_ context.Context, req cib.Request) (cib.Result, error) {
 	if req.Op == cib.OpQuery {
 		return operation.Query(f.root, req)
 	}
-	out, err := operation.Apply(f.root, req, operation.Meta{File: true})
+	meta := operation.Meta{File: true}
+	if err := operation.CheckHazards(f.root, req, meta, time.Now(), ""); err != nil {
+		return cib.Result{}, err
+	}
+	out, err := operation.Apply(f.root, req, meta)
 	if err != nil {
 		return cib.Result{}, err
 	}

@@ -51,6 +51,7 @@ func crmAttribute(ctx context.Context, io *cli.IO, args []string) int {
 	f := attrFlags{args: io.CommandLine("crm_attribute", args)}
 	cmd := &cobra.Command{Use: "crm_attribute", Short: "query and update Pacemaker cluster options and node attributes"}
 	f.declare(cmd.Flags())
+	cmd.Flags().BoolVar(&io.Force, "force", io.Force, "Make the change even if a later merge could discard it, as without quorum")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		f.hasFallback = cmd.Flags().Changed("default")
 		return f.run(cmd.Context(), io)

@@ -20,7 +20,7 @@ import (
 )
 
 // unmaskedData returns the XML of a request, with each masked secret replaced by the current value of the same nvpair.
-// The XML may come from "crm configure show xml". If there is no such value, only a forced request can store the mask.
+// The XML may come from "crm configure show xml".
 func unmaskedData(ctx context.Context, store cib.Store, req cib.Request) ([]byte, error) {
 	if req.Op != cib.OpCreate && req.Op != cib.OpModify && req.Op != cib.OpReplace || !bytes.Contains(req.Data, []byte(sensitive.Mask)) {
 		return req.Data, nil
@@ -46,9 +46,9 @@ func unmaskedData(ctx context.Context, store cib.Store, req cib.Request) ([]byte
 		case !sensitive.Named(name):
 		case document.Get(current, "name") == name:
 			document.Set(pair, "value", document.Get(current, "value"))
-		case !req.Force:
+		case !req.Force: // A forced request goes on, and needs a waiver of the rule masked-secret.
 			return nil, exit.Errorf(exit.DataErr, `cibadmin: nvpair %s: %s=%s means "keep the current value", but there is none; `+
-				"enter the real value, or add --force to store the asterisks", quote.Line(document.ID(pair)), quote.Line(name), sensitive.Mask)
+				"enter the real value", quote.Line(document.ID(pair)), quote.Line(name), sensitive.Mask)
 		}
 	}
 	return document.Compact(input), nil

@@ -32,7 +32,7 @@ func optionsLevel() *level {
 			if sh.prefs["user"] != "" {
 				sh.setEnv("CIB_user", "")
 			}
-			sh.prefs, sh.userPrefs, sh.force, sh.wait = nil, nil, false, false
+			sh.prefs, sh.userPrefs, sh.force, sh.io.Force, sh.wait = nil, nil, false, false, false
 			return sh.saveOptionsIfOneShot(ctx)
 		}},
 	}
@@ -90,6 +90,7 @@ func (sh *shell) applyOption(name string) {
 	switch v := sh.prefs.Get(name); name {
 	case "force":
 		sh.force = v == "yes"
+		sh.io.Force = sh.force
 	case "wait":
 		sh.wait = v == "yes"
 	case "user":

@@ -76,8 +76,8 @@ xml <clone id="k"><meta_attributes id="m"><!-- needs XML --></meta_attributes><m
 		"a member on its own line":      {program: "sed /^primitive/s/old/new/", want: "description=new"},
 		"a member in both places":       {program: "sed -e /^xml/s/old/x/ -e s/old/new/", want: "description=new", says: "inside k is ignored"},
 		"a member without its own line": {program: "sed s/old/new/", selection: "k", want: "description=new"},
-		"a constraint in the text":      {program: "sed 's/^primitive a /primitive z /'", says: "hanging order:o deleted"},
-		"a constraint outside it":       {program: "sed 's/^primitive a /primitive z /'", selection: "a", says: "hanging order:o deleted"},
+		"a constraint in the text":      {program: "sed 's/^primitive a /primitive z /; s/port=1/port=2/'", says: "hanging order:o deleted"},
+		"a constraint outside it":       {program: "sed 's/^primitive a /primitive z /; s/port=1/port=2/'", selection: "a", says: "hanging order:o deleted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := running(t, objects)

@@ -321,6 +321,7 @@ func (k *invocation) do(v verb) error {
 		return v.run(k)
 	}
 	var err error
+	k.io.Force = k.io.Force || k.o.force
 	if k.store, err = cibsource.Open(k.source(v)); err != nil {
 		return cibError(err)
 	}

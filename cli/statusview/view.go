@@ -102,6 +102,7 @@ func (v *View) render(s sink) {
 		v.writeStorageProblems(s)
 		v.writeDiscardedConfigs(s)
 		v.writeFencingReadiness(s)
+		v.writeProtectionsOff(s)
 	}
 	if v.has(SecResources) {
 		show.Resources(s, v.Cluster, v.showOptions())

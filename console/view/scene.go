@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/admin/health"
+	"github.com/quorate/quorate/cib/hazard"
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/records"
@@ -176,6 +177,8 @@ func (s *Scene) listWarnings() []string {
 	add(s.Options.Maintenance, "the cluster is in maintenance mode")
 	add(len(unmanaged) > 0, List(unmanaged)+pluralize(len(unmanaged), " is", " are")+" unmanaged")
 	add(!s.Options.FencingEnabled, "fencing is disabled")
+	off := hazard.ProtectionsOff(s.Root, s.At)
+	add(len(off) > 0, pluralize(len(off), "a protection is", "protections are")+" off ("+List(off)+")")
 	add(s.Options.FencingEnabled && !s.Paper && !s.Access.Blind && s.hasUntestedFencing(), "fencing is untested")
 	return list
 }
