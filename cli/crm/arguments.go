@@ -10,18 +10,29 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cli/crm/synopsis"
 )
 
-// withArgumentChecks marks the given commands for argument validation. Before the shell runs a marked command, it
-// checks the arguments against the command's usage line. The command's handler can therefore assume that the
-// required arguments are present.
-func withArgumentChecks(commands []command) []command {
-	for i := range commands {
-		commands[i].checkArgs = true
+// isParsedElsewhere reports whether a command of the configure level has a parser of its own.
+func (sh *shell) isParsedElsewhere(c *command) bool {
+	return sh.currentLevel().name == "configure" && (slices.Contains([]string{"xml", "monitor", "modgroup", "load", "commit", "log"}, c.name) ||
+		slices.ContainsFunc(grammar.Kinds(), func(k *grammar.Kind) bool { return k.Usage == c.usage }))
+}
+
+// errAllWithNames refuses a command line that selects nodes in two ways. The word is the first one beside --all.
+func errAllWithNames(word string) error {
+	return wordErrorf(word, "--all selects every node, so %s cannot be given with it%s", word, switchHint(word))
+}
+
+// switchHint returns advice for the words "on" and "off", which later releases of crmsh accept after standby and
+// maintenance. It returns "" for any other word.
+func switchHint(word string) string {
+	if word != "on" && word != "off" {
+		return ""
 	}
-	return commands
+	return "; 'node standby' and 'node maintenance' switch a mode on, and 'node online' and 'node ready' switch it off"
 }
 
 // checkArguments validates the typed arguments against the command's usage line, and returns the arguments. In the

@@ -22,7 +22,7 @@ func standaloneAssistLevel() *level {
 }
 
 func assistLevel() *level {
-	return &level{name: "assist", short: "shortcuts for common configuration tasks", commands: withArgumentChecks([]command{
+	return &level{name: "assist", short: "shortcuts for common configuration tasks", commands: []command{
 		{
 			name:  "weak-bond",
 			usage: "RESOURCE RESOURCE…",
@@ -37,7 +37,7 @@ func assistLevel() *level {
 			edits: true,
 			run:   commonTemplate,
 		},
-	})}
+	}}
 }
 
 // unusedID returns the first of PREFIX-1, PREFIX-2 and so on that is not in use.

@@ -29,7 +29,7 @@ import (
 const scratchPrefix = "tmp-"
 
 func cibLevel() *level {
-	return &level{name: "cib", short: "shadow copies of the configuration", commands: withArgumentChecks([]command{
+	return &level{name: "cib", short: "shadow copies of the configuration", commands: []command{
 		{name: "list", short: "list the shadow copies", run: func(_ context.Context, sh *shell, _ []string) error {
 			for _, name := range sh.shadows() {
 				sh.io.Printf("%s\n", name)
@@ -63,7 +63,7 @@ func cibLevel() *level {
 		{name: "import", usage: "{FILE|NUMBER} [NAME]", short: "create a shadow copy from a file or a saved " +
 			"scheduler input, and switch to it", run: importShadow},
 		{name: "cibstatus", short: "simulate failures", level: cibstatusLevel},
-	})}
+	}}
 }
 
 // isLive reports whether commands act on the live cluster rather than on a file

@@ -37,7 +37,7 @@ type simulatedStatus struct {
 }
 
 func cibstatusLevel() *level {
-	return &level{name: "cibstatus", short: "simulate failures without affecting the cluster", commands: withArgumentChecks([]command{
+	return &level{name: "cibstatus", short: "simulate failures without affecting the cluster", commands: []command{
 		{
 			name:  "load",
 			usage: "{FILE|shadow:SHADOW|live}",
@@ -97,7 +97,7 @@ func cibstatusLevel() *level {
 			short: "show the actions that the cluster would take, and the resulting status",
 			run:   withSimulatedStatus(simulateHandler(true)),
 		},
-	})}
+	}}
 }
 
 // withSimulatedStatus wraps the handler of a cibstatus command. If no simulated status exists yet, the

@@ -22,7 +22,7 @@ func operatingLevels() []command {
 		{name: "cluster", short: "set up, start, stop and check the cluster's machines", level: clusterLevel},
 		{name: "corosync", short: "configuration and status of the messaging layer", level: corosyncLevel},
 		{name: "history", short: "examine past events and decisions", level: new(historyState).level},
-		{name: "report", usage: reportUsage, short: "collect troubleshooting data from all nodes", run: makeReport},
+		{name: "report", usage: reportUsage, short: "collect troubleshooting data from all nodes", ownParser: true, run: makeReport},
 		{name: "script", short: "configure a common service with one command", level: scriptLevel},
 		{name: "template", short: "configure a common service by filling in a form", level: new(forms).level},
 	}
@@ -32,47 +32,54 @@ func clusterLevel() *level {
 	const where = "[-y] [NODE…|--all]"
 	return &level{name: "cluster", short: "set up, start, stop and check the cluster's machines", commands: []command{
 		{
-			name:  "init",
-			usage: initUsage,
-			short: "create a cluster on this machine, optionally including other machines",
-			run:   hostHandler((*hostCommand).initCluster),
+			name:      "init",
+			usage:     initUsage,
+			short:     "create a cluster on this machine, optionally including other machines",
+			ownParser: true,
+			run:       hostHandler((*hostCommand).initCluster),
 		},
 		{
-			name:  "join",
-			usage: "[-y] -c HOST [-i INTERFACE]…",
-			short: "add this machine to the cluster that HOST belongs to",
-			run:   hostHandler((*hostCommand).join),
+			name:      "join",
+			usage:     "[-y] -c HOST [-i INTERFACE]…",
+			short:     "add this machine to the cluster that HOST belongs to",
+			ownParser: true,
+			run:       hostHandler((*hostCommand).join),
 		},
 		{name: "add", usage: "[-y] HOST…", short: "add other machines to this cluster", run: hostHandler((*hostCommand).add)},
 		{
-			name:  "remove",
-			usage: "[-y] [--force] {NODE…|--qdevice}",
-			short: "remove nodes or the quorum device from the cluster",
-			run:   hostHandler((*hostCommand).remove),
+			name:      "remove",
+			usage:     "[-y] [--force] {NODE…|--qdevice}",
+			short:     "remove nodes or the quorum device from the cluster",
+			ownParser: true,
+			run:       hostHandler((*hostCommand).remove),
 		},
 		{
-			name:  "rename",
-			usage: "[-y] NAME",
-			short: "rename the cluster; this restarts all nodes",
-			run:   hostHandler((*hostCommand).rename),
+			name:      "rename",
+			usage:     "[-y] NAME",
+			short:     "rename the cluster; this restarts all nodes",
+			ownParser: true,
+			run:       hostHandler((*hostCommand).rename),
 		},
 		{
-			name:  "geo_init",
-			usage: geoInitUsage,
-			short: "set up this cluster as the first site of a geo cluster, using booth",
-			run:   hostHandler((*hostCommand).geoInit),
+			name:      "geo_init",
+			usage:     geoInitUsage,
+			short:     "set up this cluster as the first site of a geo cluster, using booth",
+			ownParser: true,
+			run:       hostHandler((*hostCommand).geoInit),
 		},
 		{
-			name:  "geo_join",
-			usage: geoJoinUsage,
-			short: "add this cluster to a geo cluster as another site",
-			run:   hostHandler((*hostCommand).geoJoin),
+			name:      "geo_join",
+			usage:     geoJoinUsage,
+			short:     "add this cluster to a geo cluster as another site",
+			ownParser: true,
+			run:       hostHandler((*hostCommand).geoJoin),
 		},
 		{
-			name:  "geo_init_arbitrator",
-			usage: "[-y] -c HOST",
-			short: "set up this machine as the arbitrator of a geo cluster",
-			run:   hostHandler((*hostCommand).geoArbitrator),
+			name:      "geo_init_arbitrator",
+			usage:     "[-y] -c HOST",
+			short:     "set up this machine as the arbitrator of a geo cluster",
+			ownParser: true,
+			run:       hostHandler((*hostCommand).geoArbitrator),
 		},
 		{name: "status", usage: "[NODE…|--all]", short: "show the status of the cluster services", run: systemctlHandler("status")},
 		{name: "start", usage: where, short: "start the cluster on this node, or on others", run: systemctlHandler("start")},
@@ -109,6 +116,9 @@ func systemctlHandler(verb string) func(context.Context, *shell, []string) error
 		all := e.flags.Bool("all", false, "")
 		nodes, err := e.parse(args)
 		if err == nil && *all {
+			if len(nodes) > 0 {
+				return errAllWithNames(nodes[0])
+			}
 			nodes, err = e.selectNodes(ctx, nil)
 		}
 		if err != nil {
@@ -180,10 +190,13 @@ func (e *hostCommand) awaitStartup(ctx context.Context, args []string) error {
 }
 
 func (e *hostCommand) run(ctx context.Context, args []string) error {
-	e.flags.Bool("all", true, "")
+	all := e.flags.Bool("all", false, "")
 	args, err := e.parse(args)
 	if err != nil || len(args) == 0 {
 		return errors.Join(err, errors.New("cluster.run: expected a quoted command: run 'COMMAND' [NODE…]"))
+	}
+	if *all && len(args) > 1 {
+		return errAllWithNames(args[1])
 	}
 	nodes, err := e.selectNodes(ctx, args[1:])
 	if err != nil {

@@ -122,9 +122,12 @@ func run(ctx context.Context, io *cli.IO, o Options, args []string) int {
 		return 2
 	case c.help:
 		io.Printf("%s", usage)
+	case len(c.rest) > 0 && c.version, len(c.rest) > 1 && c.rest[0] == "version":
+		io.Errorf("ERROR: version: expected no more arguments, not %s\n", c.rest[len(c.rest)-1])
+		return 2
 	case c.version:
 		io.Printf("crm %s (Quorate)\n", crmshVersion)
-	case argument(c.rest, 0) == "version":
+	case slices.Equal(c.rest, []string{"version"}):
 		io.Printf("crm (Quorate) %s\n", cli.Release)
 	case c.compgen:
 		sh.compgen(ctx, c.rest)
@@ -149,6 +152,9 @@ func (sh *shell) runCommandLine(ctx context.Context, c commandLine) int {
 		sh.reportError(sh.dispatch(ctx, []string{"history", "source", c.report}))
 	}
 	command, err := sh.readArguments(c.rest)
+	if err == nil && c.file != "" && !sh.namesLevel(command) {
+		err = fmt.Errorf("give either --file %s or a command, not both", c.file)
+	}
 	sh.reportError(err)
 	if sh.failed {
 		return sh.code()
@@ -169,6 +175,19 @@ func (sh *shell) runCommandLine(ctx context.Context, c commandLine) int {
 		sh.oneShot, sh.ask = false, nil
 	}
 	return sh.runInput(ctx, c.file)
+}
+
+// namesLevel reports whether words lead from the top level to a level, as opposed to a command.
+func (sh *shell) namesLevel(list []string) bool {
+	walker := &shell{io: sh.io, levels: []*level{topLevel()}}
+	for _, word := range list {
+		c, err := walker.resolve(word)
+		if err != nil || c.level == nil {
+			return false
+		}
+		walker.levels = append(walker.levels, c.level())
+	}
+	return true
 }
 
 // runInput runs commands from a file, standard input or the terminal until the input ends.

@@ -77,11 +77,10 @@ func (x *historyState) level() *level {
 			run:   func(ctx context.Context, sh *shell, _ []string) error { return x.load(ctx, sh) },
 		},
 		{
-			name:      "session",
-			usage:     sessionUsage,
-			short:     "save the source, the time range and the excluded patterns under a name, or load them",
-			checkArgs: true,
-			run:       x.manageSession,
+			name:  "session",
+			usage: sessionUsage,
+			short: "save the source, the time range and the excluded patterns under a name, or load them",
+			run:   x.manageSession,
 		},
 		{name: "info", short: "summarize the loaded history", run: x.withTimeline(historyView.info)},
 		{
@@ -95,11 +94,12 @@ func (x *historyState) level() *level {
 		{name: "transitions", short: "list the transitions that contained actions", run: x.withTimeline(historyView.transitions)},
 		{name: "peinputs", short: "list all saved scheduler inputs", run: x.withTimeline(historyView.inputs)},
 		{
-			name:    "transition",
-			aliases: []string{"latest"},
-			usage:   transitionUsage,
-			short:   "show a transition's causes, decisions and results",
-			run:     x.withTimeline(historyView.transition),
+			name:      "transition",
+			aliases:   []string{"latest"},
+			usage:     transitionUsage,
+			ownParser: true,
+			short:     "show a transition's causes, decisions and results",
+			run:       x.withTimeline(historyView.transition),
 		},
 		{
 			name:  "why",
@@ -182,9 +182,6 @@ func (x *historyState) collect(ctx context.Context, sh *shell, dir string) error
 }
 
 func (x *historyState) setSource(ctx context.Context, sh *shell, args []string) error {
-	if len(args) != 1 {
-		return errors.New("history.source: expected live, or the archive or directory of a report")
-	}
 	x.source, x.loaded = args[0], nil
 	if x.source == "live" {
 		x.source = ""
@@ -313,6 +310,11 @@ func (r historyView) aboutNodes(ctx context.Context, patterns []string) error {
 }
 
 func (r historyView) log(_ context.Context, nodes []string) error {
+	for _, n := range nodes {
+		if !slices.Contains(r.Nodes, n) {
+			return wordErrorf(n, "history.log: there is no log of a node %s%s", n, didYouMean(n, r.Nodes))
+		}
+	}
 	r.print("", slices.DeleteFunc(r.Log, func(e timeline.Entry) bool { return len(nodes) > 0 && !slices.Contains(nodes, e.Node) }))
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 // topLevel returns the level at which the shell starts.
 func topLevel() *level {
 	return &level{name: "", commands: append([]command{
-		{name: "status", usage: statusUsage(), short: "show the state of the cluster", run: showStatus},
+		{name: "status", usage: statusUsage(), short: "show the state of the cluster", ownParser: true, run: showStatus},
 		{name: "configure", short: "show and edit the cluster configuration", level: configureLevel},
 		{name: "resource", short: "resources: start, stop, move, clean up", level: resourceLevel},
 		{name: "node", short: "nodes: standby, maintenance, attributes, fencing", level: nodeLevel},
@@ -24,7 +24,7 @@ func topLevel() *level {
 		{name: "maintenance", short: "put resources or the whole cluster into maintenance mode", level: maintenanceLevel},
 		{name: "assist", short: "shortcuts for common configuration tasks", level: standaloneAssistLevel},
 		{name: "options", short: "settings of the shell", level: optionsLevel},
-		{name: "verify", short: "check the cluster's configuration", usage: "[scores]", checkArgs: true, run: verifyCluster},
+		{name: "verify", short: "check the cluster's configuration", usage: "[scores]", run: verifyCluster},
 	}, operatingLevels()...)}
 }
 

@@ -13,6 +13,9 @@ import (
 // TestMain replaces ssh with a program that always fails. Commands such as "resource secret" contact every node in the
 // CIB, and the tests must not reach a real host that has the name of a test node.
 func TestMain(m *testing.M) {
+	if os.Args[0] == "quorate" { // A report runs the current program to collect the output of other tools.
+		os.Exit(1)
+	}
 	dir, err := os.MkdirTemp("", "crm-test-")
 	if err != nil {
 		panic(err)

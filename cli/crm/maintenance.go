@@ -24,7 +24,7 @@ func maintenanceLevel() *level {
 			return sh.setAttribute(ctx, cibtool.Attribute{Scope: attrs.ScopeCrmConfig, Name: "maintenance-mode"}, on)
 		}
 	}
-	commands := withArgumentChecks([]command{
+	commands := []command{
 		{name: "on", usage: "[RESOURCE]", short: "put a resource, or the whole cluster, into maintenance mode", run: toggle("true")},
 		{
 			name:  "off",
@@ -38,7 +38,7 @@ func maintenanceLevel() *level {
 			short: "run a resource action on this node, bypassing the cluster; with 'ssh', run it where the resource is active",
 			run:   forceAction,
 		},
-	})
+	}
 	return &level{
 		name:     "maintenance",
 		short:    "put resources or the whole cluster into maintenance mode",

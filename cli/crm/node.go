@@ -35,7 +35,7 @@ import (
 )
 
 func nodeLevel() *level {
-	return &level{name: "node", short: "nodes: standby, maintenance, attributes, fencing", commands: withArgumentChecks([]command{
+	return &level{name: "node", short: "nodes: standby, maintenance, attributes, fencing", commands: []command{
 		{name: "show", aliases: []string{"list"}, usage: "[NODE…]", short: "show nodes with their attributes", run: showNodes},
 		{
 			name:  "status",
@@ -96,7 +96,7 @@ func nodeLevel() *level {
 			run:   nodeAttributeHandler(attrs.ScopeUtilization),
 		},
 		{name: "server", usage: "[NODE…]", short: "show the host names of nodes", run: nodeServers},
-	})}
+	}}
 }
 
 // loadCluster reads and unpacks the CIB. It unpacks the operation history only if withHistory is
@@ -136,13 +136,17 @@ func findNode(c *status.Cluster, name string) (*status.Node, error) {
 	if n := c.FindNode(name); n != nil {
 		return n, nil
 	}
-	return nil, wordErrorf(name, "node %s is not known to the cluster%s", name, didYouMean(name, namesOfNodes(c)))
+	return nil, wordErrorf(name, "node %s is not known to the cluster%s", name,
+		cmp.Or(switchHint(name), didYouMean(name, namesOfNodes(c))))
 }
 
 // resolveNodes validates the named nodes and returns their names. If no node is named,
 // it returns the local node.
 func (sh *shell) resolveNodes(ctx context.Context, c *status.Cluster, args []string) ([]string, error) {
-	if slices.Contains(args, "--all") {
+	if others, all := takeWord(args, "--all"); all {
+		if len(others) > 0 {
+			return nil, errAllWithNames(others[0])
+		}
 		return namesOfNodes(c), nil
 	}
 	if len(args) == 0 {
@@ -178,6 +182,8 @@ func nodeModeHandler(verb string, mode node.Mode, on bool) handler {
 		args, reboot := takeWord(args, "reboot")
 		args, forever := takeWord(args, "forever")
 		switch {
+		case reboot && forever:
+			return wordErrorf("forever", "node.%s: expected either reboot or forever", verb)
 		case reboot:
 			s.Lifetime = node.Reboot
 		case forever:

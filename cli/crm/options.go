@@ -53,7 +53,7 @@ func optionsLevel() *level {
 			},
 		})
 	}
-	return &level{name: "options", short: "settings of the shell", commands: withArgumentChecks(commands)}
+	return &level{name: "options", short: "settings of the shell", commands: commands}
 }
 
 // userFile returns the path of one of the shell's per-user files, such as ~/.config/crm/crm.conf. It takes the

@@ -18,7 +18,7 @@ import (
 )
 
 func raLevel() *level {
-	return &level{name: "ra", short: "resource agents and their parameters", commands: withArgumentChecks([]command{
+	return &level{name: "ra", short: "resource agents and their parameters", commands: []command{
 		{name: "classes", short: "list the classes of agents", run: raClasses},
 		{name: "list", usage: "CLASS [PROVIDER]", short: "list the agents of a class", run: raList},
 		{name: "providers", usage: "TYPE [CLASS]", short: "list the providers of an agent", run: raProviders},
@@ -35,7 +35,7 @@ func raLevel() *level {
 			short: "ask an agent to validate parameters",
 			run:   raValidate,
 		},
-	})}
+	}}
 }
 
 func raClasses(ctx context.Context, sh *shell, _ []string) error {

@@ -32,7 +32,7 @@ func resourceLevel() *level {
 	return &level{
 		name:     "resource",
 		short:    "resources: start, stop, move, clean up",
-		commands: withArgumentChecks(append(resourceControlCommands(), resourceDetailCommands()...)),
+		commands: append(resourceControlCommands(), resourceDetailCommands()...),
 	}
 }
 

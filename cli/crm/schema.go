@@ -7,8 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -20,11 +18,7 @@ import (
 )
 
 func getProperty(_ context.Context, sh *shell, args []string) error {
-	truth := false
-	args = slices.DeleteFunc(slices.Clone(args), func(a string) bool {
-		truth = truth || a == "-t" || a == "--true"
-		return strings.HasPrefix(a, "-")
-	})
+	args, truth := takeWord(args, "-t", "--true")
 	if len(args) == 0 {
 		return errors.New("configure.get-property: expected the names of options: get-property [-t] NAME…")
 	}
@@ -63,8 +57,6 @@ func schemaCommand(ctx context.Context, sh *shell, args []string) error {
 	case len(args) == 0:
 		sh.io.Printf("%s\n", document.Get(conf.Root(), "validate-with"))
 		return nil
-	case len(args) > 1:
-		return errors.New("configure.schema: expected one name: schema [NAME]")
 	case !schema.Known(args[0]):
 		return fmt.Errorf("schema %s does not exist; the newest is %s", args[0], schema.Latest())
 	}
@@ -80,10 +72,7 @@ func schemaCommand(ctx context.Context, sh *shell, args []string) error {
 }
 
 func upgrade(ctx context.Context, sh *shell, args []string) error {
-	force := len(args) == 1 && args[0] == "force"
-	if len(args) > 0 && !force {
-		return errors.New("configure.upgrade: expected force or nothing")
-	}
+	force := len(args) > 0
 	now := document.Get(sh.session.conf.Root(), "validate-with")
 	if !force {
 		if schema.Older(now) {

@@ -28,13 +28,13 @@ func scriptLevel() *level {
 		},
 		{
 			name:  "verify",
-			usage: "SERVICE NAME=VALUE…",
+			usage: "SERVICE [NAME=VALUE…]",
 			short: "check a service's parameters, and show the configuration that would be added",
 			run: func(ctx context.Context, sh *shell, args []string) error {
 				return runRecipe(ctx, sh, append(slices.Clone(args), "dry_run=yes"))
 			},
 		},
-		{name: "run", usage: "SERVICE NAME=VALUE… [dry_run=yes]", short: "add the service to the cluster", run: runRecipe},
+		{name: "run", usage: "SERVICE [NAME=VALUE…] [dry_run=yes]", short: "add the service to the cluster", run: runRecipe},
 		{
 			name:  "json",
 			usage: "REQUEST",
@@ -56,9 +56,6 @@ func listRecipes(_ context.Context, sh *shell, args []string) error {
 }
 
 func showRecipe(_ context.Context, sh *shell, args []string) error {
-	if len(args) != 1 {
-		return errors.New("script.show: expected a service; use 'script list' to list them")
-	}
 	r, err := recipe.Find(args[0])
 	if err != nil {
 		return err

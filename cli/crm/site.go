@@ -14,14 +14,14 @@ func siteLevel() *level {
 	return &level{
 		name:  "site",
 		short: "manage the tickets of this site in a multi-site cluster",
-		commands: withArgumentChecks([]command{
+		commands: []command{
 			{
 				name:  "ticket",
 				usage: "{grant|revoke|standby|activate|show|time|delete} TICKET",
 				short: "show and change a ticket",
 				run:   ticket,
 			},
-		}),
+		},
 	}
 }
 

@@ -59,12 +59,24 @@ func showStatus(ctx context.Context, sh *shell, args []string) error {
 			apply(&o)
 		case o.Words != nil || strings.HasPrefix(w, "-"): // pass this and all later arguments to crm_mon unchanged
 			o.Words = append(o.Words, w)
-		} // other words are ignored for compatibility
+		default:
+			return wordErrorf(w, "status: unknown word %s%s\nusage: status %s", w,
+				didYouMean(w, slices.Sorted(maps.Keys(statusWords))), statusUsage())
+		}
 	}
 	return sh.printStatus(ctx, o)
 }
 
 func showNodeStatus(ctx context.Context, sh *shell, args []string) error {
+	if len(args) > 0 {
+		c, err := sh.loadCluster(ctx, false)
+		if err != nil {
+			return err
+		}
+		if _, err := findNode(c, args[0]); err != nil {
+			return err
+		}
+	}
 	return sh.printStatus(ctx, crmmon.ShowOptions{View: statusview.Options{ByNode: true, Node: argument(args, 0)}})
 }
 

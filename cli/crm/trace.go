@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/internal/value"
 )
 
 // defaultTraceDir is where agents write traces unless trace_dir is set.
@@ -68,6 +69,9 @@ func (sh *shell) changeOperations(
 	name, interval := translateProbe(argument(args, 1), argument(args, 2))
 	if name != "" && !slices.Contains(operationNames, name) {
 		return wordErrorf(name, "expected an operation, not %s%s", name, didYouMean(name, operationNames))
+	}
+	if _, ok := value.Duration(interval); !ok && interval != "" {
+		return wordErrorf(interval, "expected an interval such as 10s, not %s", interval)
 	}
 	now, err := sh.loadLatestCIB(ctx)
 	if err != nil {
