@@ -99,8 +99,8 @@ func (i *IO) Printf(format string, args ...any) { fmt.Fprintf(i.Stdout, format, 
 func (i *IO) Errorf(format string, args ...any) { fmt.Fprintf(i.Stderr, format, args...) }
 
 // Execute parses args, runs the command and returns its exit code. It adds --help (-?) and
-// --version (-$) unless the command defines them. If the command's RunE returns an error, Execute
-// prints it to standard error and derives the exit code with [exit.Of].
+// --version (-$) unless the command defines them, and refuses operands unless the command's Use names some. If the
+// command's RunE returns an error, Execute prints it to standard error and derives the exit code with [exit.Of].
 func Execute(ctx context.Context, io *IO, cmd *cobra.Command, args []string) int {
 	prepare(io, cmd)
 	if len(args) == 1 && args[0] == manFlag {
@@ -149,10 +149,16 @@ func prepare(io *IO, cmd *cobra.Command) {
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
 		return report(cmd, exit.Errorf(argv.UsageCode(cmd), "%s: %s%s", cmd.Name(), flagErrorText(err), suggestFlag(fs, err)))
 	})
+	if operands(cmd) == "" {
+		cmd.Args = refuseOperands(io)
+	}
 	cmd.SetHelpFunc(func(*cobra.Command, []string) { printHelp(io, cmd) })
 	if run := cmd.RunE; run != nil {
 		cmd.RunE = func(c *cobra.Command, args []string) error {
 			if on, _ := fs.GetBool("version"); on {
+				if len(args) > 0 {
+					return c.FlagErrorFunc()(c, StrayWord(args[0]))
+				}
 				PrintVersion(io)
 				return nil
 			}

@@ -25,6 +25,10 @@ func ocf(ctx context.Context, io *cli.IO, args []string) int {
 		io.Errorf("usage: quorate ocf NAME ACTION; NAME is one of %s\n", strings.Join(shipped.Names(), ", "))
 		return 2
 	}
+	if len(args) > 2 && !strings.HasPrefix(args[1], "-") { // Only fence agents take options, and they check them.
+		io.Errorf("quorate ocf: %v\n", cli.StrayWord(args[2]))
+		return 2
+	}
 	act := ""
 	if len(args) > 1 {
 		act = args[1]

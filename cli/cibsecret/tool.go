@@ -71,7 +71,7 @@ var argumentCounts = map[string][2]int{
 }
 
 func (c *invocation) run(ctx context.Context, args []string) error {
-	if c.receive {
+	if c.receive && len(args) == 0 {
 		return c.receiveUpdate()
 	}
 	if len(args) == 0 {

@@ -51,7 +51,7 @@ type adminFlags struct {
 func cibadmin(ctx context.Context, io *cli.IO, args []string) int {
 	var f adminFlags
 	cmd := &cobra.Command{
-		Use: "cibadmin", Short: "query and edit the Pacemaker configuration", Args: cobra.ArbitraryArgs,
+		Use: "cibadmin [SCHEMA]", Short: "query and edit the Pacemaker configuration", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, operands []string) error { return f.run(cmd.Context(), io, operands) },
 	}
 	f.declare(cmd.Flags())
@@ -147,14 +147,11 @@ func (f *adminFlags) parseTimeout(io *cli.IO) time.Duration {
 	return timeout
 }
 
-// printEmpty prints an empty CIB. The schema is the value of --empty, or else the first operand.
-func (f *adminFlags) printEmpty(io *cli.IO, operands []string) error {
+// printEmpty prints an empty CIB.
+func (f *adminFlags) printEmpty(io *cli.IO) error {
 	schema := ""
-	switch {
-	case f.empty != defaultSchema:
+	if f.empty != defaultSchema {
 		schema = f.empty
-	case len(operands) > 0:
-		schema = operands[0]
 	}
 	_, err := io.Stdout.Write(document.Format(document.Empty(schema)))
 	return err
@@ -164,14 +161,17 @@ const forceRequiredText = "The supplied command is considered dangerous.  To pre
 	"the --force flag is required in order to proceed."
 
 func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) error {
+	if f.empty == defaultSchema && len(operands) > 0 {
+		f.empty, operands = operands[0], operands[1:]
+	}
 	switch {
+	case len(operands) > 0:
+		return exit.Errorf(exit.Usage, "cibadmin: %w", cli.StrayWord(operands[0]))
 	case f.feature:
 		io.Printf("Pacemaker %s (Build: %s): %s\n", cli.PacemakerVersion, formats.Build, formats.Features)
 		return nil
 	case f.empty != "":
-		return f.printEmpty(io, operands)
-	case len(operands) > 0:
-		return exit.Errorf(exit.Usage, "cibadmin: %q is not an option or the value of one; see --help", operands[0])
+		return f.printEmpty(io)
 	case f.isDigest():
 		return f.digest(io)
 	case f.updateStatus:

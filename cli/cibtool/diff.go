@@ -13,7 +13,6 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/patchset"
@@ -30,7 +29,7 @@ type diffFlags struct {
 func crmDiff(ctx context.Context, io *cli.IO, args []string) int {
 	f := diffFlags{out: output.NewReport("crm_diff", args)}
 	cmd := &cobra.Command{
-		Use: "crm_diff", Short: "compare two Pacemaker configurations to produce a patchset, or apply one", Args: argv.IgnoreOperands,
+		Use: "crm_diff", Short: "compare two Pacemaker configurations to produce a patchset, or apply one",
 		RunE: func(*cobra.Command, []string) error { return f.out.Run(io, func() error { return f.run(io) }) },
 	}
 	fs := cmd.Flags()

@@ -38,7 +38,7 @@ type verifyFlags struct {
 
 func crmVerify(ctx context.Context, io *cli.IO, args []string, schedule func(*etree.Element) ([]string, []string)) int {
 	f := verifyFlags{args: io.CommandLine("crm_verify", args), schedule: schedule}
-	cmd := &cobra.Command{Use: "crm_verify", Short: "check a Pacemaker configuration for errors", Args: cobra.ArbitraryArgs}
+	cmd := &cobra.Command{Use: "crm_verify", Short: "check a Pacemaker configuration for errors"}
 	fs := cmd.Flags()
 	fs.BoolVarP(&f.live, "live-check", "L", false, "Check the configuration used by the running cluster")
 	fs.StringVarP(&f.file, "xml-file", "x", "", "Check the configuration in the named file")

@@ -51,6 +51,8 @@ func runClStatus(ctx context.Context, io *cli.IO, args []string) int {
 			return exit.Errorf(exitBadCommand, "ERROR: %s: invalid sub-command.", args[0])
 		case len(args) <= operands:
 			return exit.Errorf(exitBadCommand, "ERROR: %s: not enough arguments. %s", args[0], clStatusLong)
+		case len(args) > operands+1:
+			return exit.Errorf(exitBadCommand, "ERROR: %s: %w", args[0], cli.StrayWord(args[operands+1]))
 		case args[0] == "hbparameter":
 			return printParameter(io, args[1])
 		}

@@ -29,6 +29,9 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	cmd := &cobra.Command{
 		Use: "crm_error [--] [CODE…]", Short: "display the name or description of an error code", Args: cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, codes []string) error {
+			if list && len(codes) > 0 {
+				return exit.Errorf(exit.Usage, "crm_error: --list shows every code, so %s cannot be given with it", codes[0])
+			}
 			return out.Run(io, func() error {
 				f := familyOf(kind)
 				if list || len(codes) == 0 {

@@ -64,6 +64,9 @@ type sectionChange struct {
 
 // Run implements crm_mon.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
+	if slices.Equal(args, []string{"-bD1", "2"}) { // crmsh runs "crm_mon -bD1 2&>1", which is a mistyped redirection.
+		args = args[:1]
+	}
 	return cli.Execute(ctx, io, new(options).command(io, args), args)
 }
 
@@ -72,7 +75,6 @@ func (o *options) command(io *cli.IO, args []string) *cobra.Command {
 	o.tool, o.request = io.Tool, io.CommandLine(io.Tool, args)
 	cmd := &cobra.Command{
 		Use: io.Tool, Short: "show the state of the cluster",
-		Args: cobra.ArbitraryArgs, // some callers pass extra arguments, which are ignored
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			sys := io
 			if o.file != "" {

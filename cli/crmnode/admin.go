@@ -37,7 +37,7 @@ type adminOptions struct {
 func RunAdmin(ctx context.Context, io *cli.IO, args []string) int {
 	o := adminOptions{request: io.CommandLine("crmadmin", args)}
 	cmd := &cobra.Command{
-		Use: "crmadmin", Short: "query the cluster's controllers", Args: argv.IgnoreOperands,
+		Use: "crmadmin", Short: "query the cluster's controllers",
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd.Context(), io) },
 	}
 	fs := cmd.Flags()

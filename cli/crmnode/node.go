@@ -39,7 +39,7 @@ type nodeOptions struct {
 func RunNode(ctx context.Context, io *cli.IO, args []string) int {
 	var o nodeOptions
 	cmd := &cobra.Command{
-		Use: "crm_node", Short: "show the cluster's nodes and membership", Args: cobra.ArbitraryArgs,
+		Use: "crm_node", Short: "show the cluster's nodes and membership",
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.runAndPrint(cmd.Context(), io, args) },
 	}
 	fs := cmd.Flags()

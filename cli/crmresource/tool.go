@@ -139,7 +139,7 @@ var verbs = map[string]verb{
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	o := &options{verb: "list", request: io.CommandLine(io.Tool, args)}
 	cmd := &cobra.Command{
-		Use: "crm_resource", Short: "perform tasks related to cluster resources", Args: cobra.ArbitraryArgs,
+		Use: "crm_resource [NAME=VALUE…]", Short: "perform tasks related to cluster resources", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.args = args
 			return o.run(cmd.Context(), io)

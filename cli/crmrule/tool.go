@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/internal/iso8601"
@@ -42,7 +41,7 @@ type options struct {
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	o := &options{out: output.NewReport("crm_rule", args)}
 	cmd := &cobra.Command{
-		Use: "crm_rule", Short: "evaluate rules from the Pacemaker configuration", Args: argv.IgnoreOperands,
+		Use: "crm_rule", Short: "evaluate rules from the Pacemaker configuration",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return o.out.Run(io, func() error { return o.run(cmd.Context(), io) })
 		},

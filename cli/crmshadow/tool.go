@@ -45,11 +45,8 @@ func newInvocation(io *cli.IO, args []string) *invocation {
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := newInvocation(io, args)
 	cmd := &cobra.Command{
-		Use: "crm_shadow", Short: "perform Pacemaker configuration changes in a sandbox", Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, operands []string) error {
-			if len(operands) > 0 {
-				return exit.Errorf(exit.Usage, "crm_shadow: %q is not an option or the value of one; see --help", operands[0])
-			}
+		Use: "crm_shadow", Short: "perform Pacemaker configuration changes in a sandbox",
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.out.Run(io, func() error { return c.run(cmd.Context()) })
 		},
 	}

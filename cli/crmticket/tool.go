@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 )
@@ -43,7 +42,7 @@ type invocation struct {
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := &invocation{out: output.NewReport("crm_ticket", args)}
 	cmd := &cobra.Command{
-		Use: "crm_ticket", Short: "perform tasks related to cluster tickets", Args: argv.IgnoreOperands,
+		Use: "crm_ticket", Short: "perform tasks related to cluster tickets",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c.hasFallback = cmd.Flags().Changed("default")
 			return c.out.Run(io, func() error { return c.run(cmd.Context(), io) })

@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/internal/iso8601"
@@ -43,7 +42,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		zone: time.Local, //nolint:gosmopolitan // the user enters dates in local time
 	}
 	cmd := &cobra.Command{
-		Use: "iso8601", Short: "display and parse ISO 8601 dates, times, durations and intervals", Args: argv.IgnoreOperands,
+		Use: "iso8601", Short: "display and parse ISO 8601 dates, times, durations and intervals",
 		RunE: func(*cobra.Command, []string) error { return o.out.Run(io, o.run) },
 	}
 	o.flags(cmd.Flags())

@@ -50,6 +50,10 @@ func (p program) run(io *cli.IO, args []string) int {
 			"this program supports only the commands 'version' and 'metadata'\n", p.name)
 		return int(exit.Usage)
 	}
+	if len(args) > 1 {
+		io.Errorf("%s: unknown argument %q; expected only version or metadata\n", p.name, args[1])
+		return int(exit.Usage)
+	}
 	switch strings.TrimLeft(args[0], "-") {
 	case "version", "$":
 		io.Printf("CRM Version: %s (%s)\n", cli.PacemakerVersion, formats.Build)

@@ -13,7 +13,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/output"
 )
@@ -24,7 +23,7 @@ const pacemakerdSummary = "show the version, or shut down the cluster on this no
 func runPacemakerd(ctx context.Context, io *cli.IO, args []string) int {
 	var features, stop bool
 	out := output.NewReport("pacemakerd", args)
-	cmd := &cobra.Command{Use: "pacemakerd", Short: pacemakerdSummary, Args: argv.IgnoreOperands}
+	cmd := &cobra.Command{Use: "pacemakerd", Short: pacemakerdSummary}
 	fs := cmd.Flags()
 	fs.BoolVarP(&features, "features", "F", false, "Show the version and the supported features")
 	fs.BoolVarP(&stop, "shutdown", "S", false, "Stop this node's resources and leave the cluster")

@@ -56,7 +56,7 @@ type flags struct {
 func runSimulate(ctx context.Context, stdio *cli.IO, args []string) int {
 	f := &flags{file: "-", args: stdio.CommandLine("crm_simulate", args)}
 	cmd := &cobra.Command{
-		Use: "crm_simulate [options]", Short: "simulate a cluster's response to events", Args: cobra.ArbitraryArgs,
+		Use: "crm_simulate", Short: "simulate a cluster's response to events",
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.execute(cmd.Context(), stdio) },
 	}
 	fs := cmd.Flags()

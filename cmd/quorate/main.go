@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/quorate/quorate/agents/exec"
@@ -45,6 +46,10 @@ func dispatch(ctx context.Context, argv []string) int {
 	if len(args) == 2 && args[0] == "help" {
 		args = []string{args[1], "--help"}
 	}
+	if len(args) > 1 && slices.Contains([]string{"help", "--help", "-h", "version", "--version", "tools"}, args[0]) {
+		fmt.Fprintf(os.Stderr, "quorate %s: %v\n", args[0], cli.StrayWord(args[len(args)-1]))
+		return int(exit.Usage)
+	}
 	switch args[0] {
 	case "status":
 		args = append([]string{"crm_mon", "--one-shot", "--inactive"}, args[1:]...)
@@ -54,8 +59,6 @@ func dispatch(ctx context.Context, argv []string) int {
 	case "version", "--version":
 		fmt.Println(cli.Build())
 		return int(exit.OK)
-	}
-	switch args[0] {
 	case "tools":
 		printLinks(os.Stdout)
 		return int(exit.OK)

@@ -57,15 +57,6 @@ func AllowAbbreviations(fs *pflag.FlagSet, exceptions ...string) {
 	})
 }
 
-// IgnoreOperands is a [cobra.PositionalArgs] for a tool that takes no operands, but whose original ignores them. It
-// prints a warning for each operand.
-func IgnoreOperands(cmd *cobra.Command, operands []string) error {
-	for _, word := range operands {
-		cmd.PrintErrf("%s: warning: ignoring %q, which is not an option or the value of one\n", cmd.Name(), word)
-	}
-	return nil
-}
-
 // ExitLikeScript makes a command exit with 1 after a usage error, as Pacemaker's oldest shell scripts do.
 func ExitLikeScript(cmd *cobra.Command) { cmd.Annotations = map[string]string{scriptKey: "true"} }
 
