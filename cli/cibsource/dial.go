@@ -10,14 +10,13 @@ import (
 	"github.com/quorate/quorate/cib"
 	cibclient "github.com/quorate/quorate/cib/client"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/crmd"
-	crmdclient "github.com/quorate/quorate/crmd/client"
+	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/internal/paths"
 )
 
 // dial connects to the node's CIB daemon.
 func dial(io *cli.IO, user string) (cib.Store, error) {
-	c, err := cibclient.Dial(io.Socket("cibd"))
+	c, err := cibclient.Dial(io.Socket("cibd"), ipc.WaitAtMost(agentWait(io)))
 	if err != nil {
 		return nil, err
 	}
@@ -41,20 +40,29 @@ func IsCalledByAgent(io *cli.IO) bool { return io.Env("OCF_RESOURCE_INSTANCE") !
 // On a remote node without a session, the call waits until the monitor times out, because another cluster node may have to
 // take over the connection first. That needs a remote daemon that repeats such a monitor.
 func monitorRetryLimit(io *cli.IO) time.Duration {
-	millis := func(name string) time.Duration {
-		n, _ := strconv.ParseUint(io.Env("OCF_RESKEY_CRM_meta_"+name), 10, 32) // A missing value counts as zero.
-		return time.Duration(n) * time.Millisecond
-	}
-	if millis("interval") == 0 {
+	if operationTime(io, "interval") == 0 {
 		return 0
 	}
 	if io.Env(paths.RepeatsMonitorsVariable) != "" {
-		return millis("timeout")
+		return operationTime(io, "timeout")
 	}
 	return cibclient.RestartTime
 }
 
-// Controller connects to the node's controller.
-func Controller(io *cli.IO) (crmd.Controller, error) {
-	return crmdclient.Dial(io.Socket("crmd"))
+// agentWait returns how long a call from an operation such as start or stop waits for a slow daemon. A stop that times out gets
+// its node fenced, so there must be time for several calls and for the stop itself. For a recurring monitor, and outside agents,
+// the result is zero, which sets no limit.
+func agentWait(io *cli.IO) time.Duration {
+	const share, least = 5, 2 * time.Second
+	timeout := operationTime(io, "timeout")
+	if timeout == 0 || operationTime(io, "interval") > 0 {
+		return 0
+	}
+	return max(least, timeout/share)
+}
+
+// operationTime returns the interval or the timeout of the operation whose agent has called the tool, or else zero.
+func operationTime(io *cli.IO, name string) time.Duration {
+	n, _ := strconv.ParseUint(io.Env("OCF_RESKEY_CRM_meta_"+name), 10, 32) // A missing value counts as zero.
+	return time.Duration(n) * time.Millisecond
 }

@@ -24,8 +24,9 @@ func File(io *cli.IO) string {
 	return io.Env("CIB_file")
 }
 
-// RequireCluster returns an error if the user has selected a CIB file or a shadow copy. Tools call it before actions
-// that always affect the running cluster. A user who works on a file does not expect the cluster to change.
+// RequireCluster returns an error if the user has selected a CIB file or a shadow copy. A user who works on a file does
+// not expect a real node to change. [Guard] applies this check to calls of the daemons. A tool calls it directly before it
+// changes a node in any other way, such as through ssh, an agent or the node's files.
 func RequireCluster(io *cli.IO) error {
 	if file := File(io); file != "" {
 		return exit.Errorf(exit.UnimplementFeature, "%s: this command acts on the running cluster, "+

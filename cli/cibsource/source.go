@@ -56,7 +56,7 @@ func Words(err error) string {
 	if refused, ok := errors.AsType[*cib.Error](err); ok {
 		return refused.Msg
 	}
-	if errors.Is(err, context.DeadlineExceeded) {
+	if errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, ipc.ErrSilent) {
 		return "Timer expired"
 	}
 	if Code(err) == exit.Disconnect {

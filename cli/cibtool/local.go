@@ -7,7 +7,6 @@ import (
 	"context"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
@@ -47,8 +46,6 @@ func localNode(ctx context.Context, io *cli.IO) string {
 		}
 		if bus, err := client.Dial(io.Socket("messagingd")); err == nil {
 			defer func() { _ = bus.Close() }()
-			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-			defer cancel()
 			if st, err := bus.Status(ctx); err == nil && st.Name != "" {
 				return st.Name
 			}

@@ -136,6 +136,8 @@ func describeError(tool string, simple bool, err error) (exit.Code, []string) {
 		why = "Connection refused"
 	case errors.Is(err, ipc.ErrDenied):
 		why = "Permission denied"
+	case errors.Is(err, ipc.ErrSilent):
+		why = err.Error()
 	case code != exit.Disconnect && code != exit.Timeout:
 		return code, []string{err.Error()}
 	}

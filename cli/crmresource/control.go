@@ -48,7 +48,7 @@ func (k *invocation) withController(f func(crmd.Controller) error) error {
 			Err:  err,
 			Msg:  "crm_resource: Could not connect to the controller: Connection refused",
 		}
-	case errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, ipc.ErrSilent):
 		return &exit.ErrorCode{Code: exit.Timeout, Err: err, Msg: "Error performing operation: " + exit.Timeout.String()}
 	}
 	if _, coded := errors.AsType[*exit.ErrorCode](err); coded {

@@ -26,9 +26,8 @@ const maxDirect = 32
 // A DirectConn is a client connection that gives each bidirectional stream its own
 // socket, which is much cheaper than gRPC's HTTP/2 framing. All other calls use gRPC.
 type DirectConn struct {
-	path string
-	dial opener
-	open atomic.Int32
+	dialer *dialer
+	open   atomic.Int32
 
 	mu     sync.Mutex
 	conn   *grpc.ClientConn // guarded by mu; nil until first use
@@ -37,7 +36,7 @@ type DirectConn struct {
 
 // DialDirect is like [Dial], but returns a [DirectConn].
 func DialDirect(path string, options ...DialOption) (*DirectConn, error) {
-	return &DirectConn{path: path, dial: openerOf(options)}, nil
+	return &DirectConn{dialer: newDialer(path, options)}, nil
 }
 
 var errClosing = status.Error(codes.Canceled, "ipc: the client is closed")
@@ -50,7 +49,7 @@ func (c *DirectConn) shared() (conn *grpc.ClientConn, err error) {
 		return nil, errClosing
 	}
 	if c.conn == nil {
-		c.conn, err = Dial(c.path, Through(c.dial))
+		c.conn, err = c.dialer.dial()
 	}
 	return c.conn, err
 }
@@ -113,12 +112,15 @@ func affectsStream(o grpc.CallOption) bool {
 }
 
 func (c *DirectConn) openDirect(ctx context.Context, method string) (*DirectStream, error) {
-	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
+	if err := c.dialer.check(method); err != nil {
+		return nil, err
+	}
+	wait, cancel := c.dialer.waiting(ctx)
 	defer cancel()
-	nc, err := c.dial(dialing, c.path)
+	nc, err := c.dialer.open(wait, c.dialer.path)
 	if err != nil {
-		if ctx.Err() != nil {
-			return nil, status.FromContextError(ctx.Err()).Err()
+		if wait.Err() != nil {
+			return nil, c.dialer.gaveUp(wait)
 		}
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}

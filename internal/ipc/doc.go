@@ -11,8 +11,8 @@
 // socket path receives no requests.
 //
 // Errors are sent as gRPC statuses. An [ErrorTable] lists a layer's sentinel errors, so
-// that errors.Is works on both sides. If the daemon does not respond, the error is
-// [ErrUnavailable].
+// that errors.Is works on both sides. If the daemon is not running, the error is
+// [ErrUnavailable]. If it accepts the connection and then does not answer, the error is [ErrSilent].
 //
 // Bidirectional streams can use their own connections without HTTP/2. See [DirectConn].
 //

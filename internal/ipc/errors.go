@@ -6,6 +6,7 @@ package ipc
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
@@ -14,8 +15,10 @@ import (
 
 // Errors that any client can return.
 var (
-	// ErrUnavailable means that the daemon is not running or does not respond.
+	// ErrUnavailable means that the daemon is not running, or that the connection to it was lost.
 	ErrUnavailable = errors.New("ipc: daemon does not answer")
+	// ErrSilent means that the daemon has accepted the connection but has not answered in time. The call was not sent.
+	ErrSilent = fmt.Errorf("ipc: daemon is slow or hung: %w", context.DeadlineExceeded)
 	// ErrNotConnected accompanies another error if a call had no connection, so that the daemon cannot have received it.
 	ErrNotConnected = errors.New("no connection")
 	// ErrDenied means that the caller is not allowed to use the method.
@@ -24,6 +27,9 @@ var (
 
 // domain is the ErrorInfo domain of Quorate's errors.
 const domain = "quorate"
+
+// silentReason is the ErrorInfo reason for [ErrSilent].
+const silentReason = "DAEMON_SILENT"
 
 // An ErrorRow maps a sentinel error to a status code and a reason string.
 type ErrorRow struct {
@@ -63,7 +69,7 @@ func (t ErrorTable) ToStatus(err error) error {
 
 // FromStatus converts a gRPC status back into an error with the server's text. It is the inverse of
 // ToStatus. errors.Is works on the result for the table's sentinel errors, [ErrUnavailable],
-// [ErrDenied] and the context errors.
+// [ErrSilent], [ErrDenied] and the context errors.
 func (t ErrorTable) FromStatus(err error) error {
 	if err == nil {
 		return nil
@@ -73,6 +79,9 @@ func (t ErrorTable) FromStatus(err error) error {
 		return err
 	}
 	if reason, _, ok := ErrorInfo(err); ok {
+		if reason == silentReason {
+			return &remoteError{text: s.Message(), is: ErrSilent}
+		}
 		for _, row := range t {
 			if row.Reason == reason {
 				return &remoteError{text: s.Message(), is: row.Err}
