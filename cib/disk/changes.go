@@ -149,17 +149,9 @@ func (c *changeLog) setAside(parts []int) {
 // readPart returns the bodies of the intact records at the beginning of a log file, and reports whether a damaged
 // record follows them.
 func readPart(dir string, n int) (bodies [][]byte, damaged bool, err error) {
-	f, err := os.OpenFile(filepath.Join(dir, partName(n)), os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, false, nil // the file was removed in the meantime
-	}
+	data, err := readPartData(dir, n)
 	if err != nil {
-		return nil, false, fmt.Errorf("disk: open the change log: %w", err)
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, 4*maxFile))
-	if err != nil {
-		return nil, false, fmt.Errorf("disk: read %s: %w", partName(n), err)
+		return nil, false, err
 	}
 	for {
 		body, rest, ok := cutRecord(data)
@@ -168,6 +160,23 @@ func readPart(dir string, n int) (bodies [][]byte, damaged bool, err error) {
 		}
 		bodies, data = append(bodies, body), rest
 	}
+}
+
+// readPartData returns the content of a log file.
+func readPartData(dir string, n int) ([]byte, error) {
+	f, err := os.OpenFile(filepath.Join(dir, partName(n)), os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil // the file was removed in the meantime
+	}
+	if err != nil {
+		return nil, fmt.Errorf("disk: open the change log: %w", err)
+	}
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, 4*maxFile))
+	if err != nil {
+		return nil, fmt.Errorf("disk: read %s: %w", partName(n), err)
+	}
+	return data, nil
 }
 
 // Changes iterates over the logged changes in a directory, newest first.

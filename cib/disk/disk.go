@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/internal/atomicfile"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 // Limits on the stored files.
@@ -66,6 +67,8 @@ type Store struct {
 	damagedParts []int
 	// isReplayed is set if Load has applied an undamaged log to cib.xml, and nothing has been stored since.
 	isReplayed bool
+	// isScrubbed is set if [Store.Scrub] has succeeded, and no secret can have been stashed or unstashed since.
+	isScrubbed bool
 }
 
 // A Note describes a problem that Load found, or how Load recovered from it.
@@ -131,7 +134,7 @@ func (s *Store) CheckAccess() error {
 func (s *Store) Load() (*etree.Element, []Note) {
 	var notes []Note
 	s.stored, s.mark, s.consistent, s.digest, s.pendingBytes = nil, Mark{}, false, "", 0
-	s.damagedParts, s.isReplayed = nil, false
+	s.damagedParts, s.isReplayed, s.isScrubbed = nil, false, false
 	older := s.listBackups()
 	s.next = 0
 	if len(older) > 0 {
@@ -361,6 +364,7 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		}
 		last = next
 	}
+	s.isScrubbed = s.isScrubbed && !bytes.Contains(records, []byte(sensitive.Placeholder))
 	if len(records) > 0 {
 		if err := s.log.write(records); err != nil {
 			s.consistent = false // the records may or may not be on disk, so no later record may depend on them
@@ -400,7 +404,7 @@ func (s *Store) save(v Marked) error {
 		return fmt.Errorf("disk: save CIB: the file would have %d bytes, but only %d can be read again; "+
 			"remove configuration objects or tickets", len(data), maxFile)
 	}
-	s.isReplayed = false
+	s.isReplayed, s.isScrubbed = false, s.isScrubbed && root == s.stored
 	// Skip the backup if the configuration is unchanged and only the metadata (the [Mark]) differs. The number of
 	// backups is limited, so a redundant backup would displace the backup of an older configuration.
 	sameConfig := s.consistent && s.pendingBytes == 0 && v.Mark != s.mark &&

@@ -16,5 +16,7 @@
 // (cib-N.raw). If there is no usable backup, Load returns no document. In both cases it reports what it did. Load
 // accepts a CIB file without a digest, such as a file that an administrator or Pacemaker wrote.
 //
+// [Store.Scrub] removes the clear text of stashed secrets from the backups and the log.
+//
 // The package knows nothing about replication. A Store is not safe for concurrent use.
 package disk

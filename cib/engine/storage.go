@@ -196,6 +196,9 @@ func (e *Engine) saveVersions() error {
 		return err
 	}
 	e.disk.saved = last
+	if err := e.disk.store.Scrub(); err != nil { // The versions are stored. The next write tries again.
+		e.cfg.Log.Warn("older CIB files may still hold the clear text of a stashed secret", "err", err)
+	}
 	return nil
 }
 
