@@ -91,10 +91,11 @@ func replace(text, value []byte) []byte {
 	return append(out, text[from:]...)
 }
 
-// isWholeWord reports whether text[begin:end] is not part of a longer word.
+// isWholeWord reports whether text[begin:end] is neither part of a longer word nor the name in name=value. Redacting
+// either would garble the text, and would let the reader infer the secret from what is missing.
 func isWholeWord(text []byte, begin, end int) bool {
 	before, _ := utf8.DecodeLastRune(text[:begin])
 	after, _ := utf8.DecodeRune(text[end:])
-	inWord := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
-	return !inWord(before) && !inWord(after)
+	inWord := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || r == '_' }
+	return !inWord(before) && !inWord(after) && after != '='
 }

@@ -179,7 +179,7 @@ func (c *collector) addStatus(ctx context.Context, live *etree.Element) {
 func (c *collector) addFiles(ctx context.Context, live *etree.Element) {
 	p := c.io.Paths
 	if live != nil {
-		c.addMasked("cib.xml", document.Format(live), c.now)
+		c.addRaw("cib.xml", c.mask.maskXML(document.Format(live)), c.now)
 	} else {
 		c.addFile("cib.xml", filepath.Join(p.CIBDir(), "cib.xml"))
 	}
@@ -238,6 +238,8 @@ func (c *collector) readMasked(name, path string, since time.Time) maskedFile {
 		if data, err = c.mask.maskCompressed(data, c.fast); err == nil && c.fast {
 			name = strings.TrimSuffix(name, ".bz2") + ".gz"
 		}
+	} else if err == nil && (name == "cib.xml" || strings.HasPrefix(name, "cib/") || strings.HasPrefix(name, "pengine/")) {
+		data = c.mask.maskXML(data)
 	} else if err == nil {
 		data = c.mask.maskText(data)
 	}

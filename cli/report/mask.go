@@ -14,7 +14,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
@@ -29,6 +28,9 @@ import (
 
 // maxInput is the maximum size of a scheduler input after decompression.
 const maxInput = 128 << 20
+
+// masked replaces a secret.
+const masked = "***"
 
 // A mask removes secrets from collected data.
 type mask struct {
@@ -104,43 +106,15 @@ func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, e
 func (m *mask) secretsIn(root *etree.Element) []string {
 	var values []string
 	for nv := range document.All(root, "nvpair") {
-		if name := document.Get(nv, "name"); secret.Named(name) || m.names.MatchString(name) {
+		if m.isSecret(document.Get(nv, "name")) {
 			values = append(values, document.Get(nv, "value"), document.EscapeAttr(document.Get(nv, "value")))
 		}
 	}
 	return values
 }
 
-// identifiers lists the attributes of a scheduler input, and the fields of its recorded decisions, that name an object.
-var identifiers = []string{
-	"id", "id-ref", "name", "uname", "class", "provider", "type", "template", "rsc", "with-rsc", "first", "then", "node", "target",
-	"devices", "on_node", "operation", "operation_key", "op-force-restart", "op-secure-params", "resource", "from", "to",
-}
-
-// maskInput masks the secrets in a scheduler input, including those that the node has forgotten since. It leaves identifiers
-// alone. Otherwise a password such as "fence" would turn the ID fence-node1 into one that is not valid.
-func (m *mask) maskInput(text []byte) []byte {
-	var own secret.Blanker
-	if root, err := document.Parse(text); err == nil {
-		own = secret.Of(m.secretsIn(root))
-	}
-	var out []byte
-	from := 0
-	for name, at := range variables(text) {
-		if at < from || !bytes.HasPrefix(text[at:], []byte(`"`)) || !slices.Contains(identifiers, string(name)) {
-			continue
-		}
-		end := at + 1
-		for end < len(text) && (isNameByte(text[end]) || text[end] == ' ' || text[end] == ',' || text[end] == ':') {
-			end++
-		}
-		if bytes.HasPrefix(text[end:], []byte(`"`)) {
-			out = append(append(out, m.maskText(own.Blank(text[from:at]))...), text[at:end+1]...)
-			from = end + 1
-		}
-	}
-	return append(out, m.maskText(own.Blank(text[from:]))...)
-}
+// isSecret reports whether the value of an nvpair with the given name is a secret.
+func (m *mask) isSecret(name string) bool { return secret.Named(name) || m.names.MatchString(name) }
 
 // maskText returns its argument with all secrets masked.
 func (m *mask) maskText(text []byte) []byte {
@@ -152,7 +126,7 @@ func (m *mask) maskText(text []byte) []byte {
 			continue
 		}
 		if v := value().FindIndex(text[end:]); v != nil {
-			out = append(append(out, text[from:end]...), "***"...)
+			out = append(append(out, text[from:end]...), masked...)
 			from = end + v[1]
 		}
 	}
@@ -166,7 +140,7 @@ func (m *mask) maskCompressed(data []byte, useGzip bool) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("report: decompress: %w", err)
 	}
-	clean := m.maskInput(text)
+	clean := m.maskXML(text)
 	if useGzip {
 		var packed bytes.Buffer
 		z, _ := gzip.NewWriterLevel(&packed, gzip.BestSpeed) // fails only for an unknown level
