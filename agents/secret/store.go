@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/atomicfile"
+	"github.com/quorate/quorate/internal/sensitive"
 )
 
 // Placeholder is the value that replaces a secret in the CIB.
@@ -49,6 +50,9 @@ func (d Folder) Set(k Key, value string) error {
 	}
 	if len(value) > maxSecret || strings.ContainsAny(value, "\n\x00") || strings.TrimRight(value, " \t\r") != value {
 		return fmt.Errorf("secret: the value must be a single line of at most %d bytes without trailing white space", maxSecret)
+	}
+	if value == sensitive.Mask || value == placeholder {
+		return fmt.Errorf("secret: %s only stands for a secret; enter the real value", value)
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("secret: %w", err)

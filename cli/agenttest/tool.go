@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/lrmd"
@@ -91,6 +92,9 @@ func (t *testRun) parse(words []string) error {
 }
 
 func (t *testRun) run(ctx context.Context) error {
+	if err := cibsource.RequireCluster(t.io); err != nil {
+		return err
+	}
 	table := classes.Local(t.io.Paths)
 	var err error
 	if t.meta, err = loadMetadata(ctx, table, t.agent); err != nil {

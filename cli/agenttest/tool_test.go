@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/standin"
 	"github.com/quorate/quorate/internal/paths"
 )
 
@@ -72,7 +73,8 @@ func TestBugsInAgentsAreDetected(t *testing.T) {
 			os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755)
 		}
 		var out strings.Builder
-		env := map[string]string{"CIB_file": filepath.Join(dir, "cib.xml")}
+		env := map[string]string{}
+		serveCIB(t, dir, "cib.xml")
 		io := &cli.IO{Stdout: &out, Stderr: &out, Paths: paths.Tree{Root: dir}, Env: func(k string) string { return env[k] }}
 		code := exit.Code(Tools()[0].Run(t.Context(), io, strings.Fields("test "+row.args)))
 		if code != row.code || !regexp.MustCompile(row.says).MatchString(out.String()) {
@@ -82,6 +84,15 @@ func TestBugsInAgentsAreDetected(t *testing.T) {
 			t.Errorf("%+v: left running, or off", row)
 		}
 	}
+}
+
+func serveCIB(t *testing.T, root, file string) {
+	t.Helper()
+	stop, err := standin.Serve(paths.Tree{Root: root}, filepath.Join(root, file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(stop)
 }
 
 func TestAgentIsNotRunIfCIBIsUnreadable(t *testing.T) {
@@ -102,7 +113,7 @@ func TestAgentIsNotRunIfCIBIsUnreadable(t *testing.T) {
 		}
 		env := map[string]string{}
 		if tc.file != "" {
-			env["CIB_file"] = filepath.Join(dir, tc.file)
+			serveCIB(t, dir, tc.file)
 		}
 		var out strings.Builder
 		io := &cli.IO{Stdout: &out, Stderr: &out, Paths: paths.Tree{Root: dir}, Env: func(k string) string { return env[k] }}

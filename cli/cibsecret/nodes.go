@@ -75,6 +75,9 @@ func (c *invocation) receiveUpdate() error {
 // sync copies this node's secrets to all other nodes. The other nodes also delete every secret that this node does
 // not have.
 func (c *invocation) sync(ctx context.Context) error {
+	if err := cibsource.RequireCluster(c.io); err != nil {
+		return err
+	}
 	keys, err := c.store.Keys()
 	if err != nil {
 		return exit.Errorf(exit.OSFile, "ERROR: %w", err)

@@ -119,6 +119,16 @@ func Do(ctx context.Context, io *cli.IO, o Options, r Request) error {
 	return c.do(ctx, r)
 }
 
+// Replace stores a new value for a parameter that is already a secret, on all nodes. It does not change the configuration.
+func Replace(ctx context.Context, io *cli.IO, key secret.Key, value string) error {
+	if err := cibsource.RequireCluster(io); err != nil {
+		return err
+	}
+	c := newInvocation(Options{}, io)
+	c.key = key
+	return c.distribute(ctx, value)
+}
+
 func (c *invocation) do(ctx context.Context, r Request) error {
 	if !slices.Contains([]Action{Set, Get, Check, Stash, Unstash, Delete}, r.Action) || r.Value != nil && r.Action != Set {
 		return exit.Errorf(exit.Usage, "cibsecret: invalid command or arguments: %s; see cibsecret --help", r.Action)
@@ -133,7 +143,7 @@ func (c *invocation) do(ctx context.Context, r Request) error {
 	if r.Action == Get || r.Action == Check {
 		return c.get(ctx, r.Action == Get)
 	}
-	if err := c.protectLiveSecret(); err != nil {
+	if err := cibsource.RequireCluster(c.io); err != nil {
 		return err
 	}
 	switch r.Action {
@@ -146,15 +156,6 @@ func (c *invocation) do(ctx context.Context, r Request) error {
 	default:
 		return c.removeSecret(ctx, "-d", c.key.Param)
 	}
-}
-
-// protectLiveSecret returns an error if the user tries to change an existing secret while working on a shadow copy. A
-// shadow copy shares its secrets with the live cluster, so changing the secret would also affect the running resource.
-func (c *invocation) protectLiveSecret() error {
-	if _, err := c.store.Get(c.key); err != nil || c.noCIB || c.io.Env("CIB_shadow") == "" {
-		return nil //nolint:nilerr // a missing or damaged secret is of no use to the cluster
-	}
-	return cibsource.RequireCluster(c.io)
 }
 
 // runCrmResource runs crm_resource on the resource, and returns the output and exit code.
@@ -251,11 +252,19 @@ func (c *invocation) set(ctx context.Context, given *string) error {
 // storeSecret stores a secret on all nodes, and then makes the configuration refer to the secret. The options are
 // passed to crm_resource.
 func (c *invocation) storeSecret(ctx context.Context, value string, options ...string) error {
+	if err := c.distribute(ctx, value); err != nil {
+		return err
+	}
+	return c.configure(ctx, append(options, "-p", c.key.Param, "-v", secret.Placeholder)...)
+}
+
+// distribute stores a secret on this node, and then on the others.
+func (c *invocation) distribute(ctx context.Context, value string) error {
 	if err := c.store.Set(c.key, value); err != nil {
 		return exit.Errorf(exit.CantCreat, "ERROR: %w", err)
 	}
 	c.broadcast(ctx, update{Set: []item{{c.key, value}}})
-	return c.configure(ctx, append(options, "-p", c.key.Param, "-v", secret.Placeholder)...)
+	return nil
 }
 
 func (c *invocation) get(ctx context.Context, show bool) error {
@@ -296,11 +305,14 @@ func (c *invocation) unstash(ctx context.Context) error {
 	if value == "" {
 		return exit.Errorf(exit.NoSuch, "ERROR: nothing to unstash for resource %s parameter %s: %w", c.key.Resource, c.key.Param, err)
 	}
-	if c.configuredValue(ctx) != secret.Placeholder {
+	change := []string{"-p", c.key.Param, "-v", value}
+	if c.configuredValue(ctx) == secret.Placeholder {
+		change = append(change, "--if-value="+secret.Placeholder) // Otherwise crm_resource would keep the value secret.
+	} else {
 		c.io.Printf("WARNING: resource %s parameter %s not set as secret, "+
 			"but we have local value so proceeding anyway\n", c.key.Resource, c.key.Param)
 	}
-	return c.removeSecret(ctx, "-p", c.key.Param, "-v", value)
+	return c.removeSecret(ctx, change...)
 }
 
 // removeSecret removes a secret from the configuration, waits until the cluster is idle, and then deletes the secret
@@ -312,7 +324,7 @@ func (c *invocation) removeSecret(ctx context.Context, change ...string) error {
 	if err := c.configure(ctx, change...); err != nil {
 		return err
 	}
-	if !c.noCIB && cibsource.File(c.io) == "" {
+	if !c.noCIB {
 		if output, code := c.runCrmResource(ctx, "--wait"); code != exit.OK {
 			return exit.Errorf(code, "ERROR: the configuration was changed, "+
 				"but the secret was kept because the resource might need it to stop. "+

@@ -72,6 +72,9 @@ func (f *attrdFlags) run(ctx context.Context, io *cli.IO) error {
 	if err != nil {
 		return exit.Errorf(exit.Error, "attrd_updater: %w", err)
 	}
+	if err := cli.RefuseMask("attrd_updater", f.update); err != nil {
+		return err
+	}
 	found, err := f.execute(ctx, io)
 	if as != output.XML {
 		for _, a := range found {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/convert/cman"
 	"github.com/quorate/quorate/cli/convert/heartbeat"
 	"github.com/quorate/quorate/cli/convert/plan"
@@ -64,6 +65,9 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 }
 
 func (c *conversion) run(ctx context.Context) error {
+	if err := cibsource.RequireCluster(c.io); err != nil && (c.apply || c.atStart) {
+		return err
+	}
 	if c.atStart {
 		if done, err := c.isConfigured(); done || err != nil {
 			return err

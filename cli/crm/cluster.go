@@ -96,23 +96,27 @@ func clusterLevel() *level {
 			name:  "wait_for_startup",
 			usage: "[SECONDS]",
 			short: "wait until this node is online",
-			run:   hostHandler((*hostCommand).awaitStartup),
+			run:   hostQuery((*hostCommand).awaitStartup),
 		},
-		{name: "health", usage: "[NODE…]", short: "check the machines and the cluster", run: hostHandler((*hostCommand).health)},
+		{name: "health", usage: "[NODE…]", short: "check the machines and the cluster", run: hostQuery((*hostCommand).health)},
 		{name: "run", usage: "[-y] COMMAND [NODE…]", short: "run a command on nodes", run: hostHandler((*hostCommand).run)},
 		{name: "copy", usage: "[-y] FILE [NODE…]", short: "copy a file to the other nodes", run: hostHandler((*hostCommand).copyFile)},
 		{
 			name:  "diff",
 			usage: "FILE [--checksum] [NODE…]",
 			short: "compare a file between nodes",
-			run:   hostHandler((*hostCommand).compareFile),
+			run:   hostQuery((*hostCommand).compareFile),
 		},
 	}}
 }
 
 // systemctlHandler returns a handler that applies a systemctl verb to the cluster services.
 func systemctlHandler(verb string) func(context.Context, *shell, []string) error {
-	return hostHandler(func(e *hostCommand, ctx context.Context, args []string) error {
+	wrap := hostHandler
+	if verb == "status" {
+		wrap = hostQuery
+	}
+	return wrap(func(e *hostCommand, ctx context.Context, args []string) error {
 		all := e.flags.Bool("all", false, "")
 		nodes, err := e.parse(args)
 		if err == nil && *all {

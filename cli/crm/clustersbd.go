@@ -49,9 +49,7 @@ func (e *hostCommand) enableSBD(ctx context.Context, o *sbdOptions) error {
 		return err
 	}
 	if len(o.devices) > 0 {
-		// Give the fence device a random delay. If two nodes lose contact and try to fence each other, the delay
-		// makes it unlikely that both nodes are reset.
-		const device = "primitive stonith-sbd stonith:fence_quorate_sbd params pcmk_delay_max=15s op monitor interval=1h"
+		const device = "primitive stonith-sbd stonith:fence_quorate_sbd op monitor interval=1h"
 		if err := e.sh.addService(ctx, device, e.sh.force); err != nil {
 			return err
 		}

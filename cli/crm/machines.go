@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/ringconf"
 	"github.com/quorate/quorate/cli/crm/setup"
 	"github.com/quorate/quorate/cli/remote"
@@ -30,9 +31,20 @@ type hostCommand struct {
 	yes   bool
 }
 
-// hostHandler turns a hostCommand method into a command handler. The handler creates a new
-// hostCommand for each call.
-func hostHandler(run func(e *hostCommand, ctx context.Context, args []string) error) func(context.Context, *shell, []string) error {
+// hostHandler is like [hostQuery], for a command that may change a machine. Such a command is refused while the shell works on
+// a CIB file or a shadow copy.
+func hostHandler(run func(e *hostCommand, ctx context.Context, args []string) error) handler {
+	return func(ctx context.Context, sh *shell, args []string) error {
+		if err := cibsource.RequireCluster(sh.io); err != nil {
+			return err
+		}
+		return hostQuery(run)(ctx, sh, args)
+	}
+}
+
+// hostQuery turns a hostCommand method that changes nothing into a command handler. The handler creates a new hostCommand
+// for each call.
+func hostQuery(run func(e *hostCommand, ctx context.Context, args []string) error) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		// Ignore the error; a machine outside a cluster has no corosync.conf.
 		text, _ := os.ReadFile(sh.io.Paths.CorosyncConf())

@@ -48,9 +48,10 @@ func maintenanceLevel() *level {
 
 func forceAction(ctx context.Context, sh *shell, args []string) error {
 	id, action := args[0], args[1]
-	// Check the live CIB, because maintenance mode in a shadow copy has no effect on the
-	// cluster.
-	root, err := (&shell{io: cibsource.Real(sh.io)}).loadCIB(ctx)
+	if err := cibsource.RequireCluster(sh.io); err != nil {
+		return err
+	}
+	root, err := sh.loadCIB(ctx)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -33,13 +34,14 @@ colocation web-with-db inf: web db`)
 // runAndCompare runs one command with the given standard input. It returns both output streams, and reports whether the CIB has
 // changed.
 func (d *fixture) runAndCompare(stdin io.Reader, line string) (stdout, stderr string, changed bool) {
-	before, err := os.ReadFile(d.io.Env("CIB_file"))
+	file := filepath.Join(d.io.Paths.Root, "cib.xml")
+	before, err := os.ReadFile(file)
 	d.must(err)
 	var out, errs strings.Builder
 	other := ioForTool(d.io, "crm")
 	other.Stdin, other.Stdout, other.Stderr = stdin, &out, &errs
 	run(d.t.Context(), other, Options{}, strings.Fields(line))
-	after, err := os.ReadFile(d.io.Env("CIB_file"))
+	after, err := os.ReadFile(file)
 	d.must(err)
 	return out.String(), errs.String(), !bytes.Equal(before, after)
 }
@@ -108,6 +110,7 @@ func TestScriptIsWarnedOnStandardError(t *testing.T) {
 func TestMaskKeepsTheCurrentValue(t *testing.T) {
 	for _, command := range []string{"resource param db", "resource meta db", "node attribute alpha", "resource secret db"} {
 		d := newOutageFixture(t)
+		d.goLive()
 		set := func(value string) (stderr string, changed bool) {
 			_, stderr, changed = d.runAndCompare(strings.NewReader(""), command+" set password "+value)
 			return stderr, changed

@@ -72,7 +72,7 @@ func (b *agentRunner) run(ctx context.Context, node, id, action string) (code in
 	// Send the document on standard input, so that no parameter appears in the process list.
 	var out strings.Builder
 	err := remote.Shell{}.Run(ctx, node, bytes.NewReader(document.Compact(b.root)), &out,
-		append([]string{"sh", "-c", `cat | CIB_file=/dev/stdin crm_resource "$@"`, "sh"}, args...)...)
+		append([]string{"sh", "-c", `cat | crm_resource --xml-file /dev/stdin "$@"`, "sh"}, args...)...)
 	if err == nil {
 		return 0, out.String()
 	}
@@ -135,6 +135,9 @@ func primitivesOf(conf *config.Config, ids []string) ([]string, error) {
 // rsctest tests the given resources on each node in turn. If the test fails on one node, rsctest skips the
 // remaining nodes, because the resources might still be running on the node where the test failed.
 func rsctest(ctx context.Context, sh *shell, args []string) error {
+	if err := cibsource.RequireCluster(sh.io); err != nil {
+		return err
+	}
 	b, err := sh.newAgentRunner(ctx, sh.session.conf.Root())
 	if err != nil {
 		return err
@@ -169,7 +172,7 @@ func rsctest(ctx context.Context, sh *shell, args []string) error {
 // Finally, the primitive's monitor action must report "not running" when ensureStopped runs it on each of the
 // given nodes.
 func (b *agentRunner) ensureStopped(ctx context.Context, ids, nodes []string) error {
-	c, err := (&shell{io: cibsource.Real(b.sh.io)}).loadCluster(ctx, true)
+	c, err := b.sh.loadCluster(ctx, true)
 	if err != nil {
 		return err
 	}

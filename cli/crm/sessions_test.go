@@ -28,6 +28,7 @@ import (
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/crm/synopsis"
+	"github.com/quorate/quorate/cli/internal/standin"
 	"github.com/quorate/quorate/cli/quick"
 	sim "github.com/quorate/quorate/pengine/simulate"
 )
@@ -64,6 +65,16 @@ func newFixture(t *testing.T) *fixture {
 		return tools[max(i, 0)], i >= 0
 	}}
 	return d
+}
+
+// goLive makes the fixture's CIB file the CIB of a running node, which is a stand-in.
+func (d *fixture) goLive() {
+	d.t.Helper()
+	stop, err := standin.Serve(d.io.Paths, d.io.Env("CIB_file"))
+	d.must(err)
+	d.t.Cleanup(stop)
+	d.sh.setEnv("CIB_file", "")
+	d.io = d.sh.io
 }
 
 func (d *fixture) must(err error) {
@@ -159,6 +170,7 @@ func TestRsctestStopsResourcesInReverseOrder(t *testing.T) {
 	d := newFixture(t)
 	here, err := os.Hostname()
 	d.must(err)
+	d.goLive()
 	d.typeIn("configure", "node 9: "+here, "primitive a ocf:test:svc port=1", "primitive b ocf:test:svc port=2 fails=start", "group g a b", "rsctest g "+here)
 	calls, err := os.ReadFile(d.agent + ".log")
 	d.must(err)

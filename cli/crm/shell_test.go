@@ -146,6 +146,9 @@ func TestCommandsMatchEquivalentTools(t *testing.T) {
 		file := d.io.Env("CIB_file")
 		start, err := os.ReadFile(file)
 		d.must(err)
+		if strings.HasPrefix(line, "corosync") {
+			d.goLive()
+		}
 		result := func(run func()) string {
 			d.must(writeFile(file, string(start)))
 			d.out.Reset()

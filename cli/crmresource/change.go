@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 )
@@ -105,6 +106,9 @@ func (k *invocation) setProperty() error {
 	if k.o.typ == "" {
 		return exit.Errorf(exit.NoSuch, "crm_resource: Must specify -t with resource type\nError performing operation: %s", exit.NoSuch)
 	}
+	if err := cli.RefuseMask("crm_resource", k.o.value); err != nil {
+		return err
+	}
 	e := document.New(k.o.typ, "id", k.o.resource, k.o.arg, k.o.value)
 	return k.write(cib.Request{Op: cib.OpModify, Section: "resources", Data: document.Compact(e)})
 }
@@ -145,7 +149,13 @@ func (k *invocation) setParameter() error {
 		return exit.Errorf(exit.Usage, "crm_resource: You need to supply a value with the -v option")
 	}
 	if k.o.element {
+		if err := cli.RefuseMask("crm_resource", k.o.value); err != nil {
+			return err
+		}
 		return k.setElement(false)
+	}
+	if key, ok := k.stashedSecret(); ok {
+		return k.replaceSecret(key)
 	}
 	change, err := k.target().Set(k.o.attribute(), k.o.value)
 	if err == nil && k.o.ifValue != "" {

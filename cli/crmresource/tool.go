@@ -275,6 +275,11 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 		}
 		return exit.Errorf(exit.Usage, "%s", strings.Join(lines, "\n"))
 	}
+	if strings.HasPrefix(o.verb, "force-") && o.verb != "force-check" {
+		if err := cibsource.RequireCluster(io); err != nil {
+			return err
+		}
+	}
 	k := &invocation{o: o, io: io, ctx: ctx}
 	err := k.do(verbs[o.verb])
 	if o.as != "xml" {
@@ -446,6 +451,9 @@ func (k *invocation) view(opts statusview.Options) *statusview.View {
 // write sends a change to the CIB.
 func (k *invocation) write(req cib.Request) error {
 	req.Client = "crm_resource"
+	if k.o.ifValue != "" {
+		req.Client = "cibsecret"
+	}
 	if _, err := k.store.Do(k.ctx, req); err != nil {
 		return cibError(err)
 	}

@@ -44,6 +44,11 @@ func (w *ticketChanges) flags(fs *pflag.FlagSet) {
 }
 
 func (w *ticketChanges) check() error {
+	for _, v := range w.values {
+		if err := cli.RefuseMask("crm_ticket", v); err != nil {
+			return err
+		}
+	}
 	given, values := len(w.names), len(w.values)
 	switch {
 	case given > values:

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/agents/sbd"
 	"github.com/quorate/quorate/agents/sbd/disks"
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/clock"
 )
@@ -67,6 +68,9 @@ func (t *tool) run(ctx context.Context, words []string) error {
 	counts := map[string]int{"create": 1, "dump": 1, "list": 1, "allocate": 2, "message": 3, "beside": 1, "await": 1}
 	if len(words) == 0 || counts[words[0]] != len(words) {
 		return exit.Errorf(exit.Usage, "sbd: expected %s", verbs)
+	}
+	if err := cibsource.RequireCluster(t.IO); err != nil && slices.Contains([]string{"create", "allocate", "message"}, words[0]) {
+		return err
 	}
 	if words[0] == "beside" {
 		return t.checkCoexistence()

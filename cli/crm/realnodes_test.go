@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/agents/secret"
+)
+
+func TestMaintenanceActionNeedsMaintenanceMode(t *testing.T) {
+	d := newOutageFixture(t)
+	d.goLive()
+	d.step("call", "maintenance action db start\nmaintenance on db\nmaintenance action db start")
+	calls, err := os.ReadFile(d.agent + ".log")
+	if out := d.out.String(); err != nil || string(calls) != "start db\n" || !strings.Contains(out, "db is managed by the cluster") {
+		t.Errorf("the agent's calls are %q, %v\n%s", calls, err, out)
+	}
+}
+
+func TestSettingAStashedSecretKeepsItStashed(t *testing.T) {
+	d := newOutageFixture(t)
+	d.goLive()
+	d.step("call", "resource secret db set password first\nconfigure clone dbs db")
+	store := secret.Folder(d.io.Paths.Abs("/var/lib/pacemaker/lrm/secrets"))
+	for _, c := range []struct{ line, want string }{
+		{"resource param db set password clear-1", "clear-1"},
+		{"resource param dbs set password clear-2", "clear-2"},
+	} {
+		d.step("call", c.line)
+		got, err := store.Get(secret.Key{Resource: "db", Param: "password"})
+		cib, _ := os.ReadFile(filepath.Join(d.io.Paths.Root, "cib.xml"))
+		if err != nil || got != c.want || strings.Contains(string(cib), "clear-") || !strings.Contains(string(cib), secret.Placeholder) {
+			t.Errorf("%s: the secret is %q, %v\n%s\n%s", c.line, got, err, &d.out, cib)
+		}
+	}
+}
