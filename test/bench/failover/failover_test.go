@@ -4,6 +4,7 @@
 package failover_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,9 +69,17 @@ type fault struct {
 	// followsWrite is set if the fault comes right after a CIB write. corosync counts its timeouts from the last token,
 	// which an idle ring holds for almost a fifth of the token timeout. A write makes the token circulate.
 	followsWrite bool
+	// defaultsFor is the size of a cluster that has no timer settings at all. Zero means three nodes with a token of 30 s.
+	defaultsFor int
 }
 
 var faults = []fault{
+	{name: "default-power-off", inject: powerOff, defaultsFor: 3},
+	{name: "default-cable-cut", inject: cutCable, defaultsFor: 3},
+	{name: "default-pause", inject: pauseFor(3 * time.Second), isHarmless: true, defaultsFor: 3},
+	{name: "default-two-nodes-power-off", inject: powerOff, defaultsFor: 2},
+	{name: "default-two-nodes-cable-cut", inject: cutCable, defaultsFor: 2},
+	{name: "default-two-nodes-pause", inject: pauseFor(3 * time.Second), isHarmless: true, defaultsFor: 2},
 	{name: "power-off", inject: powerOff},
 	{name: "reboot", inject: reboot, keepsPower: true},
 	{name: "daemon-dies", inject: killRingDaemon},
@@ -199,7 +208,11 @@ func (s stack) measure(b *testing.B, f fault) float64 {
 	began := f.inject(b, s, victim)
 	if f.isHarmless {
 		isDisturbed := false
-		lab.For(b, time.Minute, "the aftermath", func() error {
+		aftermath := time.Minute
+		if f.defaultsFor > 0 {
+			aftermath = 15 * time.Second
+		}
+		lab.For(b, aftermath, "the aftermath", func() error {
 			isDisturbed = isDisturbed || staysHome() != nil || len(s.Fence().Records()) > 0
 			return nil
 		})
@@ -225,9 +238,15 @@ func (s stack) startCluster(b *testing.B, f fault) (dc *lab.Node) {
 		totem += "\n\tconsensus: 36000"
 	}
 	conf := strings.Replace(lab.DefaultCorosyncConf(nodes), "version: 2", totem, 1)
-	key := string(lab.NewKey())
+	switch f.defaultsFor {
+	case 2:
+		conf = lab.DefaultCorosyncConf(2, "two_node: 1")
+	case nodes:
+		conf = lab.DefaultCorosyncConf(nodes)
+	}
+	size, key := cmp.Or(f.defaultsFor, nodes), string(lab.NewKey())
 	var g errgroup.Group
-	for _, n := range s.Nodes() {
+	for _, n := range s.Nodes()[:size] {
 		check(b, errors.Join(n.WriteFile("/etc/corosync/corosync.conf", 0o644, conf), n.WriteFile("/etc/corosync/authkey", 0o400, key)))
 		g.Go(func() error {
 			if err := n.Boot(b.Context()); err != nil {
@@ -242,7 +261,7 @@ func (s stack) startCluster(b *testing.B, f fault) (dc *lab.Node) {
 		if err != nil {
 			return err
 		}
-		if dc = s.ByName(status.Summary.DC.Name); dc == nil || len(status.Online()) < nodes {
+		if dc = s.ByName(status.Summary.DC.Name); dc == nil || len(status.Online()) < size {
 			return fmt.Errorf("%s stack: the nodes %v are online", s.name, status.Online())
 		}
 		return nil
