@@ -3,7 +3,10 @@
 
 package messaging
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // Errors returned by the messaging layer.
 var (
@@ -30,4 +33,7 @@ var (
 	ErrStale = errors.New("messaging: the silence that the evidence is about has ended")
 	// ErrInvalid means that an argument is out of range.
 	ErrInvalid = errors.New("messaging: invalid argument")
+	// ErrUnsafe means that a change of the votes was refused because it could allow two quorate partitions. It is a
+	// case of [ErrInvalid]; see [ForceKey].
+	ErrUnsafe = fmt.Errorf("%w: refused", ErrInvalid)
 )

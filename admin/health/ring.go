@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/auth"
+	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/tokengap"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -37,6 +38,7 @@ func (c *checker) checkRings() {
 	}
 	c.checkLinks()
 	c.checkPauses()
+	c.checkQuorumRules()
 	var noVote, short, keyFiles groups[string]
 	for _, m := range c.Machines {
 		if m.Ring == nil {
@@ -70,6 +72,33 @@ func (c *checker) checkRings() {
 	for token, nodes := range short.all {
 		c.add(Warning, Token, nodes, "%s waited almost as long as the token timeout of %s during the last day, so a healthy node "+
 			"might be fenced", list(nodes), token).next("quorate doctor").On = nodes[0]
+	}
+}
+
+// checkQuorumRules reports the quorum settings that are refused, and the protections that are off.
+func (c *checker) checkQuorumRules() {
+	var refused, off groups[string]
+	for _, m := range c.Machines {
+		if m.Ring == nil {
+			continue
+		}
+		for _, key := range slices.Sorted(maps.Keys(m.Ring.Keys)) {
+			if strings.HasPrefix(key, messaging.RefusedPrefix) {
+				refused.add(m.Ring.Keys[key], m.Node)
+			} else if key == messaging.UnprotectedKey {
+				off.add(m.Ring.Keys[key], m.Node)
+			}
+		}
+	}
+	for refusal, nodes := range refused.all {
+		severity := Warning // messagingd uses a safe value instead
+		if strings.Contains(refusal, string(conf.ArbiterOnNode)) {
+			severity = Critical
+		}
+		c.add(severity, RingConfig, nodes, "%s: %s", list(nodes), refusal).next("crm corosync edit")
+	}
+	for settings, nodes := range off.all {
+		c.add(Warning, RingConfig, nodes, "protections of quorum are off on %s: %s", list(nodes), settings).next("corosync-quorumtool -s")
 	}
 }
 

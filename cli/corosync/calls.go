@@ -15,12 +15,12 @@ import (
 
 // ShowLinks prints the status of this node's links as corosync-cfgtool does.
 func ShowLinks(ctx context.Context, io *cli.IO) error {
-	return asError(runCfgtoolAction(ctx, io, "s", "", "", false))
+	return asError(runCfgtoolAction(ctx, io, "s", "", "", false, false))
 }
 
 // Reload makes all nodes reload corosync.conf as corosync-cfgtool does.
-func Reload(ctx context.Context, io *cli.IO) error {
-	return asError(runCfgtoolAction(ctx, io, "R", "", "", false))
+func Reload(ctx context.Context, io *cli.IO, force bool) error {
+	return asError(runCfgtoolAction(ctx, io, "R", "", "", false, force))
 }
 
 // ShowQuorum prints the quorum status as corosync-quorumtool does.

@@ -26,6 +26,7 @@ options:
 	-n	Displays the status of the connected nodes and their links.
 	-b	Displays the brief status of the current links on this node when used with -s.
 	-R	Tell all instances of corosync in this cluster to reload corosync.conf.
+		--force will apply a change of the votes although nodes are absent
 	-L	Tell corosync to reopen all logging files.
 	-k	Kill a node identified by node id.
 	-a	Display the IP address(es) of a node
@@ -72,12 +73,12 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 	if action == "H" && force {
 		action = "F"
 	}
-	return runCfgtoolAction(ctx, io, action, arg, only, brief)
+	return runCfgtoolAction(ctx, io, action, arg, only, brief, force)
 }
 
 // runCfgtoolAction runs the action with the given option letter, of which F stands for -H --force. The arguments only
-// and brief apply to the status of the links.
-func runCfgtoolAction(ctx context.Context, io *cli.IO, action, arg, only string, brief bool) int {
+// and brief apply to the status of the links, and force applies to a reload.
+func runCfgtoolAction(ctx context.Context, io *cli.IO, action, arg, only string, brief, force bool) int {
 	// For a reload (-R) or a node kill (-k), print a progress message before contacting the
 	// daemon.
 	switch action {
@@ -103,6 +104,9 @@ func runCfgtoolAction(ctx context.Context, io *cli.IO, action, arg, only string,
 	case "n":
 		return c.printNodes(ctx)
 	case "R":
+		if force && !forceNextChange(ctx, io, bus) {
+			return exitError
+		}
 		return c.reload(ctx)
 	case "H":
 		return c.shutdown(ctx, bus.TryShutdown)

@@ -66,6 +66,9 @@ func testConfig(ctx context.Context, io *cli.IO, file string) int {
 			io.Errorf("warning: %s\n", w)
 		}
 	}
+	if err == nil {
+		err = errors.Join(c.Introduced(nil)...)
+	}
 	if err != nil {
 		io.Errorf("%s\n", err)
 		return exitConfig

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -37,6 +38,7 @@ corosync-quorumtool <options>
   -i             show node IP addresses instead of the resolved name
   -o <a|n|i>     order by [a] IP address (default), [n] name, [i] nodeid
   -f             forcefully unregister a quorum device *DANGEROUS* (*)
+  --force        with -e or -v, make a change that could allow two quorate partitions
   -h             show this help text
   -V             show version and exit
 
@@ -53,6 +55,7 @@ type quorumtool struct {
 	hex          bool
 	addrs        bool
 	all          bool // show the addresses or names of all links
+	isForced     bool
 	noVotequorum bool // votequorum is not in use
 	order        string
 	votes        uint32
@@ -65,7 +68,10 @@ func newQuorumtool(io *cli.IO) *quorumtool { return &quorumtool{io: io, mode: "s
 
 func runQuorumtool(ctx context.Context, io *cli.IO, args []string) int {
 	q := newQuorumtool(io)
-	opts, _, err := getopt("corosync-quorumtool", args, "aVhspmlHie:v:n:o:fW:", nil)
+	// corosync's tool has no long options, and the error for any other one stays the same.
+	short := slices.DeleteFunc(slices.Clone(args), func(a string) bool { return a == "--force" })
+	q.isForced = len(short) < len(args)
+	opts, _, err := getopt("corosync-quorumtool", short, "aVhspmlHie:v:n:o:fW:", nil)
 	if err != nil {
 		io.Errorf("%s\n", err)
 		io.Printf("%s", quorumtoolUsage)
@@ -151,6 +157,9 @@ func (q *quorumtool) run(ctx context.Context, v messaging.QuorumView) int {
 		}[q.mode])
 		return exitError
 	}
+	if q.isForced && strings.Contains("ve", q.mode) && !forceNextChange(ctx, q.io, q.bus) {
+		return exitError
+	}
 	switch q.mode {
 	case "l":
 		q.printMembers(ctx, v)
@@ -162,13 +171,12 @@ func (q *quorumtool) run(ctx context.Context, v messaging.QuorumView) int {
 			q.io.Errorf("Unable to set expected votes: %s\n", csError(err))
 			return exitError
 		}
-		q.warnOfLowExpectedVotes(v)
 		return exitOK
 	case "v":
 		if q.node == 0 {
 			q.node = uint32(v.Self)
 		}
-		return q.setVotes(ctx, v)
+		return q.setVotes(ctx)
 	case "f":
 		return q.unregister(ctx)
 	}
@@ -190,10 +198,9 @@ func (q *quorumtool) usesVotequorum(ctx context.Context) bool {
 	return false
 }
 
-func (q *quorumtool) setVotes(ctx context.Context, before messaging.QuorumView) int {
+func (q *quorumtool) setVotes(ctx context.Context) int {
 	err := q.bus.SetVotes(ctx, messaging.NodeID(q.node), q.votes)
 	if err == nil {
-		q.warnOfChangedVotes(before)
 		return exitOK
 	}
 	why := csError(err)
@@ -279,7 +286,19 @@ func (q *quorumtool) printStatus(ctx context.Context, v messaging.QuorumView) {
 	if who := votes["waiting_for"]; who != "" && !v.Quorate {
 		p("Waiting for:      %s\n", who) // corosync's tool does not print this line
 	}
+	q.printProtections(ctx)
 	q.printMembers(ctx, v)
+}
+
+// printProtections prints the protections that are off, and the settings that are refused.
+func (q *quorumtool) printProtections(ctx context.Context) {
+	if off := cmapValues(ctx, q.bus, messaging.UnprotectedKey)[""]; off != "" {
+		q.io.Printf("Protections off:  %s\n", off)
+	}
+	refused := cmapValues(ctx, q.bus, messaging.RefusedPrefix)
+	for _, rule := range slices.Sorted(maps.Keys(refused)) {
+		q.io.Printf("Refused:          %s\n", refused[rule])
+	}
 }
 
 func (q *quorumtool) id(id messaging.NodeID) string {

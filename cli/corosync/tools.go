@@ -84,6 +84,8 @@ func csError(err error) string {
 		return "CS_ERR_NOT_EXIST"
 	case errors.Is(err, messaging.ErrAgain):
 		return "CS_ERR_TRY_AGAIN"
+	case errors.Is(err, messaging.ErrUnsafe):
+		return "CS_ERR_INVALID_PARAM" + strings.TrimPrefix(err.Error(), messaging.ErrInvalid.Error())
 	case errors.Is(err, messaging.ErrInvalid):
 		return "CS_ERR_INVALID_PARAM"
 	case errors.Is(err, ipc.ErrUnavailable), errors.Is(err, messaging.ErrClosed):
@@ -92,6 +94,17 @@ func csError(err error) string {
 		return "CS_ERR_TIMEOUT"
 	}
 	return err.Error()
+}
+
+// forceNextChange makes the daemon accept the next change although nodes are absent, and reports whether the tool may
+// go on. An older daemon has no such key, and refuses nothing.
+func forceNextChange(ctx context.Context, io *cli.IO, bus *client.Bus) bool {
+	err := bus.SetCmap(ctx, messaging.CmapEntry{Key: messaging.ForceKey, Type: "u8", Value: "1"})
+	if err != nil && !errors.Is(err, messaging.ErrReadOnly) {
+		io.Errorf("Unable to force the change: %s\n", csError(err))
+		return false
+	}
+	return true
 }
 
 // addresses returns the addresses of a node. For a cluster member, it returns one address per link, in link order. For

@@ -109,7 +109,7 @@ func ringValue(ctx context.Context, sh *shell, args []string) error {
 }
 
 func reloadRing(ctx context.Context, sh *shell, _ []string) error {
-	return sh.call("corosync-cfgtool", func(io *cli.IO) error { return corosync.Reload(ctx, io) })
+	return sh.call("corosync-cfgtool", func(io *cli.IO) error { return corosync.Reload(ctx, io, sh.force) })
 }
 
 // corosyncEditHandler returns a handler that edits corosync.conf. The command takes between minArgs and
@@ -146,6 +146,9 @@ func (e *hostCommand) saveCorosyncConf(ctx context.Context, before, after string
 		return fmt.Errorf("%w\ncorosync.conf was not changed", err)
 	}
 	was, err := conf.Read(ringconf.Path, []byte(before))
+	if refused := errors.Join(now.Introduced(was)...); refused != nil {
+		return fmt.Errorf("%w\ncorosync.conf was not changed", refused)
+	}
 	for _, w := range now.Warnings {
 		if err != nil || !slices.ContainsFunc(was.Warnings, func(old conf.Warning) bool { return old.Text == w.Text }) {
 			e.sh.warn("%s", w)

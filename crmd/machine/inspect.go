@@ -36,6 +36,7 @@ var daemons = []string{"messagingd", "cibd", "lrmd", "pengined", "transitiond", 
 var ringKeys = []string{
 	"runtime.totem.link_fault.", "runtime.totem.multicast.", "runtime.config.totem.token", "runtime.votequorum.qdevice.",
 	"runtime.qdevice.net.host", "runtime.qdevice.net.state", "stats.token_gap.", "stats.pause.", "runtime.totem.key_file",
+	messaging.UnprotectedKey, messaging.RefusedPrefix,
 }
 
 // certificateFiles lists the certificates that the administrator has to renew. The console renews its self-signed one.

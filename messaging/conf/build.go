@@ -81,6 +81,7 @@ func Build(file string, root *Section) (*Config, error) {
 		}
 		return nil, errors.Join(all...)
 	}
+	b.cfg.applyRules()
 	return b.cfg, nil
 }
 

@@ -31,6 +31,9 @@ func TestConfigurationFilesAreParsedAsExpected(t *testing.T) {
 			for _, w := range cfg.Warnings {
 				fmt.Fprintf(&b, "warning: %s\n", w)
 			}
+			for _, v := range cfg.Violations {
+				fmt.Fprintf(&b, "line %d breaks %s\n", v.Line, v.Rule)
+			}
 			switch d.Cmd {
 			case "cmap":
 				for _, e := range cfg.Entries {

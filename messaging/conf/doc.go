@@ -9,6 +9,8 @@
 // other versions load. [Config.FindLocal] determines which node of the nodelist this
 // machine is.
 //
+// One table of rules refuses the quorum settings and changes that would defeat a guarantee; see [Rule].
+//
 // A value in the file always overrides a default. The package opens no sockets and
 // resolves no names; the caller passes in the machine's addresses and a resolver.
 package conf

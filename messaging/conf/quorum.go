@@ -32,6 +32,8 @@ type Quorum struct {
 	// received the token. 0 disables the limit.
 	Lease  Number
 	Device Device
+	// Waived lists the rules in quorum.waived_rules.
+	Waived []Rule
 
 	lines map[string]int // line numbers of the keys, without the "quorum." prefix
 }
@@ -134,6 +136,8 @@ func (b *builder) assignQuorum(k Key, path string) {
 		q.AllowDownscale = on
 	case "expected_votes_tracking":
 		q.ExpectedTracking = on
+	case "waived_rules":
+		b.parseWaivers(k)
 	case "lease":
 		q.Lease = num(k.Value)
 	}
@@ -257,13 +261,6 @@ func (b *builder) checkQuorum() {
 	q := &c.Quorum
 	switch q.Provider {
 	case "":
-		if len(c.Nodes) == 0 {
-			b.warn(b.lineOf("quorum", "totem"),
-				"without a quorum provider or a nodelist, every partition counts as quorate and may run all resources; "+
-					"add a quorum section with provider: corosync_votequorum and expected_votes")
-		} else {
-			b.warnOfSecondQuorum() // with a nodelist, votes are counted even without a provider
-		}
 		return
 	case "corosync_votequorum":
 	default:
@@ -275,7 +272,6 @@ func (b *builder) checkQuorum() {
 		return
 	}
 	b.checkVotes()
-	b.warnOfSecondQuorum()
 	b.checkTieBreaker()
 	if q.Device.Model != "" {
 		b.checkDevice()

@@ -120,6 +120,7 @@ var schema = sync.OnceValue(func() map[string]map[string]rule {
 			"expected_votes": u32, "votes": u32, "two_node": flag, "wait_for_all": flag, "last_man_standing": flag,
 			"last_man_standing_window": millis, "auto_tie_breaker": flag, "auto_tie_breaker_node": text, "allow_downscale": flag,
 			"expected_votes_tracking": flag, "leaving_timeout": millis, "disallowed": flag, "lease": millis,
+			"waived_rules": text,
 		},
 		"quorum.device": {"model": text, "votes": u32, "timeout": millis, "sync_timeout": millis, "master_wins": flag},
 		"quorum.device.net": {

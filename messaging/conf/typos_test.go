@@ -47,7 +47,6 @@ func TestTyposAreReportedWithLineAndCause(t *testing.T) {
 		{"token:", "token =", `(write "key: value")`},
 		{"node {", "node { # first", "(" + ownLine + ")"},
 		{"token: 900", "cluster_uuid: 5e1f", "[]"},
-		{validConfig, "totem {\ninterface {\nbindnetaddr: 192.0.2.0\n}\n}\n", "every partition counts as quorate"},
 	} {
 		cfg, err := Read("f", []byte(strings.Replace(validConfig, c.old, c.typed, 1)))
 		got := fmt.Sprint(err)

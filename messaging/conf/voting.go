@@ -86,46 +86,16 @@ func (c *Config) isLastManStanding() bool {
 
 // waitsForAll reports whether wait_for_all is set or implied by another option.
 //
-// In Quorate, unlike in corosync, last_man_standing implies wait_for_all. The reason is that last_man_standing lowers
-// the expected votes, which lets a small partition stay quorate. A node that restarts does not know that the expected
-// votes were lowered. Without wait_for_all, several restarted nodes could reach the original quorum among themselves,
-// while the small partition is still quorate.
+// In Quorate, unlike in corosync, last_man_standing and allow_downscale imply wait_for_all. Both lower the expected
+// votes, which lets a small partition stay quorate. A node that restarts does not know that the expected votes were
+// lowered. Without wait_for_all, several restarted nodes could reach the original quorum among themselves, while the
+// small partition is still quorate.
 func (c *Config) waitsForAll() bool {
 	if c.Quorum.WaitForAll.Set {
 		return c.Quorum.WaitForAll.Value == 1
 	}
-	return c.isTwoNode() || c.isLastManStanding()
+	return c.isTwoNode() || c.canShrink()
 }
 
-// warnOfSecondQuorum warns about settings that allow two quorate partitions. It does not warn about
-// two_node, because that option allows two quorate partitions by design.
-func (b *builder) warnOfSecondQuorum() {
-	c, q := b.cfg, &b.cfg.Quorum
-	_, sum := c.countVotes()
-	all := sum + c.DeviceVotes()
-	tooLow := 2*(c.ExpectedVotes()/2+1) <= all || (q.LastManStanding || q.AutoTieBreaker) && c.ExpectedVotes() < all
-	const restarted = "restarted nodes can form a second quorate partition; set wait_for_all: 1"
-	for _, x := range []struct {
-		on        bool
-		key, text string
-	}{
-		{c.isLastManStanding() && !c.waitsForAll(), "last_man_standing", "without wait_for_all, " + restarted},
-		{q.AllowDownscale && !c.waitsForAll(), "allow_downscale", "without wait_for_all, " + restarted},
-		{
-			q.Device.Model != "" && q.Device.MasterWins, "device.master_wins",
-			"the partition with the device's vote is quorate even if another partition has a majority; give the device more votes instead",
-		},
-		{
-			q.Device.Model == ModelNet && q.Device.Net.Algorithm == "test", "device.net.algorithm",
-			"the 'test' algorithm gives the device's vote to every partition; use ffsplit or lms",
-		},
-		{
-			!c.isTwoNode() && tooLow, "expected_votes",
-			fmt.Sprintf("the value is %d, but %d votes are configured", c.ExpectedVotes(), all),
-		},
-	} {
-		if x.on {
-			b.warn(cmp.Or(q.lines[x.key], 1), "%s allows two quorate partitions: %s", x.key, x.text)
-		}
-	}
-}
+// canShrink reports whether the cluster lowers its expected votes by itself.
+func (c *Config) canShrink() bool { return c.isLastManStanding() || c.Quorum.AllowDownscale }

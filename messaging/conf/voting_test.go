@@ -30,8 +30,7 @@ func readVoting(t *testing.T, nodes int, options string) *Config {
 	return c
 }
 
-func TestUnsafeQuorumOptionsProduceWarnings(t *testing.T) {
-	const twoQuorums = " allows two quorate partitions"
+func TestQuorumOptionsImplyOrDisableOthers(t *testing.T) {
 	for _, tc := range []struct {
 		nodes               int
 		options, warning    string
@@ -42,14 +41,7 @@ func TestUnsafeQuorumOptionsProduceWarnings(t *testing.T) {
 		{0, "two_node: 1\nexpected_votes: 2", "", true, true},
 		{0, "two_node: 1\nexpected_votes: 3", "two_node has no effect", false, false},
 		{5, "last_man_standing: 1", "", false, true},
-		{5, "last_man_standing: 1\nwait_for_all: 0", "last_man_standing" + twoQuorums, false, false},
-		{5, "allow_downscale: 1", "allow_downscale" + twoQuorums, false, false},
-		{5, "allow_downscale: 1\nwait_for_all: 1", "", false, true},
-		{5, "expected_votes: 4", "", false, false},
-		{5, "expected_votes: 4\nauto_tie_breaker: 1", "expected_votes" + twoQuorums, false, false},
-		{5, "expected_votes: 3", "expected_votes" + twoQuorums, false, false},
-		{2, "device {\nmodel: net\nnet {\nhost: 192.0.2.9\nalgorithm: test\n}\n}", "device.net.algorithm" + twoQuorums, false, false},
-		{3, "device {\nmodel: disk\nmaster_wins: 1\ndisk {\npath: /dev/x\n}\n}", "device.master_wins" + twoQuorums, false, false},
+		{5, "allow_downscale: 1", "", false, true},
 	} {
 		c := readVoting(t, tc.nodes, tc.options)
 		if v := c.Voting(1); v.TwoNode != tc.twoNode || v.WaitForAll != tc.waitForAll {

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/auth"
+	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/engine"
 	"github.com/quorate/quorate/messaging/link"
 	"github.com/quorate/quorate/messaging/quorum"
@@ -119,6 +120,7 @@ func (l *Lab) Config(id messaging.NodeID) engine.Config {
 		},
 	}
 	cfg.Link.CheckLoss = true
+	cfg.Waived = conf.Rules() // most scenarios check what protects a cluster after a risky change
 	if l.rings[id] == nil {
 		l.rings[id] = &memRing{}
 	}

@@ -120,6 +120,7 @@ func (e *Engine) push(q *eventQueue, ev messaging.Event) bool {
 // onConfChange passes a membership change to the state machines for process groups and
 // quorum.
 func (e *Engine) onConfChange(c *totem.ConfChange) {
+	e.refusals.noteChange(c)
 	if c.Kind == totem.Transitional {
 		e.traffic.gaps.Formed(e.now, len(c.Left) == 0)
 		e.groups.Transitional(c.Members)

@@ -398,6 +398,9 @@ func (b *Bus) runOperation(ctx context.Context, op operation) error {
 			failed = fmt.Errorf("%w: too many operations are in progress", messaging.ErrInvalid)
 			return
 		}
+		if failed = b.e.checkOperation(&op); failed != nil {
+			return
+		}
 		b.e.nextAsk++
 		op.Ask = b.e.nextAsk
 		body, err := encodeMsgpack(&op)
@@ -449,6 +452,8 @@ func (b *Bus) SetCmap(ctx context.Context, entry messaging.CmapEntry) error {
 			return err
 		}
 		return b.e.cfg.Cmap.Set(entry)
+	case messaging.ForceKey:
+		return b.e.call(ctx, func() { b.e.refusals.isArmed = entry.Value == "1" })
 	case messaging.FencingKey:
 		return b.setFencing(ctx, entry)
 	case gatherKey:

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/messaging/auth"
 	"github.com/quorate/quorate/messaging/cmap"
 	"github.com/quorate/quorate/messaging/compress"
+	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/link"
 	"github.com/quorate/quorate/messaging/quorum"
 	"github.com/quorate/quorate/messaging/reload"
@@ -74,6 +75,9 @@ type Config struct {
 	Lease  time.Duration
 	// NoAutomaticLease keeps the lease off even if fencing is disabled; see [messaging.FencingKey].
 	NoAutomaticLease bool
+	// Waived lists the rules that corosync.conf waives, and ProtectionsOff is the result of [conf.Config.ProtectionsOff].
+	Waived         []conf.Rule
+	ProtectionsOff []string
 	// Tracker persists the highest value that the expected votes have ever had. Tracker may be nil.
 	Tracker Tracker
 	// SaveDevice persists which quorum device the cluster has adopted, and how many votes that device has.

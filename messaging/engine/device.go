@@ -386,6 +386,9 @@ func (e *Engine) publishDevice(r quorum.Result) {
 	const prefix = "runtime.votequorum."
 	e.setCmapUint(prefix+"highest_expected", 32, uint64(r.Highest))
 	if e.cfg.Device.Arbiter == nil {
+		for _, stale := range e.cfg.Cmap.Prefix(prefix + "qdevice.") { // a reload has removed the device
+			e.cfg.Cmap.Delete(stale.Key)
+		}
 		return
 	}
 	cast := uint64(0)

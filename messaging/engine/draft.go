@@ -23,8 +23,8 @@ import (
 // A Draft is a valid configuration that a reload has read but not yet applied.
 type Draft struct {
 	// Config holds the new values of the fields that can change at run time: Name,
-	// ConfVersion, Nodes, Links, Totem, TokenWarning, Link, Quorum, Packer, Key, Device
-	// and StrictSource. The other fields are ignored.
+	// ConfVersion, Nodes, Links, Totem, TokenWarning, Link, Quorum, Packer, Key, Device,
+	// Waived, ProtectionsOff and StrictSource. The other fields are ignored.
 	Config Config
 	// Wire holds the socket settings for the links in Config.Links.
 	Wire []transport.LinkConfig
@@ -198,7 +198,7 @@ func (e *Engine) applyDraft(d *Draft) error {
 	}
 	e.cfg.Name, e.cfg.ConfVersion, e.cfg.Nodes, e.cfg.Links = c.Name, c.ConfVersion, c.Nodes, c.Links
 	e.cfg.Totem, e.cfg.Link, e.cfg.Quorum, e.cfg.StrictSource = c.Totem, c.Link, c.Quorum, c.StrictSource
-	e.cfg.TokenWarning = c.TokenWarning
+	e.cfg.TokenWarning, e.cfg.Waived, e.cfg.ProtectionsOff = c.TokenWarning, c.Waived, c.ProtectionsOff
 	e.packing.packer.Store(c.Packer)
 	e.names[e.cfg.Self] = c.Name
 	if r, ok := e.wire.(transport.Rewirer); ok {
@@ -217,22 +217,12 @@ func (e *Engine) applyDraft(d *Draft) error {
 	e.updatePeers()
 	e.ringMTU = c.Totem.MTU
 	e.reconfigureRing(c.Totem)
-	absentMayBeQuorate := !e.votes.Result().Quorate || old.Quorum.TwoNode || old.Device.Arbiter != nil
 	e.reconfigureVotes(c.quorumConfig(), c.Device)
 	e.adjustLease()
 	if c.quorumConfig().ChangesVotesOf(old.quorumConfig()) {
 		e.cfg.Log.Warn("the reload changed node votes; "+
 			"check that all nodes have applied it, because otherwise two partitions may become quorate",
 			"setting", "quorum_votes")
-	}
-	isRemoved := func(n Node) bool { return !slices.ContainsFunc(c.Nodes, func(m Node) bool { return m.ID == n.ID }) }
-	switch {
-	case absentMayBeQuorate && slices.ContainsFunc(old.Nodes, isRemoved):
-		e.warnOfSecondQuorum("nodelist")
-	case c.Quorum.ExpectedVotes != old.Quorum.ExpectedVotes:
-		e.warnIfAbsentNodesCountDifferently("expected_votes")
-	case c.Device.Key != old.Device.Key:
-		e.warnIfAbsentNodesCountDifferently("device")
 	}
 	return nil
 }

@@ -106,6 +106,7 @@ type Engine struct {
 	observers      map[*cmap.Observer]bool // the observers of the statistics
 	reportedLinks  map[linkID]uint64       // the states of the links as the observers know them
 
+	refusals    refusals
 	arbitration arbitration
 	rejections  syncRejections
 	detection   detection

@@ -57,6 +57,7 @@ func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	answer := make(chan reloadAnswer, 1)
 	var failed error
 	err := b.e.call(ctx, func() {
+		isForced := b.e.refusals.takeForce()
 		switch {
 		case b.e.cfg.Read == nil:
 			failed = fmt.Errorf("%w: cannot reload, because this daemon was started without a configuration file",
@@ -64,7 +65,7 @@ func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 		case b.e.reload.answer != nil:
 			failed = reload.ErrBusy
 		default:
-			b.e.reload.answer = answer
+			b.e.reload.answer, b.e.refusals.isReloadForced = answer, isForced
 			b.e.announce("notice", "CFG", "Config reload requested by node %d", b.e.cfg.Self)
 			b.e.handleReloadActions(b.e.reload.core.Ask())
 		}
@@ -163,6 +164,11 @@ func (e *Engine) voteOnReload(a *reload.Read, d *Draft, err error) {
 	}
 	e.reload.isAutomatic = a.Round.Origin == e.cfg.Self && e.reload.answer == nil
 	res := e.prepareDraft(d, err)
+	if len(res.Faults) == 0 && a.Round.Origin == e.cfg.Self && !e.reload.isAutomatic {
+		if refusal := e.checkReload(&d.Config); refusal != nil {
+			res.Faults = []string{strings.TrimPrefix(refusal.Error(), messaging.ErrInvalid.Error()+": ")}
+		}
+	}
 	if err == nil && len(a.Digest) > 0 && len(a.Theirs) > 0 && string(a.Digest) != string(d.Digest[:]) {
 		res.Faults = append(res.Faults, d.Compare(a.Round.Origin, a.Theirs)...)
 	}

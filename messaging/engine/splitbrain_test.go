@@ -38,7 +38,8 @@ func votingLab(t *testing.T, count int, options string, tune func(*engine.Config
 	for id := 1; id <= count; id++ {
 		text += fmt.Sprintf("node {\nnodeid: %d\nname: node%d\nring0_addr: 192.0.2.%d\n}\n", id, id, id)
 	}
-	file, err := conf.Read("corosync.conf", []byte(text+"}\n"))
+	const waivers = "quorum {\nwaived_rules: low-expected-votes shrink-without-wait master-wins test-algorithm\n}\n"
+	file, err := conf.Read("corosync.conf", []byte(text+"}\n"+waivers))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -182,13 +182,11 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 		if err = e.votes.CheckExpected(op.Value); err == nil {
 			e.handleQuorumActions(e.votes.SetExpected(op.Value))
 			e.cfg.Log.Info("expected votes changed", "to", op.Value, "node", uint32(s.From))
-			e.warnIfAbsentNodesCountDifferently("expected_votes")
 		}
 	case opVotes:
 		if err = e.votes.CheckVotes(op.Node, op.Value); err == nil {
 			e.handleQuorumActions(e.votes.SetVotes(op.Node, op.Value))
 			e.cfg.Log.Info("votes changed", "node", uint32(op.Node), "to", op.Value)
-			e.warnIfAbsentNodesCountDifferently("quorum_votes")
 		}
 	case opInfo:
 		if op.Info != nil {
@@ -207,12 +205,8 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 			e.handleQuorumActions(e.votes.Confirmed(s.From, op.Rule.ID))
 		}
 	case opCancelWFA:
-		awaitedChange := e.votes.IsDeviceUnconfirmed() || e.votes.PeersMayShrink()
 		e.handleQuorumActions(e.votes.CancelWaitForAll())
 		e.cfg.Log.Info("wait_for_all cancelled", "node", uint32(s.From))
-		if e.cfg.Quorum.LastManStanding || e.cfg.Quorum.AllowDownscale || awaitedChange {
-			e.warnIfAbsentNodesCountDifferently("wait_for_all")
-		}
 	case opKill:
 		e.handleKill(s, &op)
 	case opReload:
@@ -226,19 +220,6 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 			delete(e.pendingOps, op.Ask)
 		}
 	}
-}
-
-// warnIfAbsentNodesCountDifferently is called after a quorum setting has changed. It logs a warning if any configured
-// node is absent, because an absent node still counts votes with the old setting.
-func (e *Engine) warnIfAbsentNodesCountDifferently(setting string) {
-	if len(e.cfg.Nodes) > 0 && !e.hasAllNodes(e.countedSet) {
-		e.warnOfSecondQuorum(setting)
-	}
-}
-
-func (e *Engine) warnOfSecondQuorum(setting string) {
-	e.cfg.Log.Warn("a quorum setting was changed while nodes are absent; those nodes may form a second quorate partition",
-		"setting", setting, "members", plainIDs(e.countedSet))
 }
 
 // publishView sends the current view to the watchers and to cmap. The view describes the last
@@ -288,6 +269,7 @@ func (e *Engine) publishView() {
 	// keys as soon as it is woken.
 	e.publishVotes(r)
 	e.publishDevice(r)
+	e.publishProtections(&v)
 	if len(e.countedSet) > 0 {
 		e.setCmapUint("runtime.votequorum.lowest_node_id", 32, uint64(slices.Min(e.countedSet)))
 		e.setCmapUint("runtime.votequorum.highest_node_id", 32, uint64(slices.Max(e.countedSet)))

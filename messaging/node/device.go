@@ -116,7 +116,7 @@ func deviceKey(c *conf.Config) string {
 		ids = append(ids, n.ID)
 	}
 	slices.Sort(ids)
-	return fmt.Sprintf("%+v %d %v", c.Quorum.Device, c.DeviceVotes(), ids)
+	return fmt.Sprintf("%+v %d %v %t", c.Quorum.Device, c.DeviceVotes(), ids, c.Waives(conf.CachedQuorumDisk))
 }
 
 // newQuorumDisk creates the quorum device for the model "disk".
@@ -151,7 +151,7 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 	every := d.Heuristics.Interval.Millis(3 * cfg.Device.Timeout)
 	return file.New(file.Config{
 		Core: core, Path: s.Abs(d.Disk.Path), Timeout: cfg.Device.Timeout, Checks: checks, CheckEvery: every,
-		CheckLimit: checkLimit, Clock: s.Clock, Log: s.Log,
+		CheckLimit: checkLimit, MayCache: c.Waives(conf.CachedQuorumDisk), Clock: s.Clock, Log: s.Log,
 	})
 }
 

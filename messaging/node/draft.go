@@ -5,6 +5,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -64,6 +65,9 @@ func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
 	r.mu.Lock()
 	running, links, used, key := r.running, r.links, r.used, r.key
 	r.mu.Unlock()
+	if err := errors.Join(fresh.Introduced(running)...); err != nil {
+		return nil, err
+	}
 	merged, kept, err := running.Amend(fresh)
 	if err != nil {
 		return nil, err
@@ -73,6 +77,9 @@ func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
 	}
 	cfg, err := Build(s, merged)
 	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(merged.Introduced(running)...); err != nil {
 		return nil, err
 	}
 	if err := checkAddresses(s.Machine, merged, links, &cfg); err != nil {

@@ -96,6 +96,9 @@ func Build(s Source, c *conf.Config) (engine.Config, error) {
 	if err := configureArbitration(s, c, &cfg, dir); err != nil {
 		return cfg, err
 	}
+	if err := applyRules(s, c, &cfg); err != nil {
+		return cfg, err
+	}
 	fitToleranceToLease(s, &cfg)
 	cfg.DumpDir = dir
 	if !c.Logging.Blackbox {

@@ -57,6 +57,7 @@ func Publish(c *conf.Config, cfg *engine.Config, m *cmap.Map) error {
 	if hold := quorumHold(cfg); hold > 0 {
 		es = append(es, cmap.Uint("runtime.config.quorum.hold", 32, uint64(hold.Milliseconds())))
 	}
+	es = append(es, violationEntries(c)...)
 	es = append(es, bindAddrEntries(c, cfg)...)
 	if cfg.Transport == string(conf.Knet) {
 		es = append(es, knetEntries(c)...)

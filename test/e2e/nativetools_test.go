@@ -116,12 +116,13 @@ func TestDebiansCorosyncToolsAgreeWithOurs(t *testing.T) {
 	// Our tools see what Debian's have changed, and both refuse the same changes.
 	c.expect(one, `corosync-cmapctl -s my.text str "$(printf 'caf\351')" && corosync-cmapctl -s -- my.number i16 -3 &&
 		corosync-cmapctl -s my.gone u8 1 && corosync-cmapctl -d my.gone && corosync-cmapctl -s cfg.shutdown_timeout u32 100 &&
-		corosync-cmapctl -C ipc && corosync-cfgtool -L && corosync-quorumtool -v 2 -n 2 && echo changed`, "changed")
+		corosync-cmapctl -C ipc && corosync-cfgtool -L &&
+		corosync-cmapctl -s quorum.force_next_change u8 1 && corosync-quorumtool -v 2 -n 2 && echo changed`, "changed")
 	if got := c.run(one, "corosync-cmapctl", "my."); got != "my.number (i16) = -3\nmy.text (str) = caf\xe9\n" {
 		t.Errorf("our tool lists %q", got)
 	}
 	c.await(two, "corosync-quorumtool -s", "Total votes:      3")
-	c.compare(one, "corosync-quorumtool -s", "corosync-cmapctl -s totem.cluster_name str x", "corosync-quorumtool -e 1",
+	c.compare(one, "corosync-quorumtool -s | grep -v ^Protections", "corosync-cmapctl -s totem.cluster_name str x", "corosync-quorumtool -e 1",
 		"corosync-quorumtool -v 1 -n 9", "corosync-cfgtool -k 9", "corosync-cfgtool -R")
 	c.expect(one, "corosync-cfgtool -H", "Could not shutdown (error = 10)")
 	if r := c.try(one, "corosync-cfgtool", "-H"); r.Code == 0 || !strings.Contains(r.Stderr, "have not agreed") {
@@ -138,7 +139,8 @@ func TestDebiansCorosyncToolsAgreeWithOurs(t *testing.T) {
 		c.await(one, "grep -v corosync- /notifyd.log", event)
 	}
 	c.compare(one, reading[:5]...)
-	c.expect(one, "corosync-quorumtool -e 1 && corosync-quorumtool -s", "Quorate:          Yes")
+	c.expect(one, "corosync-quorumtool -e 1 2>&1 || true", "CS_ERR_INVALID_PARAM")
+	c.expect(one, "corosync-cmapctl -s quorum.force_next_change u8 1 && corosync-quorumtool -e 1 && corosync-quorumtool -s", "Quorate:          Yes")
 	if r := c.debian(one, "corosync-cfgtool -H"); r.Code != 0 || r.Stderr != "" {
 		t.Error(r)
 	}

@@ -124,7 +124,7 @@ func TestSafeModeMovesServiceOffNodeThatCannotPingTheRouter(t *testing.T) {
 	one.Kill()
 	lab.Until(t, settleTimeout, "the second node stops the service", p.notHeld(addressThing))
 	lab.For(t, 15*time.Second, "the second node does not start the service", p.notHeld(addressThing))
-	p.run(two, "corosync-quorumtool", "-e", "1")
+	p.run(two, "corosync-quorumtool", "-e", "1", "--force")
 	p.awaitWebOn(two)
 }
 

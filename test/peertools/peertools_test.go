@@ -158,6 +158,7 @@ var volatileOutput = []struct{ re, with string }{
 	{`(?m)^Date: .*`, "Date: NOW"},
 	{`(?m)^Ring ID: .*`, "Ring ID: SOME"},
 	{`(?m)^(Waiting for: |runtime\.votequorum\.waiting_for ).*\n`, ""}, // only our tool prints this
+	{`(?m)^(Protections off: |  --force  |\t\t--force will apply|quorum\.force_next_change |runtime\.votequorum\.lease ).*\n`, ""},
 	{`mtu: [0-9]+`, "mtu: SOME"},
 	{`[A-Z][a-z]{2} +[0-9]+ [0-9:]{5} `, "TIME "}, // timestamps in the output of ls
 }

@@ -43,7 +43,10 @@ func (p *Plan) Corosync() ([]byte, error) {
 	}
 	lines := root.lines("")
 	text := []byte(strings.Join(lines, "\n") + "\n")
-	_, err := conf.Read("corosync.conf", text)
+	ring, err := conf.Read("corosync.conf", text)
+	if err == nil {
+		err = errors.Join(ring.Introduced(nil)...)
+	}
 	if fault, ok := errors.AsType[*conf.SyntaxError](err); ok {
 		return nil, fmt.Errorf("the generated corosync.conf has the invalid line %q: %s",
 			strings.TrimSpace(lines[fault.Line-1]), fault.Text)

@@ -4,6 +4,7 @@
 package ringconf
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -20,14 +21,15 @@ const Path = "/etc/corosync/corosync.conf"
 // A File is a corosync.conf that is being edited. After an edit fails, later edits do nothing and
 // [File.Text] returns the error.
 type File struct {
-	lines []string
-	root  *conf.Section
-	err   error
+	original string
+	lines    []string
+	root     *conf.Section
+	err      error
 }
 
 // Edit parses text and returns a File for editing it.
 func Edit(text string) *File {
-	f := &File{root: &conf.Section{}}
+	f := &File{original: text, root: &conf.Section{}}
 	f.splice(0, 0, strings.Split(strings.TrimSuffix(text, "\n"), "\n")...)
 	return f
 }
@@ -38,7 +40,11 @@ func (f *File) Text() (string, error) {
 	if f.err != nil {
 		return "", f.err
 	}
-	_, err := conf.Build(Path, f.root)
+	now, err := conf.Build(Path, f.root)
+	if err == nil {
+		before, _ := conf.Read(Path, []byte(f.original)) // an invalid original excuses nothing
+		err = errors.Join(now.Introduced(before)...)
+	}
 	return strings.Join(f.lines, "\n") + "\n", err
 }
 

@@ -31,6 +31,7 @@ func Errors() ipc.ErrorTable {
 		{Err: messaging.ErrReadOnly, Code: codes.PermissionDenied, Reason: "READ_ONLY"},
 		{Err: messaging.ErrNoKey, Code: codes.NotFound, Reason: "NO_KEY"},
 		{Err: messaging.ErrNoNode, Code: codes.NotFound, Reason: "NO_NODE"},
+		{Err: messaging.ErrUnsafe, Code: codes.InvalidArgument, Reason: "UNSAFE"},
 		{Err: messaging.ErrInvalid, Code: codes.InvalidArgument, Reason: "INVALID"},
 		{Err: messaging.ErrStale, Code: codes.FailedPrecondition, Reason: "STALE"},
 	}

@@ -34,7 +34,8 @@ const (
   <nvpair id="evidence" name="power-off-evidence" value="%t"/></cluster_property_set></crm_config>
 <resources>
   <primitive id="fence" class="stonith" type="fence_lab"><instance_attributes id="fence-params">
-    <nvpair id="fence-hosts" name="pcmk_host_list" value="node1 node2 node3"/></instance_attributes></primitive>
+    <nvpair id="fence-hosts" name="pcmk_host_list" value="node1 node2 node3"/>
+    <nvpair id="fence-trust" name="pcmk_trust_off" value="true"/></instance_attributes></primitive>
   <primitive id="address" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="address-params">
     <nvpair id="address-ip" name="ip" value="198.51.100.100"/><nvpair id="address-mask" name="cidr_netmask" value="24"/>
   </instance_attributes><operations><op id="address-monitor" name="monitor" interval="10s" timeout="60s"/></operations></primitive>

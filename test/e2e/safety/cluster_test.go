@@ -71,6 +71,7 @@ func newCluster(t *testing.T, size int, totem ...string) *cluster {
 		conf += fmt.Sprintf("node {\nname: node%d\nnodeid: %[1]d\nring0_addr: 127.0.0.1%[1]d\n}\n", n)
 	}
 	conf += "}\nlogging {\nto_syslog: no\n}\nquorum {\nprovider: corosync_votequorum\n"
+	conf += "waived_rules: reload-while-absent canceled-wait\n" // the tests check what protects a cluster after such changes
 	if size == 2 {
 		conf += "two_node: 1\n"
 	}

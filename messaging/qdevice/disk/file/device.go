@@ -30,6 +30,8 @@ type Config struct {
 	// Open is an optional function that opens the disk. By default, the device opens the file named
 	// by the Path field.
 	Open func() (Store, error)
+	// MayCache allows a disk that does not support direct I/O. Otherwise such a disk gives no vote.
+	MayCache bool
 	// Timeout is how long the engine keeps the device's vote without a renewal. The device renews
 	// the vote every Timeout/2.
 	Timeout time.Duration
@@ -79,15 +81,7 @@ func New(cfg Config) (*Device, error) {
 			disk.MaxNodes, len(cfg.Core.Nodes))
 	}
 	if cfg.Open == nil {
-		cfg.Open = func() (Store, error) {
-			s, direct, err := Open(cfg.Path)
-			if err == nil && !direct {
-				cfg.Log.Warn("the quorum disk does not support direct I/O, so reads may be cached: "+
-					"if it is on NFS, use the mount option noac",
-					"path", cfg.Path)
-			}
-			return s, err
-		}
+		cfg.Open = func() (Store, error) { return Open(cfg.Path, cfg.MayCache) }
 	}
 	return &Device{
 		cfg:    cfg,

@@ -5,6 +5,6 @@
 // package disk, and serves as the messaging engine's quorum device.
 //
 // It uses two goroutines. One owns the state machine and the timers, and withdraws the vote on time
-// even if the disk hangs. The other performs the I/O, with O_DIRECT if possible, and may block for
+// even if the disk hangs. The other performs the I/O, with O_DIRECT, and may block for
 // as long as the disk hangs.
 package file

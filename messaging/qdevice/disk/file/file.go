@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/qdevice/disk"
 )
 
@@ -33,34 +34,39 @@ type fileStore struct {
 // Open opens the shared file or block device, which must already exist and be large enough. Open deliberately does not
 // create a missing file. The file might be missing only because the shared file system is not mounted. If Open created
 // the file, each node would get its own local quorum disk and would give itself that disk's vote.
-func Open(path string) (s Store, direct bool, err error) {
+//
+// Open refuses a file that does not support direct I/O, unless mayCache is true.
+func Open(path string, mayCache bool) (Store, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|unix.O_DSYNC|unix.O_DIRECT, 0)
-	direct = err == nil
+	direct := err == nil
 	if errors.Is(err, unix.EINVAL) {
+		if !mayCache {
+			return nil, fmt.Errorf("file: %s is refused by %s", path, conf.CachedQuorumDisk.Refusal())
+		}
 		f, err = os.OpenFile(path, os.O_RDWR|unix.O_DSYNC, 0)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, false, fmt.Errorf("file: cannot open the quorum disk: %w (create it on a file system that all nodes share: "+
+		return nil, fmt.Errorf("file: cannot open the quorum disk: %w (create it on a file system that all nodes share: "+
 			"truncate -s 2M %s)",
 			err, path)
 	}
 	if errors.Is(err, unix.EPERM) {
-		return nil, false, fmt.Errorf("file: cannot open the quorum disk: %w "+
+		return nil, fmt.Errorf("file: cannot open the quorum disk: %w "+
 			"(the systemd unit may lack access to the device: "+
 			"run systemctl daemon-reload, then start messagingd again)",
 			err)
 	}
 	if err != nil {
-		return nil, false, fmt.Errorf("file: cannot open the quorum disk: %w", err)
+		return nil, fmt.Errorf("file: cannot open the quorum disk: %w", err)
 	}
 	size, err := f.Seek(0, 2)
 	if err == nil && size < disk.Blocks*disk.BlockSize {
 		err = fmt.Errorf("%s has %d bytes, but %d are needed", path, size, disk.Blocks*disk.BlockSize)
 	}
 	if err != nil {
-		return nil, false, errors.Join(fmt.Errorf("file: quorum disk: %w", err), f.Close())
+		return nil, errors.Join(fmt.Errorf("file: quorum disk: %w", err), f.Close())
 	}
-	return &fileStore{f, direct}, direct, nil
+	return &fileStore{f, direct}, nil
 }
 
 func (s *fileStore) Close() error { return s.f.Close() }

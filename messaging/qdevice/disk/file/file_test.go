@@ -94,7 +94,7 @@ func newTestCluster(t *testing.T, nodes int, votes uint32) *testCluster {
 		d, err := New(Config{
 			Core: core, Path: path, Timeout: 3 * time.Second, Checks: &heuristics.Runner{}, Clock: c.Clock, Log: c.Log,
 			Open: func() (Store, error) {
-				s, _, err := Open(path)
+				s, err := Open(path, true)
 				return &faultyStore{s, fails, hangs, t.Context().Done()}, err
 			},
 		})
@@ -197,11 +197,11 @@ func TestOpenRejectsMissingOrSmallDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]string{filepath.Join(dir, "none"): "truncate -s 2M", small: "has 4096 bytes"} {
-		if _, _, err := Open(path); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Open(path, true); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
-	s, _, err := Open(newBlankDisk(t))
+	s, err := Open(newBlankDisk(t), true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,5 +210,14 @@ func TestOpenRejectsMissingOrSmallDisk(t *testing.T) {
 	got := make([]byte, 3*disk.BlockSize)
 	if err := errors.Join(s.Write(2, block), s.Read(got)); err != nil || !bytes.Equal(got[2*disk.BlockSize:], block) || got[0] != 0 {
 		t.Errorf("written and read back: %v", err)
+	}
+}
+
+// The kernel refuses to open /dev/null for direct I/O.
+func TestDiskWithoutDirectIOIsRefused(t *testing.T) {
+	for mayCache, want := range map[bool]string{false: "rule cached-quorum-disk", true: "has 0 bytes"} {
+		if _, err := Open(os.DevNull, mayCache); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("with mayCache=%t, the error is %v, want %q", mayCache, err, want)
+		}
 	}
 }
