@@ -44,6 +44,8 @@ func (a Answer) fact(name string) string {
 	return ""
 }
 
+func (a Answer) startsAtBoot() bool { return strings.Contains(a.fact("boot"), "enabled") }
+
 // number returns a numeric fact, or 0 if it is missing.
 func (a Answer) number(name string) int64 {
 	n, _ := strconv.ParseInt(a.fact(name), 10, 64)
@@ -79,6 +81,10 @@ func OfCluster(o health.Observation, answers []Answer) Findings {
 			continue
 		}
 		first = cmp.Or(first, &a)
+		if !a.startsAtBoot() && slices.ContainsFunc(answers, Answer.startsAtBoot) {
+			f.warn("%s: the cluster does not start at boot, unlike on other nodes; "+
+				"run 'crm cluster enable %[1]s' or 'crm cluster disable --all'", a.Node)
+		}
 		f.addSetup(*first, a)
 		i := slices.IndexFunc(o.Machines, func(m machine.Report) bool { return m.Node == a.Node })
 		if i >= 0 && o.Machines[i].Failure == "" {
@@ -111,11 +117,8 @@ func (a Answer) report() machine.Report {
 	}
 }
 
-// addSetup checks how a machine is set up, and compares it with the first machine that answered.
+// addSetup compares a machine with the first machine that answered.
 func (f *Findings) addSetup(first, a Answer) {
-	if !strings.Contains(a.fact("boot"), "enabled") {
-		f.warn("%s: the cluster does not start at boot; run 'crm cluster enable %[1]s'", a.Node)
-	}
 	if a.fact("authkey") != first.fact("authkey") {
 		f.fail("%s: the authkey differs from that of %s; run 'crm cluster copy /etc/corosync/authkey' on a node "+
 			"that has the correct key", a.Node, first.Node)

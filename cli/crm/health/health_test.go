@@ -34,6 +34,13 @@ func TestEachProblemProducesOneFinding(t *testing.T) {
 	}
 }
 
+func TestClusterThatNowhereStartsAtBootIsHealthy(t *testing.T) {
+	const manual = "boot disabled disabled\ndisk 40\n"
+	if f := OfMachines([]Answer{{Node: "a", Text: manual}, {Node: "b", Text: manual}}); len(f.Errors)+len(f.Warnings) > 0 {
+		t.Errorf("%q", f)
+	}
+}
+
 func TestHealthCheckReportsOfflineNodesAndMissingFencing(t *testing.T) {
 	var f Findings
 	f.AddCluster(&status.Cluster{Quorate: true, Nodes: []*status.Node{{Name: "a", Online: true}, {Name: "b"}}})

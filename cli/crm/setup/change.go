@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cli/crm/ringconf"
 	"github.com/quorate/quorate/cli/remote"
+	"github.com/quorate/quorate/messaging/conf"
 )
 
 // Remove returns a plan that removes a node from the cluster. It returns an error if the node is unreachable, if
@@ -41,7 +42,7 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 		}}
 		running = found[0].running
 		if running {
-			stop[0].undo = c.switchOn
+			stop[0].undo = c.switchOn(found[0].isManual)
 		}
 		tidy = Plan{c.backUpFilesStep(host)}
 	} else if !force {
@@ -101,6 +102,7 @@ func (c Cluster) inspectMembers(ctx context.Context, hosts []string) (r *memberC
 		return nil, "", fmt.Errorf("the cluster is not running on %s: run crm cluster start first", strings.Join(hosts, ", "))
 	}
 	r, err = c.readMemberConfigs(ctx, hosts)
+	r.machines = machines
 	for _, m := range machines {
 		if !m.running {
 			r.stopped = append(r.stopped, m.host)
@@ -155,11 +157,11 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 	if err != nil {
 		return nil, err
 	}
-	if f.Index(a.Host) >= 0 {
-		return nil, fmt.Errorf("%s is a node of the cluster: the arbitration server must be another machine", a.Host)
-	}
 	r, via, err := c.inspectMembers(ctx, f.Names())
 	if err != nil {
+		return nil, err
+	}
+	if err := checkArbiterIsOutside(f, a.Host, r.machines); err != nil {
 		return nil, err
 	}
 	before, what := r.texts, "set the quorum device"
@@ -189,6 +191,16 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 		do:    c.command("systemctl", "enable", "--now", "corosync-qnetd"),
 	}
 	return append(plan, serve, write), nil
+}
+
+// checkArbiterIsOutside returns an error if the arbitration server is one of the machines. It finds that out before the
+// plan changes anything. Only messagingd resolves the server's name, so the reload may refuse further cases.
+func checkArbiterIsOutside(f *ringconf.File, server string, machines []machine) error {
+	i := slices.IndexFunc(machines, func(m machine) bool { return m.isCalled(server) })
+	if server == "" || i < 0 || strings.Contains(f.Value("quorum.waived_rules"), string(conf.ArbiterOnNode)) {
+		return nil
+	}
+	return fmt.Errorf("%s cannot be both a node and the arbitration server; refused by %s", machines[i].name, conf.ArbiterOnNode.Refusal())
 }
 
 // certificateSteps returns the steps that create the qdevice certificate for the cluster's nodes. The arbitration

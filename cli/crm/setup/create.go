@@ -136,8 +136,12 @@ func (c Cluster) createCluster(machines []machine, o Options) (Plan, error) {
 	if len(hosts) > 1 {
 		plan = append(plan, c.copySecrets(hosts[0], authkey, hosts[1:]))
 	}
-	return append(plan, c.start(hosts), c.await(hosts[0], f.Names()), Step{
-		what: "set stonith-enabled=false; set it to true once there is a fence device", nodes: hosts[:1],
+	unfenced := "set stonith-enabled=false; set it to true once there is a fence device"
+	if len(hosts) == 2 {
+		unfenced += " (WARNING: until then, both nodes run every service after a network split)"
+	}
+	return append(plan, c.start(hosts, false), c.await(hosts[0], f.Names()), Step{
+		what: unfenced, nodes: hosts[:1],
 		do: c.command("crm_attribute", "--type", "crm_config", "--name", "stonith-enabled", "--update", "false"),
 	}), nil
 }
@@ -154,8 +158,12 @@ func (c Cluster) configure(hosts []string, text string) Step {
 	}
 }
 
-func (c Cluster) start(hosts []string) Step {
-	return Step{what: "start the cluster services and enable them at boot", nodes: hosts, do: c.switchOn, undo: c.switchOff}
+func (c Cluster) start(hosts []string, isManual bool) Step {
+	what := "start the cluster services and enable them at boot"
+	if isManual {
+		what = "start the cluster services, and keep them from starting at boot, as on the other nodes"
+	}
+	return Step{what: what, nodes: hosts, do: c.switchOn(isManual), undo: c.switchOff}
 }
 
 // addNodes returns a plan that adds machines to an existing cluster. The "member" argument is any
@@ -183,7 +191,10 @@ func (c Cluster) addNodes(ctx context.Context, member machine, machines []machin
 	if i := f.Index(member.name); i >= 0 {
 		hosts[i] = member.host
 	}
-	r, err := c.readMemberConfigs(ctx, slices.DeleteFunc(hosts, func(h string) bool {
+	if err := checkArbiterIsOutside(f, f.Value("quorum.device.net.host"), machines); err != nil {
+		return nil, err
+	}
+	r, _, err := c.inspectMembers(ctx, slices.DeleteFunc(hosts, func(h string) bool {
 		return slices.ContainsFunc(machines, func(m machine) bool { return m.name == h })
 	}))
 	if err != nil {
@@ -234,6 +245,6 @@ func (c Cluster) addNodeSteps(r *memberConfigs, f *ringconf.File, via string, m 
 			c.copySBD(via, host),
 		},
 		announce,
-		Plan{c.start(host), c.await(via, []string{m.name})},
+		Plan{c.start(host, r.isManual()), c.await(via, []string{m.name})},
 	), err
 }

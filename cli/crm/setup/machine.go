@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cli/remote"
+	"github.com/quorate/quorate/messaging/conf"
 )
 
 // A machine holds the facts about a host that setup needs, such as its name and addresses.
@@ -18,8 +19,10 @@ type machine struct {
 	host    string // the name or address used to reach it
 	name    string // its own host name
 	running bool
-	gateway string // the interface of the default route
-	addrs   []address
+	// isManual is set if the cluster does not start at boot.
+	isManual bool
+	gateway  string // the interface of the default route
+	addrs    []address
 	// virtualization is the hypervisor that systemd-detect-virt reports, such as kvm or none. For a container, it is the
 	// hypervisor of the container's host, because a pause of the host pauses the container too.
 	virtualization string
@@ -34,6 +37,7 @@ const probeScript = `command -v quorate >/dev/null || { echo "Quorate is not ins
 [ -w "$QUORATE_ROOT/etc" ] || { echo "this command must be run as root" >&2; exit 1; }
 echo "name $(uname -n)"
 if systemctl is-active --quiet quorate-messagingd quorate-cibd; then echo "running yes"; fi
+if ! systemctl is-enabled quorate.target pacemaker.service 2>/dev/null | grep -q ^enabled; then echo "boot manual"; fi
 echo "virtualization $(systemd-detect-virt --vm 2>/dev/null)"
 ip -o route show default
 ip -o addr show scope global`
@@ -56,6 +60,8 @@ func parseMachine(host, text string) machine {
 			m.name = f[1]
 		case f[0] == "virtualization":
 			m.virtualization = f[1]
+		case f[0] == "boot":
+			m.isManual = true
 		case f[0] == "running":
 			m.running = true
 		case f[0] == "default":
@@ -69,6 +75,12 @@ func parseMachine(host, text string) machine {
 		}
 	}
 	return m
+}
+
+// isCalled reports whether host is a name or an address of the machine. It resolves no names.
+func (m machine) isCalled(host string) bool {
+	return conf.IsSameHost(m.name, host) || conf.IsSameHost(m.host, host) ||
+		slices.ContainsFunc(m.addrs, func(a address) bool { return conf.IsSameHost(a.prefix.Addr().String(), host) })
 }
 
 // lacksAddress reports whether addr is an IP address that the machine does not have. The machine's link-local

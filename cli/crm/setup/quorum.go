@@ -5,10 +5,8 @@ package setup
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/beevik/etree"
 
@@ -51,40 +49,7 @@ func (c Cluster) twoNodeNotice(root *etree.Element, f *ringconf.File) string {
 	if root == nil || fencing.WatchdogWait(options.Read(root, c.Now)) != 0 {
 		notice += " (WARNING: this sets two_node, so watchdog fencing stops working; add a quorum device or a fence device)"
 	}
-	if root == nil || c.hasFenceRace(root, f.Names()) {
-		notice += " (WARNING: after a network split, both nodes fence each other at once; " +
-			"set pcmk_delay_base=10s on the device that fences the node that should survive)"
-	}
 	return notice
-}
-
-// hasFenceRace reports whether two nodes would use their fence devices against each other without a head start for either.
-func (c Cluster) hasFenceRace(root *etree.Element, pair []string) bool {
-	set := options.Read(root, c.Now)
-	if !set.Bool("stonith-enabled") || set.Duration("priority-fencing-delay") > 0 {
-		return false
-	}
-	devices := fencing.Registered(root, c.Now, "")
-	var delays []time.Duration
-	for _, target := range pair {
-		levels := fencing.Levels(root, devices, target)
-		if len(levels) == 0 {
-			return false
-		}
-		i := slices.IndexFunc(levels[0], func(d fencing.Device) bool {
-			can, _ := d.Targets(target)
-			return can && d.Agent != fencing.WatchdogAgent
-		})
-		if i < 0 {
-			return false
-		}
-		least, most := levels[0][i].Options.Delay("reboot", target)
-		if least != most {
-			return false // a random delay
-		}
-		delays = append(delays, least)
-	}
-	return len(slices.Compact(delays)) == 1
 }
 
 // deviceNotice returns the end of the description of a node's removal. It names the fence devices that serve only that

@@ -65,34 +65,20 @@ func TestRemovingQuorumDeviceWarnsAboutWatchdogFencing(t *testing.T) {
 	}
 }
 
-func TestRemovalOfThirdNodeMentionsTwoNodeTheRaceAndItsDevice(t *testing.T) {
-	device := func(node, name, value string) string {
-		return fmt.Sprintf(`<primitive id="fence-%[1]s" class="stonith" type="fence_ipmilan"><instance_attributes id="%[1]s0">
-<nvpair id="%[1]s1" name="pcmk_host_list" value="%[1]s"/><nvpair id="%[1]s2" name="%[2]s" value="%[3]s"/></instance_attributes></primitive>`,
-			node, name, value)
-	}
+func TestRemovalOfThirdNodeMentionsTwoNodeAndItsDevice(t *testing.T) {
 	f := ringconf.Edit("nodelist {\nnode {\nname: a\nnodeid: 1\n}\nnode {\nname: b\nnodeid: 2\n}\nnode {\nname: c\nnodeid: 3\n}\n}\n")
 	f.RemoveNode("c")
-	for _, tc := range []struct {
-		a, b string
-		race bool
-	}{
-		{device("a", "ip", "x"), device("b", "ip", "x"), true},
-		{device("a", "pcmk_delay_base", "5s"), device("b", "pcmk_delay_base", "5s"), true},
-		{device("a", "ip", "x"), device("b", "pcmk_delay_base", "10s"), false},
-		{device("a", "pcmk_delay_max", "10s"), device("b", "pcmk_delay_max", "10s"), false},
-		{"", "", false},
-	} {
-		root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nodes/><resources>` +
-			device("c", "pcmk_delay_base", "1s") + tc.a + tc.b + `</resources><constraints/></configuration><status/></cib>`))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := (Cluster{}).twoNodeNotice(root, f); !strings.Contains(got, "set two_node") || strings.Contains(got, "each other") != tc.race {
-			t.Errorf("with %s %s, the notice is %q; a race is expected: %t", tc.a, tc.b, got, tc.race)
-		}
-		if got := (Cluster{}).deviceNotice(root, "c"); !strings.HasSuffix(got, "crm configure delete fence-c)") {
-			t.Errorf("the notice about devices is %q", got)
-		}
+	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nodes/><resources>
+<primitive id="fence-c" class="stonith" type="fence_ipmilan"><instance_attributes id="c0">
+<nvpair id="c1" name="pcmk_host_list" value="c"/></instance_attributes></primitive>
+</resources><constraints/></configuration><status/></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := (Cluster{}).twoNodeNotice(root, f); !strings.Contains(got, "set two_node") {
+		t.Errorf("the notice is %q", got)
+	}
+	if got := (Cluster{}).deviceNotice(root, "c"); !strings.HasSuffix(got, "crm configure delete fence-c)") {
+		t.Errorf("the notice about devices is %q", got)
 	}
 }

@@ -72,11 +72,18 @@ func (c Cluster) Stop(ctx context.Context, nodes ...string) error {
 	})
 }
 
-func (c Cluster) switchOn(ctx context.Context, node string) error {
-	if err := c.Enable(ctx, node); err != nil {
-		return err
+// switchOn returns an action that starts a node. It enables the start at boot, or disables it if isManual is true.
+func (c Cluster) switchOn(isManual bool) action {
+	return func(ctx context.Context, node string) error {
+		choose := c.Enable
+		if isManual {
+			choose = c.disable
+		}
+		if err := choose(ctx, node); err != nil {
+			return err
+		}
+		return c.command("systemctl", "start", Unit)(ctx, node)
 	}
-	return c.command("systemctl", "start", Unit)(ctx, node)
 }
 
 // Enable makes a node start the cluster at boot. It enables the systemd units by the names corosync.service and
@@ -90,6 +97,10 @@ func (c Cluster) switchOff(ctx context.Context, node string) error {
 	if err := c.Stop(ctx, node); err != nil {
 		return err
 	}
+	return c.disable(ctx, node)
+}
+
+func (c Cluster) disable(ctx context.Context, node string) error {
 	return c.command("systemctl", "disable", Unit, "pacemaker.service", "corosync.service")(ctx, node)
 }
 
@@ -184,9 +195,15 @@ func (c Cluster) WriteConf(ctx context.Context, node, text string) error {
 // A memberConfigs holds each member's copy of corosync.conf. The copies may differ in sections such as
 // logging.
 type memberConfigs struct {
-	hosts   []string
-	texts   []string
-	stopped []string // the hosts on which the cluster is known to be stopped
+	hosts    []string
+	texts    []string
+	stopped  []string  // the hosts on which the cluster is known to be stopped
+	machines []machine // the members as they were before any edit
+}
+
+// isManual reports whether no member starts the cluster at boot.
+func (r *memberConfigs) isManual() bool {
+	return !slices.ContainsFunc(r.machines, func(m machine) bool { return !m.isManual })
 }
 
 func (c Cluster) readMemberConfigs(ctx context.Context, hosts []string) (*memberConfigs, error) {
@@ -215,7 +232,13 @@ func (c Cluster) editConfStep(r *memberConfigs, via, what string, edit func(*rin
 	write := func(ctx context.Context, texts []string) error {
 		return remote.Each(hosts, func(i int, host string) error { return c.WriteConf(ctx, host, texts[i]) })
 	}
+	// messagingd refuses to change the votes while a node is absent, because it does not know whether that node is down
+	// and has the new file. This command does know that of a stopped member, and of a node that it adds or removes.
+	forced := c.command("corosync-cfgtool", "-R", "--force")
 	reload, reloaded := c.command("corosync-cfgtool", "-R"), false
+	if len(r.stopped) > 0 || len(ringconf.Edit(before[0]).Names()) > len(hosts) {
+		reload = forced
+	}
 	return Step{
 		what: what + " in corosync.conf on " + strings.Join(hosts, ", "), nodes: []string{c.Fleet.Self},
 		do: func(ctx context.Context, _ string) error {
@@ -229,7 +252,7 @@ func (c Cluster) editConfStep(r *memberConfigs, via, what string, edit func(*rin
 		undo: func(ctx context.Context, _ string) error {
 			err := write(ctx, before)
 			if reloaded {
-				err = errors.Join(err, reload(ctx, via))
+				err = errors.Join(err, forced(ctx, via))
 			}
 			return err
 		},
