@@ -2,15 +2,15 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Runs a demonstration on this machine: three nodes serve a web page, and then the active node loses power. When
-# run as root, each node is a network namespace and the service has a floating address (netns.sh). Otherwise, or
-# with DEMO_PLAIN=1, the nodes use loopback addresses (plain.sh). KEEP=1 leaves the cluster running, and "demo.sh
-# stop DIRECTORY" stops it.
+# Runs a demonstration on this machine: three nodes serve a web page, and then the active node loses power and is fenced
+# through a simulated power switch (fence_demo). When run as root, each node is a network namespace and the service has
+# a floating address (netns.sh). Otherwise, or with DEMO_PLAIN=1, the nodes use loopback addresses (plain.sh). KEEP=1
+# leaves the cluster running. "demo.sh off DIRECTORY NODE" then cuts a node's power, and "demo.sh stop DIRECTORY" stops all.
 set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
 top=$(cd "$here/../.." && pwd)
-bin=$(cd "${BIN:-$top/bin}" && pwd)
+bin=$(realpath -m "${BIN:-$top/bin}")
 
 # The nodes and their child processes use the programs and agents of this source tree.
 export PATH=$bin:$PATH QUORATE_PROGRAM=$bin/quorate OCF_RA_PATH=$top/agents/scripts/ocf
@@ -48,12 +48,11 @@ kill_all() {
 	done
 }
 
-# crash NODE simulates a power failure: the node loses its network and all its processes without warning.
-crash() {
-	lost=$(ms)
-	touch "$dir/lost"
+# power_off NODE simulates a power failure: the node loses its network and all its processes without warning.
+power_off() {
 	unplug "$1"
 	kill_all "$dir/node$1"
+	echo off >"$dir/node$1/power"
 }
 
 cleanup() {
@@ -90,7 +89,8 @@ until_true() {
 
 configure_node() {
 	local etc=$dir/node$1/etc
-	mkdir -p "$etc/corosync"
+	mkdir -p "$etc/corosync" "$dir/node$1/usr/sbin"
+	ln -s "$here/fence_demo" "$dir/node$1/usr/sbin/"
 	echo "node$1" >"$etc/hostname"
 	{
 		printf 'totem {\n\tversion: 2\n\tcluster_name: demo\n\ttransport: udpu\n}\nnodelist {\n'
@@ -107,6 +107,7 @@ configure_node() {
 start_node() {
 	local root=$dir/node$1
 	rm -rf "$root/run" # a reboot clears /run
+	echo on >"$root/power"
 	QUORATE_ROOT=$root become_in_node "$1" setsid "$bin/quorate" run --root "$root" --metrics "$net.$1:9664" \
 		>>"$root/log" 2>&1 </dev/null &
 	disown
@@ -114,7 +115,22 @@ start_node() {
 
 all_online() { on "$1" crm_mon -1 | grep -q 'Online: \[ node1 node2 node3 \]'; }
 runs_on() { on "$1" crm_resource -Q -W -r "$2" 2>/dev/null; }
+is_switch_known() { [ -e "$dir/node1/asked" ] && [ -e "$dir/node2/asked" ] && [ -e "$dir/node3/asked" ]; }
 idle() { on "$1" crm_resource --wait -T 1s; }
+
+# The switch cannot boot a node, so fencing leaves the node off. Its answer "off" is right, so the cluster may use it as
+# evidence instead of waiting for the token timeout.
+power_switch() {
+	cat <<END
+<primitive id="switch" class="stonith" type="fence_demo">
+  <instance_attributes id="switch-params">
+    <nvpair id="switch-directory" name="directory" value="$dir"/>
+    <nvpair id="switch-hosts" name="pcmk_host_list" value="node1 node2 node3"/>
+    <nvpair id="switch-trust" name="pcmk_trust_off" value="true"/>
+  </instance_attributes>
+</primitive>
+END
+}
 
 web_group() {
 	cat <<END
@@ -146,10 +162,11 @@ timeline() {
 			if (after < 0) next
 		}
 		msg == "peer silent" { msg = "node" text("node") " is " text("reason") }
+		msg == "a member was removed on evidence" { msg = text("name") " is gone: " text("detail") }
 		msg == "membership formed" { msg = "membership formed: members " text("members") ", left " text("left") }
 		msg == "node left the ring" { msg = text("node") " left the ring" }
 		msg == "transition computed" { input = text("input"); sub(/.*\//, "", input); msg = "transition computed: " text("actions") " actions, saved as " input }
-		msg ~ /^(node[0-9]+ (is silent|left)|membership formed:|this node is the dc|transition computed:|Initiating (start|stop)|Result of (start|stop))/ {
+		msg ~ /^(node[0-9]+ (is silent|is gone|left)|membership formed:|this node is the dc|transition computed:|Initiating (start|stop)|Result of (start|stop))/ {
 			if (!(msg in told) || msg ~ /^this/) printf "%5d  %s  %s\n", after, $1, msg
 			told[msg] = 1
 		}' | sort -n -s -k 1,1
@@ -187,12 +204,12 @@ choose_form() {
 	note "running without network namespaces, so there is no floating address ($why)"
 }
 
-if [ "${1:-}" = stop ]; then
+if [ "${1:-}" = stop ] || [ "${1:-}" = off ]; then
 	dir=$(cd "${2:?specify the directory of the demo}" && pwd)
 	read -r form owner <"$dir/form"
 	# shellcheck source=test/demo/netns.sh
 	. "$here/$form.sh"
-	cleanup
+	if [ "$1" = off ]; then power_off "${3:?specify the number of the node}"; else cleanup; fi
 	exit
 fi
 
@@ -215,11 +232,12 @@ for i in 1 2 3; do start_node $i; done
 for i in 1 2 3; do until_true 30 "node$i sees all three nodes" all_online $i; done
 note "the cluster formed in $(($(ms) - began)) ms"
 
-say "Configuring a web service as a resource group"
-on 1 crm_attribute -n stonith-enabled -v false
+say "Configuring a simulated power switch, and a web service as a resource group"
+power_switch | on 1 cibadmin -C -o resources -p
 web_group | on 2 cibadmin -C -o resources -p
 until_true 20 "waiting for the web page at $url" fetch
 until_true 20 "waiting for the cluster to become idle" idle 3
+until_true 20 "waiting until the switch has reported every node as on" is_switch_known
 active=$(runs_on 1 site | tr -dc 0-9)
 on 3 crm_mon -1 | indent
 
@@ -228,7 +246,9 @@ indent <"$dir/page"
 survivor=$((active % 3 + 1)) third=$(((active + 1) % 3 + 1))
 
 say "node$active loses power"
-crash "$active"
+lost=$(ms)
+touch "$dir/lost"
+power_off "$active"
 until_true 30 "waiting for the web page to come back" fetch
 back=$(ms)
 note "the page was unavailable for $((back - lost)) ms; it now reads:"
@@ -255,6 +275,7 @@ if [ "${KEEP:-}" = 1 ]; then
 	note "metrics:    http://$net.1:9664/metrics"
 	note "status:     QUORATE_ROOT=$dir/node1 $bin/quorate crm_mon"
 	note "move it:    QUORATE_ROOT=$dir/node1 $bin/quorate crm_resource --move -r web"
+	note "power off:  $here/demo.sh off $dir 1"
 	note "logs:       $dir/node*/log"
 	look_more
 	note "stop it:     $here/demo.sh stop $dir"
