@@ -98,7 +98,8 @@ func (c *checker) checkQuorumRules() {
 		c.add(severity, RingConfig, nodes, "%s: %s", list(nodes), refusal).next("crm corosync edit")
 	}
 	for settings, nodes := range off.all {
-		c.add(Warning, RingConfig, nodes, "protections of quorum are off on %s: %s", list(nodes), settings).next("corosync-quorumtool -s")
+		c.add(Warning, ProtectionOff, nodes, "the guarantees do not hold with the quorum settings of %s: %s", list(nodes), settings).
+			next("corosync-quorumtool -s")
 	}
 }
 

@@ -6,6 +6,7 @@ package corosync
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"strings"
 	"time"
@@ -84,6 +85,9 @@ func parseCertutil(io *cli.IO, tool, spec string, args []string) (*certutil, err
 		default:
 			c.operation = o.name
 		}
+	}
+	if len(operands) > 0 && c.operation != "Q" {
+		return nil, fmt.Errorf("%s: %w", tool, cli.StrayWord(operands[0]))
 	}
 	return c, nil
 }

@@ -97,6 +97,10 @@ func runCmapctl(ctx context.Context, tool *cli.IO, args []string) int {
 		tool.Errorf("Expected key after options\n")
 		return exitError
 	}
+	if most, limited := map[string]int{"s": 3, "p": 0, "C": 0}[c.action]; limited && len(operands) > most {
+		tool.Errorf("corosync-cmapctl: %v\n", cli.StrayWord(operands[most]))
+		return exitError
+	}
 	return c.connectAndRun(ctx, operands)
 }
 

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/cli"
 )
 
 // An option is one parsed command-line option.
@@ -27,10 +29,16 @@ type option struct {
 func getopt(tool string, args []string, spec string, long map[string]string) (opts []option, operands []string, err error) {
 	opts, operands, err = scanOptions(tool, args, spec, long)
 	if help := (option{name: "h"}); slices.Contains(opts, help) {
-		opts = []option{help}
+		return []option{help}, nil, err
+	}
+	if len(operands) > 0 && !slices.Contains(toolsWithOperands, tool) {
+		err = fmt.Errorf("%s: %w", tool, cli.StrayWord(operands[0]))
 	}
 	return opts, operands, err
 }
+
+// toolsWithOperands lists the tools that check their operands themselves. For any other tool, [getopt] refuses operands.
+var toolsWithOperands = []string{"corosync-cmapctl", "corosync-qdevice-net-certutil"}
 
 func scanOptions(tool string, args []string, spec string, long map[string]string) (opts []option, operands []string, err error) {
 	for i := 0; i < len(args); i++ {

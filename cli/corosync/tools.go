@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/client"
@@ -53,13 +54,16 @@ const (
 // dial connects to messagingd and requests its status to verify that the daemon is
 // running.
 func dial(ctx context.Context, io *cli.IO) (*client.Bus, messaging.Status, error) {
-	bus, err := client.Dial(io.Socket("messagingd"))
+	bus, err := client.Dial(io.Socket("messagingd"), cibsource.Guard(io))
 	if err != nil {
 		return nil, messaging.Status{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	s, err := bus.Status(ctx)
+	if errors.Is(err, ipc.ErrSilent) {
+		io.Errorf("%v\n", err) // the caller's usual message would suggest that the daemon is not running
+	}
 	if err != nil {
 		_ = bus.Close()
 		return nil, s, err

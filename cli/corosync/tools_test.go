@@ -143,7 +143,7 @@ func TestGetoptParsesShortAndLongOptions(t *testing.T) {
 		{"--fo -s -- -b", "[{F } {s }] [-b] <nil>"},
 		{"-i", "[] [] tool: option requires an argument -- 'i'"},
 	} {
-		opts, rest, err := getopt("tool", strings.Fields(tc.args), "i:sbF", map[string]string{"force": "F"})
+		opts, rest, err := scanOptions("tool", strings.Fields(tc.args), "i:sbF", map[string]string{"force": "F"})
 		if err != nil {
 			opts, rest = nil, nil
 		}

@@ -24,7 +24,7 @@ func corosyncLevel() *level {
 			name:  "status",
 			usage: "[ring|quorum|qdevice|qnetd]",
 			short: "show the status of the links, the quorum or the quorum device",
-			run:   hostHandler((*hostCommand).ringStatus),
+			run:   hostQuery((*hostCommand).ringStatus),
 		},
 		{name: "show", short: "show corosync.conf", run: func(_ context.Context, sh *shell, _ []string) error {
 			text, err := sh.readCorosyncConf()
@@ -62,7 +62,7 @@ func corosyncLevel() *level {
 			name:  "diff",
 			usage: "[--checksum] [NODE…]",
 			short: "compare corosync.conf between nodes",
-			run: hostHandler(func(e *hostCommand, ctx context.Context, args []string) error {
+			run: hostQuery(func(e *hostCommand, ctx context.Context, args []string) error {
 				return e.compareFile(ctx, append([]string{ringconf.Path}, args...))
 			}),
 		},
@@ -77,7 +77,7 @@ func corosyncLevel() *level {
 		{
 			name:  "log",
 			short: "show the log of the messaging layer on this node",
-			run: hostHandler(func(e *hostCommand, ctx context.Context, _ []string) error {
+			run: hostQuery(func(e *hostCommand, ctx context.Context, _ []string) error {
 				return e.runOnEach(ctx, []string{e.Fleet.Self}, "journalctl", "--no-pager", "--unit=quorate-messagingd")
 			}),
 		},

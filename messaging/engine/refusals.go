@@ -106,8 +106,11 @@ func (e *Engine) checkReload(next *Config) error {
 	was, will := e.cfg.quorumConfig(), next.quorumConfig()
 	isAnyAbsent := len(e.cfg.Nodes) == 0 && e.missesNodes()
 	staysAbsent := isAnyAbsent
+	isQuorate := e.votes.Result().Quorate
 	for id := range was.NodeVotes {
-		if _, stays := will.NodeVotes[id]; !slices.Contains(e.countedSet, id) && (stays || !slices.Contains(e.refusals.departed, id)) {
+		_, stays := will.NodeVotes[id]
+		isRetired := isQuorate && !stays && slices.Contains(e.refusals.departed, id)
+		if !slices.Contains(e.countedSet, id) && !isRetired {
 			isAnyAbsent, staysAbsent = true, staysAbsent || stays
 		}
 	}
@@ -115,7 +118,7 @@ func (e *Engine) checkReload(next *Config) error {
 	lowersQuorum := will.ExpectedVotes < was.ExpectedVotes || will.TwoNode && !was.TwoNode
 	changesCount := lowersQuorum || will.ExpectedVotes != was.ExpectedVotes || will.TwoNode != was.TwoNode ||
 		!maps.Equal(was.NodeVotes, will.NodeVotes)
-	mayHaveRival := !e.votes.Result().Quorate || was.TwoNode || was.Device.Name != ""
+	mayHaveRival := !isQuorate || was.TwoNode || was.Device.Name != ""
 	if staysAbsent && (changesTerms || lowersQuorum) || isAnyAbsent && mayHaveRival && (changesTerms || changesCount) {
 		return e.enforce(conf.ReloadWhileAbsent, e.refusals.isReloadForced)
 	}

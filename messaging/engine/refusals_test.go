@@ -79,6 +79,7 @@ func TestRequestsThatAllowTwoQuorumsAreRefusedUnlessForced(t *testing.T) {
 		"majority removes a lost node":    {3, 2, false, "", reloadWith(dropLastNode), ""},
 		"majority removes one of two":     {5, 3, false, "", reloadWith(dropLastNode), conf.ReloadWhileAbsent},
 		"minority removes a node":         {3, 1, false, "", reloadWith(dropLastNode), conf.ReloadWhileAbsent},
+		"minority removes stopped nodes":  {3, 1, true, "", reloadWith(func(c *engine.Config) { dropLastNode(c); dropLastNode(c) }), conf.ReloadWhileAbsent},
 		"two_node removes a lost node":    {2, 1, false, twoNode, reloadWith(dropLastNode), conf.ReloadWhileAbsent},
 		"two_node removes a stopped node": {2, 1, true, twoNode, reloadWith(dropLastNode), ""},
 		"reload votes with all nodes":     {3, 3, false, "", reloadWith(doubleVotesOfNode2), ""},
@@ -140,7 +141,7 @@ func (tc refusalCase) run(t *testing.T) {
 		t.Fatalf("the forced request failed: %v", err)
 	}
 	// A removed node is no longer absent, so its removal leaves nothing to show.
-	if shown, err := bus.Cmap(ctx, messaging.UnprotectedKey); err != nil || len(shown) == 0 && tc.nodes > 2 {
+	if shown, err := bus.Cmap(ctx, messaging.UnprotectedKey); err != nil || len(shown) == 0 && len(l.Nodes[1].Engine.View().Nodes) > 1 {
 		t.Errorf("the status does not show the forced change: %v", err)
 	}
 	if err := bus.SetVotes(ctx, 1, 9); !errors.Is(err, messaging.ErrUnsafe) {

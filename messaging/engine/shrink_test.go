@@ -5,9 +5,6 @@ package engine_test
 
 import (
 	"fmt"
-	"log/slog"
-	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -83,38 +80,4 @@ func TestLastManStandingRequiresOneVotePerNode(t *testing.T) {
 			})
 		})
 	}
-}
-
-// A logSearch is a log writer that records whether a given string has appeared in the log.
-type logSearch struct {
-	text  string
-	found atomic.Bool
-}
-
-func (s *logSearch) Write(line []byte) (int, error) {
-	if strings.Contains(string(line), s.text) {
-		s.found.Store(true)
-	}
-	return len(line), nil
-}
-
-// This test checks that the log warns about a second quorate partition if a reload replaces the quorum device
-// while a node is absent. The absent node still uses the old device, and could get the old device's vote.
-func TestReplacingTheQuorumDeviceWhileANodeIsAbsentLogsAWarning(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		log := &logSearch{text: "second quorate partition"}
-		l := votingLab(t, 2, lmsDevice, func(c *engine.Config) {
-			c.Log = slog.New(slog.NewTextHandler(log, nil))
-			c.Device.Arbiter, c.Device.Key = &scriptedArbiter{}, "old"
-			onReload(c, func(next *engine.Config) { next.Device.Arbiter, next.Device.Key = &scriptedArbiter{}, "new" })
-		})
-		l.Stop(2)
-		time.Sleep(5 * time.Second)
-		if _, err := l.Nodes[1].Bus.Reload(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if !log.found.Load() {
-			t.Error("the log has no warning")
-		}
-	})
 }

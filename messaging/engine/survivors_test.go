@@ -4,7 +4,6 @@
 package engine_test
 
 import (
-	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -112,27 +111,6 @@ func TestNewRingWaitsForSlowQuorumDevice(t *testing.T) {
 		l.Await(1, true, 1, 2)
 		if lost.Load() {
 			t.Error("node 1 lost quorum")
-		}
-	})
-}
-
-// This test checks that the log warns about a second quorate partition if a reload removes absent nodes. Node 1 is
-// partitioned from nodes 2 and 3, and a reload on node 1 removes those two nodes from the nodelist. The warning is
-// needed because nodes 2 and 3 still have quorum.
-func TestWarningIsLoggedIfReloadRemovesAbsentNodes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		log := &logSearch{text: "second quorate partition"}
-		l := votingLab(t, 3, "", func(c *engine.Config) {
-			c.Log = slog.New(slog.NewTextHandler(log, nil))
-			onReload(c, func(next *engine.Config) { next.Nodes, next.Quorum.ExpectedVotes = next.Nodes[:1], 1 })
-		})
-		splitInto(l, side{1}, side{2, 3})
-		l.Await(1, false, 1)
-		if _, err := l.Nodes[1].Bus.Reload(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if !log.found.Load() {
-			t.Error("the log has no warning")
 		}
 	})
 }

@@ -164,9 +164,10 @@ timeline() {
 		msg == "peer silent" { msg = "node" text("node") " is " text("reason") }
 		msg == "a member was removed on evidence" { msg = text("name") " is gone: " text("detail") }
 		msg == "membership formed" { msg = "membership formed: members " text("members") ", left " text("left") }
+		msg == "fencing" { msg = "fencing " text("target") " with the device " text("device") }
 		msg == "node left the ring" { msg = text("node") " left the ring" }
 		msg == "transition computed" { input = text("input"); sub(/.*\//, "", input); msg = "transition computed: " text("actions") " actions, saved as " input }
-		msg ~ /^(node[0-9]+ (is silent|is gone|left)|membership formed:|this node is the dc|transition computed:|Initiating (start|stop)|Result of (start|stop))/ {
+		msg ~ /^(node[0-9]+ (is silent|is gone|left)|fencing node|membership formed:|this node is the dc|transition computed:|Initiating (start|stop)|Result of (start|stop))/ {
 			if (!(msg in told) || msg ~ /^this/) printf "%5d  %s  %s\n", after, $1, msg
 			told[msg] = 1
 		}' | sort -n -s -k 1,1
