@@ -19,11 +19,14 @@ func TestOptionUpdateHandlesAliases(t *testing.T) {
 	set := document.Add(document.Section(root, "crm_config"), "cluster_property_set", "id", "cib-bootstrap-options")
 	document.Add(set, "nvpair", "id", "newer", "name", "fencing-enabled", "value", "false")
 	older := document.Add(set, "nvpair", "id", "older", "name", "stonith-enabled", "value", "yes")
-	if got := options.Problems(root, time.Time{}); len(got) != 1 || got[0].Name != "stonith-enabled" {
-		t.Errorf("got the problems %v, want one about stonith-enabled", got)
+	if got := options.Problems(root, time.Time{}); len(got) != 1 || got[0].Name != "fencing-enabled" {
+		t.Errorf("got the problems %v, want one about fencing-enabled", got)
 	}
 	place := attrs.Place{Scope: attrs.ScopeCrmConfig, Name: "stonith-enabled"}
-	if place.Overridden(root, "true") == "" {
+	if warning := place.Overridden(root, "true"); warning != "" {
+		t.Errorf("an update that keeps fencing on draws the warning %q", warning)
+	}
+	if (attrs.Place{Scope: attrs.ScopeCrmConfig, Name: "fencing-enabled"}).Overridden(root, "false") == "" {
 		t.Error("an update without effect draws no warning")
 	}
 	set.RemoveChild(older)

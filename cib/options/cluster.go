@@ -197,6 +197,8 @@ var clusterOptions = []Option{
 		Documents: Schedulerd,
 		UsedBy:    usedByBoth,
 		Text:      "Whether failed nodes are fenced before their resources are recovered",
+
+		prefersTrue: true,
 	},
 	{
 		Name:      "stonith-action",

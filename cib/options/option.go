@@ -82,6 +82,7 @@ type Option struct {
 	keywords     []string          // keywords that are accepted in addition to numbers or Values
 	aliases      map[string]string // maps aliases to their canonical values
 	fallback     string            // the value used in place of an invalid one; "" means Default
+	prefersTrue  bool              // if the option is set under two names, the value true wins instead of the newer name
 	positive     bool              // the number or duration must be greater than 0
 }
 

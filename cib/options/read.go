@@ -76,12 +76,21 @@ func mustLookup(name string, types ...Type) *Option {
 
 // rawValue returns the raw value of an option, and reports whether it is set and valid.
 func (c Cluster) rawValue(o *Option) (string, bool) {
+	v, has := c.values[c.decidingName(o)]
+	return v, has && o.Valid(v)
+}
+
+// decidingName returns the name whose value counts for an option. It may be one that is not set.
+func (c Cluster) decidingName(o *Option) string {
+	if o.prevails(o.Name, c.values[o.Name]) {
+		return o.Name
+	}
 	for _, n := range o.allSpellings {
-		if v, has := c.values[n]; has {
-			return v, o.Valid(v)
+		if _, has := c.values[n]; has {
+			return n
 		}
 	}
-	return "", false
+	return o.Name
 }
 
 // Set reports whether an option is set to a valid value.

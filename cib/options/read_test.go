@@ -70,6 +70,17 @@ func TestOptionAliasesAreEquivalent(t *testing.T) {
 	}
 }
 
+func TestFencingStaysOnIfItsTwoNamesDisagree(t *testing.T) {
+	for values, want := range map[[2]string]bool{
+		{"true", "false"}: true, {"no", "yes"}: true, {"ON", "0"}: true, {"false", "flase"}: true, {"false", "off"}: false,
+	} {
+		c := Read(cibWithOptions(t, "stonith-enabled", values[0], "fencing-enabled", values[1]), noon)
+		if got := c.Bool("stonith-enabled"); got != want || c.Bool("fencing-enabled") != want {
+			t.Errorf("stonith-enabled=%s fencing-enabled=%s: fencing is on: %t", values[0], values[1], got)
+		}
+	}
+}
+
 func TestReadHonorsPrecedenceAndRules(t *testing.T) {
 	c := Read(cibWithConfig(t, `
 		<cluster_property_set id="night" score="9"><rule id="r" score="0"><date_expression id="d" operation="lt" end="2020-01-01"/></rule>

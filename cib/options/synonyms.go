@@ -11,23 +11,26 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/value"
 )
 
-// newerNames looks up a cluster option by one of its names. It returns those of the option's other names that take
-// precedence over the given name.
-func newerNames(name string) []string {
-	o, known := Lookup(OfCluster, name)
-	if !known {
-		return nil
-	}
-	return o.allSpellings[:max(slices.Index(o.allSpellings, name), 0)]
+// prevails reports whether a setting counts even if the option is also set under its newer name.
+func (o *Option) prevails(name, text string) bool {
+	isTrue, ok := value.Bool(text)
+	return o.prefersTrue && name == o.Name && isTrue && ok
 }
 
-// The Overriding function searches a cluster_property_set for an nvpair that sets the named option under a newer name.
-// Such an nvpair overrides a setting that uses the given name. It returns nil if there is no such nvpair. Unlike
-// [Synonym], it ignores the option's older names.
+// The Overriding function searches a cluster_property_set for an nvpair that sets the named option under another name,
+// and would override a different value under the given name. It returns nil if there is no such nvpair.
 func Overriding(set *etree.Element, name string) *etree.Element {
-	if pair := Synonym(set, name); slices.Contains(newerNames(name), document.Get(pair, "name")) {
+	pair := Synonym(set, name)
+	if pair == nil {
+		return nil
+	}
+	o, _ := Lookup(OfCluster, name)
+	other, text := document.Get(pair, "name"), document.Get(pair, "value")
+	isNewer := slices.Index(o.allSpellings, other) < slices.Index(o.allSpellings, name)
+	if isTrue, _ := value.Bool(text); o.prevails(other, text) || isNewer && (isTrue || !o.prevails(name, "true")) {
 		return pair
 	}
 	return nil
@@ -50,7 +53,7 @@ func Synonym(set *etree.Element, name string) *etree.Element {
 }
 
 // overriddenSynonyms reports a problem for each setting that is overridden. A setting is overridden if the CIB
-// also sets the same option under a newer name, and to a different value.
+// also sets the same option to a different value, under a name that takes precedence.
 func (c Cluster) overriddenSynonyms() []Problem {
 	var out []Problem
 	for _, name := range slices.Sorted(maps.Keys(c.values)) {
@@ -58,11 +61,10 @@ func (c Cluster) overriddenSynonyms() []Problem {
 		if !known {
 			continue
 		}
-		at := slices.IndexFunc(o.allSpellings, func(n string) bool { _, has := c.values[n]; return has })
-		if v := c.values[name]; at >= 0 && c.values[o.allSpellings[at]] != v {
-			newer := o.allSpellings[at]
+		deciding := c.decidingName(o)
+		if v := c.values[name]; slices.Contains(o.allSpellings, name) && c.values[deciding] != v {
 			text := fmt.Sprintf("%s=%s has no effect, because %s=%s sets the same option: delete one of them",
-				name, v, newer, c.values[newer])
+				name, v, deciding, c.values[deciding])
 			out = append(out, Problem{"", name, v, text})
 		}
 	}
