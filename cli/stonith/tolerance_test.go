@@ -18,8 +18,8 @@ func TestToleranceOptionIgnoresFutureTimestamps(t *testing.T) {
 		t.Run(title, func(t *testing.T) {
 			stamp := time.Now().Add(skew - 10*time.Minute)
 			c := &fakeController{events: []crmd.FenceEvent{{Target: "node7", Action: "reboot", State: "success", Completed: stamp}}}
-			o := &options{arg: "node7", tolerance: 5 * time.Second}
-			if err := o.fence(t.Context(), c, "reboot"); err == nil && len(c.events) == 1 {
+			o := &options{force: true, arg: "node7", tolerance: 5 * time.Second}
+			if err := o.fence(t.Context(), nil, c, "reboot"); err == nil && len(c.events) == 1 {
 				t.Error("the tool reported success without a request, although the last fencing was ten minutes ago")
 			}
 		})
@@ -33,9 +33,9 @@ func TestToleranceOptionDoesNotSkipFencingOfARebootedNode(t *testing.T) {
 	for title, action := range map[string]string{"control": "on", "fault": "reboot"} {
 		t.Run(title, func(t *testing.T) {
 			c := &fakeController{}
-			o := &options{arg: "node7", tolerance: time.Minute}
+			o := &options{force: true, arg: "node7", tolerance: time.Minute}
 			for _, a := range []string{"off", action, "off"} {
-				if err := o.fence(t.Context(), c, a); err != nil {
+				if err := o.fence(t.Context(), nil, c, a); err != nil {
 					t.Fatal(err)
 				}
 			}

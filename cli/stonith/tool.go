@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/cib/document"
+	ciboptions "github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
@@ -45,6 +46,7 @@ type options struct {
 	timeout, delay            int
 	tolerance                 time.Duration
 	quiet, cleanup, byID      bool
+	force                     bool
 	params                    []string // --option values, as name=value
 	fromEnv                   []string // --env-option names
 	members                   []string // --device values
@@ -113,6 +115,7 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	fs.IntVarP(&o.index, "index", "i", 0, "`number` of the fencing level")
 	fs.BoolVarP(&o.byID, "as-node-id", "n", false, "with --last, identify the node by its ID instead of its name")
 	fs.BoolVarP(&o.cleanup, "cleanup", "c", false, "with --history, clear the history on all nodes")
+	fs.BoolVar(&o.force, "force", false, "with --fence or --reboot, act even if this node has no quorum")
 	fs.BoolP("broadcast", "b", false, "accepted for compatibility; every node has the whole history")
 	fs.StringVar(&o.as, "output-as", "", "output format: text, xml, html")
 	fs.CountVarP(&o.verbose, "verbose", "V", "show more output")
@@ -201,13 +204,11 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 func (o *options) askController(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	switch o.verb {
 	case "fence":
-		o.warnIfNoQuorum(ctx, io, c)
-		return o.fence(ctx, c, "off")
+		return o.fence(ctx, io, c, "off")
 	case "reboot":
-		o.warnIfNoQuorum(ctx, io, c)
-		return o.fence(ctx, c, "reboot")
+		return o.fence(ctx, io, c, "reboot")
 	case "unfence":
-		return o.fence(ctx, c, "on")
+		return o.fence(ctx, io, c, "on")
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -228,16 +229,24 @@ func (o *options) askController(ctx context.Context, io *cli.IO, c crmd.Controll
 	return o.showHistory(ctx, io, c)
 }
 
-// warnIfNoQuorum prints a warning if the local partition has no quorum. Such a partition fences with its own copy
-// of the configuration, which might be outdated. For example, the majority partition might have assigned a
-// different power outlet to the target after the split. The tool still sends the fencing request, because an
-// administrator might need to fence without quorum.
-func (o *options) warnIfNoQuorum(ctx context.Context, io *cli.IO, c crmd.Controller) {
-	if st, err := c.Status(ctx); err == nil && !st.Quorate && !o.quiet && o.as != "xml" {
-		_, _ = fmt.Fprintf(io.Stderr, "stonith_admin: warning: this partition has no quorum, "+
-			"so its configuration of the fence devices might be outdated. Check afterward that %s is really down\n",
-			quote.Line(o.arg))
+// requireQuorum refuses to fence without quorum, unless --force is given. Such a partition uses its own copy of the
+// configuration. It could switch an outlet that the majority has since corrected, and report success.
+func (o *options) requireQuorum(ctx context.Context, io *cli.IO, c crmd.Controller) error {
+	if o.force {
+		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	st, err := c.Status(ctx)
+	if err != nil || st.Quorate {
+		return err
+	}
+	if root, err := cibsource.Load(ctx, io); err == nil && ciboptions.Read(root, time.Now()).Text("no-quorum-policy") == "ignore" {
+		return nil // The cluster itself fences without quorum.
+	}
+	return exit.Errorf(exit.Quorum, "stonith_admin: not fencing %s, because this node has no quorum and its fence devices "+
+		"may be outdated. Use a node with quorum, or run \"stonith_admin --%s %[1]s --force\" and check that %[1]s is really down",
+		quote.Line(o.arg), o.verb)
 }
 
 // warnIfUnknownNode prints a warning if the user has run --confirm with a name that matches no
@@ -256,10 +265,15 @@ func (o *options) warnIfUnknownNode(ctx context.Context, io *cli.IO) {
 }
 
 // fence asks the cluster to fence a node, and converts a failure to a message and an exit code.
-func (o *options) fence(ctx context.Context, c crmd.Controller, action string) error {
+func (o *options) fence(ctx context.Context, io *cli.IO, c crmd.Controller, action string) error {
 	if o.tolerance > 0 {
 		done, err := o.fencedRecently(ctx, c, action)
 		if err != nil || done {
+			return err
+		}
+	}
+	if action != "on" {
+		if err := o.requireQuorum(ctx, io, c); err != nil {
 			return err
 		}
 	}

@@ -153,7 +153,7 @@ func TestUnsynchronizedDCFencesThroughCorrectOutlet(t *testing.T) {
 		c.startDaemons(2, "messagingd")
 		if faulty {
 			c.awaitOutput(1, "crm_mon -1", "Recovery Blocked")
-			t.Log(c.try(1, "stonith_admin --reboot node3"))
+			t.Log(c.try(1, "stonith_admin --reboot node3 --force"))
 		}
 		c.startDaemons(2, upperDaemons)
 		c.awaitCreation("active-node1")
