@@ -61,8 +61,9 @@ func Dirs(root string) []string {
 
 // A Class runs fence agents. It is safe for concurrent use.
 type Class struct {
-	cfg   Config
-	cache *metadata.Cache
+	cfg     Config
+	cache   *metadata.Cache
+	limiter limiter
 }
 
 // New returns a Class with the given configuration.
@@ -108,9 +109,28 @@ func (c *Class) Find(agent string) (string, error) {
 
 // Call runs an action on a device once, substituting any secret parameters. The exit code
 // is OK on success. The status action returns InvalidParam (2) for a node that is off.
+// The time for which the action waits because of pcmk_action_limit counts toward its timeout.
 func (c *Class) Call(ctx context.Context, call Call) agents.Result {
-	ck := cmp.Or[clock.Clock](c.cfg.Exec.Clock, clock.Runtime())
-	began := ck.Now()
+	began := c.clock().Now()
+	release := c.limiter.acquire(ctx, c.clock(), call)
+	if release == nil {
+		return deviceBusy(ctx)
+	}
+	defer release()
+	return c.runAgent(ctx, call, began)
+}
+
+// deviceBusy returns the result of an action that never got its turn on the device.
+func deviceBusy(ctx context.Context) agents.Result {
+	status := agents.StatusTimeout
+	if ctx.Err() != nil {
+		status = agents.StatusCancelled
+	}
+	return agents.Failed(agents.GenericError, status, "Fence device was busy with other actions; see pcmk_action_limit")
+}
+
+// runAgent runs the agent for a call whose timeout started at the given time.
+func (c *Class) runAgent(ctx context.Context, call Call, began time.Duration) agents.Result {
 	path, err := c.Find(call.Agent)
 	switch {
 	case errors.Is(err, ErrNotFound):
@@ -133,14 +153,14 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 		// Shorten the timeout by the time that was spent on reading the secrets and the metadata. Also set a deadline,
 		// so that the time needed to start the agent counts too. The cluster's timeout began when the cluster made the
 		// request, and the cluster assumes that the agent does nothing after that timeout.
-		if cmd.Timeout -= ck.Now() - began; cmd.Timeout <= 0 {
+		if cmd.Timeout -= c.clock().Now() - began; cmd.Timeout <= 0 {
 			return agents.Failed(agents.GenericError, agents.StatusTimeout,
 				"Fence agent's metadata or secrets could not be read in time; check for a hung disk")
 		}
 		cmd.Deadline = clock.Boottime().Now() + cmd.Timeout
 	}
 	cmd.Keep = 1 << 20 // a device may list thousands of nodes
-	if call.Action == "off" || call.Action == "reboot" || call.Action == "on" {
+	if switches(call.Action) {
 		// Let a subreaper process enforce the timeout, in case this process hangs or dies. Otherwise the agent might
 		// keep running, and power off or reboot the node after the node is back in service.
 		cmd.Subreaper = &agents.Subreaper{Mark: subreaperMark, Resource: call.Device, Action: call.Action, Lingers: exec.KillDescendants}

@@ -67,10 +67,16 @@ func (c *Class) start(ctx context.Context, req agents.Request) agents.Result {
 	return r
 }
 
-// monitorDevice runs the device's monitor action, with retries.
+// monitorDevice runs the device's monitor action, with retries. The timeout starts when the device is free, because
+// a device that is busy with a fencing has not failed.
 func (c *Class) monitorDevice(ctx context.Context, req agents.Request) agents.Result {
 	opts, _ := ParseOptions(req.Params)
 	ck := c.clock()
+	release := c.limiter.acquire(ctx, ck, Call{Device: req.Instance, Params: req.Params, Action: "monitor"})
+	if release == nil {
+		return deviceBusy(ctx)
+	}
+	defer release()
 	total := opts.Timeout("monitor", req.Timeout)
 	if req.Timeout > 0 {
 		total = min(total, req.Timeout)
@@ -78,10 +84,10 @@ func (c *Class) monitorDevice(ctx context.Context, req agents.Request) agents.Re
 	began := ck.Now()
 	left := total
 	for tried := 1; ; tried++ {
-		r := c.Call(ctx, Call{
+		r := c.runAgent(ctx, Call{
 			Device: req.Instance, Agent: req.Type, Params: req.Params, Action: "monitor",
 			Timeout: left, Started: req.Started, Env: req.Env,
-		})
+		}, ck.Now())
 		left = total - (ck.Now() - began)
 		if !MayRetry(tried, opts.Retries("monitor"), left, total, r) {
 			return r

@@ -4,7 +4,9 @@
 package lrmd
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"os"
 	"path/filepath"
@@ -60,7 +62,12 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		settings := envfile.Load(env.Paths, os.Environ(), env.Log)
 		settings.WarnOfUnusedSettings(env.Log, "PCMK_authkey_location", "PCMK_node_start_state")
 		programs := classes.Config{Paths: env.Paths, Env: settings.List(), Clock: env.Clock, Log: env.Log}
-		cfg := config(env, programs)
+		table := classes.New(programs)
+		devices, err := fenceClass(table)
+		if err != nil {
+			return err
+		}
+		cfg := config(env, table)
 		cfg.CloseGrace = *grace
 		executor, err := runner.New(cfg)
 		if err != nil {
@@ -68,7 +75,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		}
 		defer func() { _ = executor.Close() }()
 		power := server.Power{
-			Devices: classes.Fence(programs), Env: executor.FenceEnv(), Reset: func() error {
+			Devices: devices, Env: executor.FenceEnv(), Reset: func() error {
 				return reset.Machine(env.Paths.Root)
 			},
 			Feed: guard.Feed, Vouch: guard.Vouch,
@@ -94,10 +101,21 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	}
 }
 
-func config(env *daemon.Env, programs classes.Config) runner.Config {
+// fenceClass returns the class that monitors the fence devices. Fencing must use the same one, so that
+// pcmk_action_limit counts both kinds of action.
+func fenceClass(table *classes.Table) (server.Devices, error) {
+	class, err := table.Class("stonith")
+	devices, ok := class.(server.Devices)
+	if !ok {
+		return nil, cmp.Or(err, errors.New("the agent class stonith cannot run fence devices"))
+	}
+	return devices, nil
+}
+
+func config(env *daemon.Env, table *classes.Table) runner.Config {
 	guard := cibRestartGuard{socket: env.Paths.Socket("cibd"), log: env.Log, ping: pingDaemon}
 	return runner.Config{
-		Classes: classes.New(programs).Wrapped(guard.run),
+		Classes: table.Wrapped(guard.run),
 		Queue:   queue.DefaultConfig(runtime.NumCPU()),
 		Dir:     filepath.Join(env.Paths.RunDir(), "lrmd"),
 		Clock:   env.Clock, Log: env.Log, Metrics: env.Metrics,
