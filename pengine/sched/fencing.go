@@ -4,7 +4,6 @@
 package sched
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -97,7 +96,7 @@ func (s *scheduler) priorityDelay(n *node) int {
 			continue
 		}
 		members++
-		priority := s.nodePriority(o)
+		priority := s.c.NodePriority(o)
 		if members == 1 {
 			top, lowest = priority, priority
 		}
@@ -106,37 +105,10 @@ func (s *scheduler) priorityDelay(n *node) int {
 		}
 		top, lowest = max(top, priority), min(lowest, priority)
 	}
-	if online > members/2 || lowest == top || s.nodePriority(n) < top {
+	if online > members/2 || lowest == top || s.c.NodePriority(n) < top {
 		return 0
 	}
 	return int(seconds(s.c.Options.PriorityFencingDelayMS))
-}
-
-// nodePriority returns the total priority of the resources on a cluster node and in its guests.
-func (s *scheduler) nodePriority(n *node) int {
-	priority := n.Priority + s.unprobedPriority(n)
-	for _, guest := range s.nodes {
-		if guest.IsGuest() && slices.Contains(guest.Connection.Launcher.ActiveOn, n) {
-			priority += s.unprobedPriority(guest)
-		}
-	}
-	return priority
-}
-
-// unprobedPriority returns the total priority of a node's unprobed resources. It counts the resources that were active
-// when a refresh erased their history. As usual, a promoted instance counts one extra point.
-func (s *scheduler) unprobedPriority(n *node) (priority int) {
-	for _, id := range n.Unprobed {
-		r := cmp.Or(s.c.FindResource(id, status.MatchExact), s.c.FindResource(id+":0", status.MatchExact))
-		if r == nil || r.Priority == 0 || slices.ContainsFunc(n.Running, func(o *status.Resource) bool { return o.PrintableID() == id }) {
-			continue
-		}
-		priority += int(r.Priority)
-		if slices.Contains(n.UnprobedPromoted, id) {
-			priority++
-		}
-	}
-	return priority
 }
 
 func seconds(ms uint) uint {
