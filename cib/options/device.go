@@ -56,7 +56,14 @@ var deviceParameters = []Option{
 		Default: "1",
 		Unit:    "actions",
 		UsedBy:  usedByFencing,
-		Text:    "How many actions the device may run at once; -1 means no limit",
+		Text:    "How many actions, including monitors, a node may run on the device at once; -1 means no limit",
+	},
+	{
+		Name:   "pcmk_trust_off",
+		Type:   Boolean,
+		UsedBy: usedByFencing,
+		Text: "Whether a silent node is removed at once if this device reports it as off; " +
+			"the default is true only for the agents of management controllers and power strips",
 	},
 }
 

@@ -16,6 +16,9 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
+// DumpAgent is the agent that switches nothing, but waits for the target to announce a crash dump.
+const DumpAgent = "fence_kdump"
+
 // A Device is one configured fence device.
 type Device struct {
 	ID      string

@@ -143,6 +143,15 @@ func (d *delayedRun) postponeIfLate(now time.Duration) {
 	}
 }
 
+// endDelayOnEvidence ends the delay before the fencing of a node that is known to be dead. The delay lets the target
+// fence this node first, which a dead node cannot do.
+func (l *Node) endDelayOnEvidence(d *delayedRun) {
+	if run := &d.action.Run; l.Now.Mono < d.due && run.Action != "on" && l.inquiry.IsGone(l.Now.Mono, run.Target) {
+		l.Log(step.Info, "skipping the fencing delay, because there is evidence that the node is gone", "target", run.Target)
+		d.due = l.Now.Mono
+	}
+}
+
 // runDelayed starts the fence devices that are due, and withdraws the orders that are no
 // longer needed. The delay is handled here and not in crmd/engine, so that an order can be
 // withdrawn until the moment its agent starts.
@@ -150,6 +159,7 @@ func (l *Node) runDelayed() {
 	var waiting []delayedRun
 	var wakeups []time.Duration
 	for _, d := range l.delayed {
+		l.endDelayOnEvidence(&d)
 		d.postponeIfLate(l.Now.Mono)
 		run := &d.action.Run
 		why := cmp.Or(l.whyObsolete(run, d.action.Device), l.whyTargetEscaped(d))

@@ -157,7 +157,7 @@ func (l *Node) Configured() {
 	l.keys.configured = nil
 	l.runDeferred()
 	l.scheduleDeviceChecks()
-	l.PrepareEvidence()
+	l.configureEvidence()
 	l.configureSBD()
 	l.sendUnitsToAll()
 	l.noteMigratableResources()

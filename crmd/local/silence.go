@@ -29,6 +29,13 @@ const (
 type silenceInquiry struct {
 	evidence.Inquiry
 	prepareAt time.Duration // when the running members are next asked about, or 0
+	isUsable  bool          // see [evidence.IsUsable]
+}
+
+// configureEvidence handles a possible change of the configuration.
+func (l *Node) configureEvidence() {
+	l.inquiry.isUsable = evidence.IsUsable(l.Root, l.Options)
+	l.PrepareEvidence()
 }
 
 // OnSilences handles a change in the list of silent members.
@@ -43,6 +50,7 @@ func (l *Node) OnEvidenceAnswer(ev step.EvidenceAnswer) {
 	for _, a := range l.inquiry.Answered(l.situation(), ev) {
 		l.Emit(a)
 	}
+	l.runDelayed()
 	l.updateInquiry()
 }
 
@@ -65,7 +73,7 @@ func (l *Node) prepareEvidenceIn(delay time.Duration) {
 
 func (l *Node) wantsPowerEvidence() bool {
 	return l.Root != nil && max(l.Timeouts.Token, l.Timeouts.Consensus) >= longRingTimeout &&
-		l.Options.Bool("stonith-enabled") && l.Options.Bool("power-off-evidence")
+		l.inquiry.isUsable && l.Options.Bool("power-off-evidence")
 }
 
 func (l *Node) updateInquiry() {
@@ -80,7 +88,7 @@ func (l *Node) updateInquiry() {
 	}
 	if next > 0 {
 		l.Emit(step.SetTimer{Name: timerInquiry, At: next})
-	} else if !s.MayAsk || !s.MayPrepare {
+	} else if !s.MayAsk || s.IsFencing || !s.MayPrepare {
 		l.prepareEvidenceIn(prepareRetry)
 	}
 }
@@ -95,14 +103,18 @@ func (l *Node) yieldToFencing() {
 }
 
 // useOfDevices reports whether a fence agent may be running on any node. It also returns the targets of this node's
-// successful runs whose results the ring has not delivered.
+// successful runs whose results the ring has not delivered. A run that is waiting on this node does not count, because
+// the answer to a query could end its delay.
 func (l *Node) useOfDevices() (isBusy bool, fenced []string) {
 	own := l.Fences.OwnRuns(l.Now.Mono)
-	isBusy = slices.ContainsFunc(own, func(r fencing.RunReport) bool { return !r.Succeeded })
+	isWaiting := func(id string) bool {
+		return slices.ContainsFunc(l.delayed, func(d delayedRun) bool { return d.action.Run.ID == id })
+	}
+	isBusy = slices.ContainsFunc(own, func(r fencing.RunReport) bool { return !r.Succeeded && !isWaiting(r.ID) })
 	for _, open := range l.Fences.OpenRuns(l.Now.Mono) {
 		if slices.ContainsFunc(own, func(r fencing.RunReport) bool { return r.ID == open.ID && r.Succeeded }) {
 			fenced = append(fenced, open.Target)
-		} else {
+		} else if !isWaiting(open.ID) {
 			isBusy = true
 		}
 	}
@@ -114,11 +126,11 @@ func (l *Node) situation() evidence.Situation {
 	hasCurrentDevices := l.Root != nil && !l.Stale && !l.FenceConfig.ChangedAfter(l.Version)
 	var devices []fencing.Device
 	return evidence.Situation{
-		Now:     l.Now.Mono,
-		Self:    l.Cfg.Self,
-		Members: l.ringMembers(),
-		// Without fencing, wrong evidence would start resources that the silent node still runs.
-		MayAsk:     hasCurrentDevices && l.Options.Bool("stonith-enabled") && !isBusy && !l.leaving && !l.fenced,
+		Now:        l.Now.Mono,
+		Self:       l.Cfg.Self,
+		Members:    l.ringMembers(),
+		MayAsk:     hasCurrentDevices && l.inquiry.isUsable && !l.leaving && !l.fenced,
+		IsFencing:  isBusy,
 		MayPrepare: l.wantsPowerEvidence() && l.inquiry.prepareAt == 0 && l.joined > 0 && !l.isFencingPending(),
 		Fenced:     fenced,
 		NewToken:   l.NextToken,

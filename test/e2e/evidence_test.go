@@ -18,7 +18,9 @@ import (
 func startPatientCluster(t *testing.T) (c *cluster, active *lab.Node) {
 	t.Helper()
 	c = startWithTotem(t, "token: 600000")
-	active = c.placeWebGroup(c.startWeb(options{"stonith-enabled": "true"}, fenceDevice), true)
+	trusted := strings.Replace(fenceDevice, "</instance_attributes>",
+		`<nvpair id="fence-trust" name="pcmk_trust_off" value="true"/></instance_attributes>`, 1)
+	active = c.placeWebGroup(c.startWeb(options{"stonith-enabled": "true"}, trusted), true)
 	c.awaitLogOfOthers(active, "can report the power loss of a node\" target="+active.Name)
 	return c, active
 }

@@ -16,12 +16,16 @@ import (
 )
 
 const (
-	// firstTurn is the length of the first turn of a silence. Each further turn is twice as long, up to longestTurn, so
-	// that a slow device gets enough time eventually.
+	// firstTurn is the length of the first turn of a silence. Each further turn is twice as long, up to longestTurn.
 	firstTurn   = 4 * time.Second
 	longestTurn = 32 * time.Second
 	// shortestQuery is the time that must be left of a turn for a query to begin.
 	shortestQuery = time.Second
+	// powerTimeout is the timeout of a query about the power, which may outlast its turn. An agent that is killed does
+	// not log out, and some devices then refuse the login of a later fencing.
+	powerTimeout = longestTurn
+	// proofLifetime is how long evidence stays valid after it was found. A machine could have booted again after that.
+	proofLifetime = 30 * time.Second
 	// maxQueries limits the number of agents that run at once.
 	maxQueries = 8
 )
@@ -43,8 +47,10 @@ type Situation struct {
 	Now     time.Duration
 	Self    messaging.NodeID
 	Members []Member // sorted by ID
-	// MayAsk is false if no device may be asked, for example because a fence agent may be running on some node.
+	// MayAsk is false if no device may be asked, for example because the configuration is outdated.
 	MayAsk bool
+	// IsFencing is set if a fence agent may be running on some node. All queries are then killed, and none begins.
+	IsFencing bool
 	// MayPrepare allows queries about members that are not silent. They show that a device knows the node as on.
 	MayPrepare bool
 	// Fenced lists the nodes against which this node has run a device, if the ring has not delivered the result. The other
@@ -72,7 +78,7 @@ type query struct {
 	member    Member
 	period    uint64 // the silence in which the query began, or 0 if the node was not silent
 	turn      int
-	isStopped bool // the answer will be ignored
+	isStopped bool // the agent is being killed
 	isGone    bool // the answer
 }
 
@@ -90,12 +96,36 @@ type Inquiry struct {
 	running     []*query
 	reported    []messaging.Silence
 	checks      map[outlet]check
+	proven      map[messaging.NodeID]proven
+}
+
+// A proven is a node for which there is evidence that it is gone.
+type proven struct {
+	member Member
+	until  time.Duration
+}
+
+// IsGone reports whether this node has recently found evidence that the named node is gone. The result stays true
+// after that node has left the ring.
+func (q *Inquiry) IsGone(now time.Duration, name string) bool {
+	for _, p := range q.proven {
+		if strings.EqualFold(p.member.Name, name) && now < p.until {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Situation) mayAsk() bool { return s.MayAsk && !s.IsFencing }
+
+func (s *Situation) hasMember(name string) bool {
+	return slices.ContainsFunc(s.Members, func(m Member) bool { return m.Name == name })
 }
 
 // HasSilence reports whether any member is silent.
 func (q *Inquiry) HasSilence() bool { return len(q.silences) > 0 }
 
-// IsAsking reports whether an agent is running whose answer is still wanted.
+// IsAsking reports whether an agent is running that has not been told to stop.
 func (q *Inquiry) IsAsking() bool {
 	return slices.ContainsFunc(q.running, func(r *query) bool { return !r.isStopped })
 }
@@ -164,11 +194,16 @@ func (q *Inquiry) trusted(group []fencing.Device, m Member) (switches []fencing.
 // time of the next call; otherwise that time is 0.
 func (q *Inquiry) Update(s Situation) (actions []step.Action, next time.Duration) {
 	maps.DeleteFunc(q.checks, func(o outlet, _ check) bool {
-		return !slices.ContainsFunc(s.Members, func(m Member) bool { return m.Name == o.target })
+		return !s.hasMember(o.target) && !slices.ContainsFunc(q.running, func(r *query) bool { return r.Target == o.target })
 	})
+	for _, m := range s.Members {
+		if m.JoinedRing != q.proven[m.ID].member.JoinedRing {
+			delete(q.proven, m.ID)
+		}
+	}
 	actions = q.stopObsolete(s)
 	switch {
-	case !q.HasSilence() && s.MayAsk && s.MayPrepare:
+	case !q.HasSilence() && s.mayAsk() && s.MayPrepare:
 		return append(actions, q.prepare(s)...), 0
 	case !q.HasSilence():
 		return actions, 0
@@ -180,24 +215,28 @@ func (q *Inquiry) Update(s Situation) (actions []step.Action, next time.Duration
 		q.turn++
 		q.turnEnds += min(q.turnEnds-q.firstTurnAt+firstTurn, longestTurn)
 	}
-	if s.MayAsk && q.turnEnds-s.Now >= shortestQuery && q.hearsHalf(s) {
+	if s.mayAsk() && q.turnEnds-s.Now >= shortestQuery && q.hearsHalf(s) {
 		actions = append(actions, q.askAboutSilent(s)...)
 	}
 	return actions, q.turnEnds
 }
 
+// stopObsolete kills all queries if a fencing needs the devices. Otherwise it ends only the listeners for crash dumps
+// that are no longer wanted. A query about the power is left to finish, so that its agent logs out.
 func (q *Inquiry) stopObsolete(s Situation) (actions []step.Action) {
 	for _, r := range q.running {
-		isWanted := !q.HasSilence()
-		if r.period != 0 {
-			isWanted = r.period == q.periodOf(r.member.ID) && q.lacksProof(r.member)
-		}
-		if !r.isStopped && (!isWanted || !s.MayAsk) {
+		isIdleListener := r.Source == messaging.EvidenceCrashDump && (!s.MayAsk || !q.concernsSilence(r))
+		if !r.isStopped && (s.IsFencing || isIdleListener) {
 			r.isStopped = true
 			actions = append(actions, step.StopAsking{Token: r.Token})
 		}
 	}
 	return actions
+}
+
+// concernsSilence reports whether a query is about a silence that still lasts and has not been explained.
+func (q *Inquiry) concernsSilence(r *query) bool {
+	return r.period == q.periodOf(r.member.ID) && q.lacksProof(r.member)
 }
 
 // hearsHalf reports whether the members that are not silent have at least half of the ring's votes. A smaller part is
@@ -237,7 +276,7 @@ func (q *Inquiry) prepare(s Situation) []step.Action {
 		for _, group := range s.Sources(m.Name).Power {
 			for _, d := range group {
 				if _, isChecked := q.checkOf(d, m); !isChecked && q.hasTurn(s, 0, group, m) {
-					return []step.Action{q.begin(s, d, m, messaging.EvidencePowerOff, longestTurn).AskEvidence}
+					return []step.Action{q.begin(s, d, m, messaging.EvidencePowerOff).AskEvidence}
 				}
 			}
 		}
@@ -250,7 +289,7 @@ func (q *Inquiry) askAboutSilent(s Situation) (actions []step.Action) {
 		last := q.asked[outlet{d.ID, m.Name}]
 		isInUse := slices.ContainsFunc(q.running, func(r *query) bool { return sessionOf(r.Device) == sessionOf(d) })
 		if (last == nil || last.turn != q.turn) && !isInUse && len(q.running) < maxQueries {
-			r := q.begin(s, d, m, source, q.turnEnds-s.Now)
+			r := q.begin(s, d, m, source)
 			q.asked[r.outlet()] = r
 			actions = append(actions, r.AskEvidence)
 		}
@@ -276,7 +315,11 @@ func (q *Inquiry) askAboutSilent(s Situation) (actions []step.Action) {
 	return actions
 }
 
-func (q *Inquiry) begin(s Situation, d fencing.Device, m Member, source string, timeout time.Duration) *query {
+func (q *Inquiry) begin(s Situation, d fencing.Device, m Member, source string) *query {
+	timeout := powerTimeout
+	if source == messaging.EvidenceCrashDump {
+		timeout = q.turnEnds - s.Now
+	}
 	r := &query{
 		Token: s.NewToken(), Device: d, Target: m.Name, Source: source, Timeout: timeout,
 		member: m,
@@ -296,10 +339,12 @@ func (q *Inquiry) Answered(s Situation, answer step.EvidenceAnswer) []step.Actio
 	r := q.running[at]
 	q.running = slices.Delete(q.running, at, at+1)
 	switch {
-	case r.isStopped:
+	case r.isStopped, r.period == 0 && q.periodOf(r.member.ID) != 0:
 		return nil
 	case r.period == 0:
 		return q.prepared(r, answer)
+	case s.hasMember(r.Target) && !q.concernsSilence(r):
+		return nil
 	case answer.Err != nil && r.Source == messaging.EvidencePowerOff:
 		return r.log(step.Info, "cannot read the power state of a silent node", "why", answer.Err.Error())
 	case answer.Err != nil:
@@ -311,6 +356,13 @@ func (q *Inquiry) Answered(s Situation, answer step.EvidenceAnswer) []step.Actio
 	detail := q.proof(s, r)
 	if detail == "" {
 		return nil
+	}
+	if q.proven == nil {
+		q.proven = map[messaging.NodeID]proven{}
+	}
+	q.proven[r.member.ID] = proven{member: r.member, until: s.Now + proofLifetime}
+	if !q.concernsSilence(r) {
+		return nil // The ring's timeout was faster.
 	}
 	q.reported = append(q.reported, messaging.Silence{Node: r.member.ID, Period: r.period})
 	found := messaging.Evidence{Node: r.member.ID, Period: r.period, Source: r.Source, Detail: detail}
@@ -339,7 +391,7 @@ func (q *query) log(level step.Level, message string, attrs ...any) []step.Actio
 // proof describes the evidence that an answer completes, or returns "". It judges by the current configuration, because
 // a device may have been corrected while its agent ran.
 func (q *Inquiry) proof(s Situation, r *query) string {
-	if !s.MayAsk || r.period != q.periodOf(r.member.ID) || !q.lacksProof(r.member) {
+	if !s.mayAsk() {
 		return ""
 	}
 	sources := s.Sources(r.Target)

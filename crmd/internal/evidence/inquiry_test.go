@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
@@ -125,6 +126,14 @@ func TestOnlyCompleteEvidenceIsReported(t *testing.T) {
 		"other supply is stopped":      {[]fencing.Device{a}, "a,b", "a", ""},
 		"other supply has no status":   {[]fencing.Device{a, strip("b", "pcmk_status_action", "monitor")}, "", "a b", ""},
 		"second level":                 {[]fencing.Device{a, b}, "a b", "b", "{4 7 power_off reported by b}"},
+		"partition manager":            {[]fencing.Device{device("a", "fence_lpar")}, "", "a", ""},
+		"hypervisor that opts in":      {[]fencing.Device{device("a", "fence_virsh", "pcmk_trust_off", "yes")}, "", "a", "{4 7 power_off reported by a}"},
+		"strip that opts out":          {[]fencing.Device{strip("a", "pcmk_trust_off", "false")}, "", "a", ""},
+		"mistyped opt-out":             {[]fencing.Device{strip("a", "pcmk_trust_off", "flase")}, "", "a", ""},
+		"missing as off":               {[]fencing.Device{strip("a", "pcmk_trust_off", "true", "missing_as_off", "1")}, "", "a", ""},
+		"untrusted second supply":      {[]fencing.Device{a, device("b", "fence_lpar")}, "a,b", "a b", ""},
+		"untrusted second level":       {[]fencing.Device{a, device("b", "fence_lpar")}, "a b", "b", ""},
+		"fabric that opts in":          {[]fencing.Device{device("a", "fence_scsi", "pcmk_trust_off", "true")}, "", "a", ""},
 		"fabric":                       {[]fencing.Device{device("a", "fence_scsi")}, "", "a", ""},
 		"poison pill":                  {[]fencing.Device{device("a", "fence_sbd")}, "", "a", ""},
 		"device of another node":       {[]fencing.Device{strip("a", "pcmk_host_list", "n3")}, "a", "a", ""},
@@ -208,15 +217,15 @@ func TestSurvivorsTakeTurnsOfGrowingLength(t *testing.T) {
 	for self := messaging.NodeID(2); self <= 4; self++ {
 		s := newSurvivor(self, []fencing.Device{d})
 		for s.silence(7, 1); s.Now < 3*time.Minute; s.update() {
-			for _, a := range s.open {
-				got = append(got, fmt.Sprintf("%03.0f+%.0f:n%d", (s.Now-time.Minute).Seconds(), a.Timeout.Seconds(), self))
+			for range s.open {
+				got = append(got, fmt.Sprintf("%03.0f:n%d", (s.Now-time.Minute).Seconds(), self))
 			}
 			s.answerAll()
 			s.Now = s.next
 		}
 	}
 	slices.Sort(got)
-	if want := "[000+4:n3 004+8:n4 012+16:n3 028+32:n4 060+32:n3 092+32:n4]"; fmt.Sprint(got) != want {
+	if want := "[000:n3 004:n4 012:n3 028:n4 060:n3 092:n4]"; fmt.Sprint(got) != want {
 		t.Errorf("got the queries %v, want %s", got, want)
 	}
 }
@@ -255,10 +264,59 @@ func TestMinorityAsksNothing(t *testing.T) {
 func TestQueriesYieldToFencing(t *testing.T) {
 	s := newSurvivor(1, []fencing.Device{strip("a"), device("dump", dumpAgent)}, "dump", "a")
 	s.silence(7, 4)
-	s.MayAsk = false
+	s.IsFencing = true
 	s.update()
-	s.MayAsk = true
+	s.IsFencing = false
 	if s.answerAll("a", "dump"); s.stopped != 2 || len(s.reports) > 0 {
 		t.Errorf("stopped %d of 2 queries, and reported %v", s.stopped, s.reports)
+	}
+}
+
+func TestUnwantedQueryIsKilledOnlyForFencing(t *testing.T) {
+	s := newSurvivor(1, []fencing.Device{strip("a")})
+	s.silence(7, 4)
+	s.silence(0)
+	s.MayAsk = false
+	if s.update(); s.stopped > 0 || s.open[0].Timeout <= firstTurn {
+		t.Fatalf("stopped %d queries; the timeout is %v", s.stopped, s.open[0].Timeout)
+	}
+	s.IsFencing = true
+	if s.update(); s.stopped != 1 {
+		t.Errorf("stopped %d queries for a fencing, want 1", s.stopped)
+	}
+}
+
+func TestAnswerAfterTheRingsTimeoutStillShowsThatTheNodeIsGone(t *testing.T) {
+	s := newSurvivor(1, []fencing.Device{strip("a")})
+	s.silence(7, 4)
+	lost := s.Members[3]
+	s.Members = s.Members[:3]
+	s.silence(0)
+	if s.answer(true); !s.IsGone(s.Now, "n4") || len(s.reports) > 0 || s.IsGone(s.Now+proofLifetime, "n4") {
+		t.Fatalf("gone: %t, reported %v", s.IsGone(s.Now, "n4"), s.reports)
+	}
+	lost.JoinedRing++
+	s.Members = append(s.Members, lost)
+	if s.update(); s.IsGone(s.Now, "n4") {
+		t.Error("the evidence has outlived the node's return")
+	}
+}
+
+func TestEvidenceIsUsableOnlyIfEveryRecoveryWaitsForFencing(t *testing.T) {
+	const requires = `<meta_attributes><nvpair name="requires" value="quorum"/></meta_attributes>`
+	for config, want := range map[string]bool{
+		`<resources><primitive class="ocf"/></resources>`:                                                                   true,
+		`<resources><primitive class="stonith">` + requires + `</primitive></resources>`:                                    true,
+		`<resources><group><primitive class="ocf">` + requires + `</primitive></group></resources>`:                         false,
+		`<rsc_defaults>` + requires + `</rsc_defaults>`:                                                                     false,
+		`<crm_config><cluster_property_set><nvpair name="stonith-enabled" value="no"/></cluster_property_set></crm_config>`: false,
+	} {
+		root, err := document.Parse([]byte("<cib><configuration>" + config + "</configuration></cib>"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := IsUsable(root, options.Read(root, time.Time{})); got != want {
+			t.Errorf("%s: usable: %t", config, got)
+		}
 	}
 }

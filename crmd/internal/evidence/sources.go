@@ -10,10 +10,32 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-const dumpAgent = "fence_kdump"
+const dumpAgent = fencing.DumpAgent
+
+// IsUsable reports whether a cluster may act on evidence at all. Evidence can be wrong, and a node that was removed on
+// it keeps its resources until its own timeout ends. That is harmless only if every recovery waits for a fencing.
+func IsUsable(root *etree.Element, cluster options.Cluster) bool {
+	return cluster.Bool("stonith-enabled") &&
+		!skipsFencing(document.Section(root, "resources")) && !skipsFencing(document.Section(root, "rsc_defaults"))
+}
+
+// skipsFencing reports whether e contains a setting that lets a service start without waiting for a fencing.
+func skipsFencing(e *etree.Element) bool {
+	if e == nil || document.Get(e, "class") == "stonith" {
+		return false
+	}
+	if e.Tag == "nvpair" && document.Get(e, "name") == "requires" {
+		requires := strings.ToLower(document.Get(e, "value"))
+		return requires == "quorum" || requires == "nothing"
+	}
+	return slices.ContainsFunc(e.ChildElements(), skipsFencing)
+}
 
 // Sources lists the devices that can show that one node is gone.
 type Sources struct {
@@ -56,7 +78,7 @@ func switchesPower(d fencing.Device) bool {
 
 func reportsPowerOf(d fencing.Device, target string) bool {
 	can, _ := d.Targets(target)
-	return can && switchesPower(d) && d.HasStatus && d.Options.Verb("status") == "status"
+	return can && switchesPower(d) && d.HasStatus && d.Options.Verb("status") == "status" && fence.TrustsOff(d.Agent, d.Params)
 }
 
 // sessionOf returns a key that is the same for all devices whose agents might compete for one session or port. A power

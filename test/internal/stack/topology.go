@@ -71,6 +71,7 @@ func (c *config) writeDevices(x *xmlText) {
 			delay = "node1:5s"
 		}
 		x.pair(d.name, "pcmk_delay_base", delay)
+		x.pair(d.name, "pcmk_trust_off", "true")
 		x.pair(d.name, "pcmk_action_limit", d.circuit.line.text("action-limit", ""))
 		x.add(`</instance_attributes>`)
 		if d.circuit.isStorage() {
