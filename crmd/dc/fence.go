@@ -296,6 +296,9 @@ func (f *fencer) startFencing(req fencing.Request) {
 	levels := f.levelsFor(req.Action, req.Target)
 	if req.Action != "on" {
 		levels = levelsAfter(levels, refuted)
+		if req.Delay == 0 && !req.NoDelay {
+			req.Delay = f.raceDelay(req.Target)
+		}
 	}
 	f.sendOutput(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, levels, f.eligibleRunners()))
 }

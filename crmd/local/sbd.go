@@ -116,6 +116,9 @@ func (l *Node) longestSBDFencing() (longest time.Duration) {
 			}
 		}
 	}
+	if l.MayHaveRivals() {
+		return longest + max(l.Options.Duration("priority-fencing-delay"), fencing.LongestRaceDelay)
+	}
 	return longest + l.Options.Duration("priority-fencing-delay")
 }
 

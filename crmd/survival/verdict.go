@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/pengine/explain"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/status"
@@ -85,7 +86,7 @@ func (b *baseline) simulateFailure(f Failure) (map[string]Outcome, error) {
 		sides = append(sides, s)
 	}
 	outcomes := map[string]Outcome{}
-	for i, survivors := range fenceRaceResults(sides) {
+	for i, survivors := range b.fenceRaceResults(sides) {
 		for _, id := range b.running() {
 			if o := b.outcomeFor(id, survivors); i == 0 || o.Verdict > outcomes[id].Verdict {
 				o.Failure = f
@@ -97,10 +98,13 @@ func (b *baseline) simulateFailure(f Failure) (map[string]Outcome, error) {
 }
 
 // fenceRaceResults returns the possible outcomes of a fence race. Each outcome is the set of partitions that
-// remain afterwards. Any partition that is able to fence another partition might win the race.
-func fenceRaceResults(sides []*state) [][]*state {
+// remain afterwards. A partition that is able to fence another one might win, unless it is sure to be fenced first.
+func (b *baseline) fenceRaceResults(sides []*state) [][]*state {
 	var list [][]*state
 	for _, first := range sides {
+		if slices.ContainsFunc(sides, func(s *state) bool { return s != first && b.fencesFirst(s, first) }) {
+			continue
+		}
 		left := slices.DeleteFunc(slices.Clone(sides), func(s *state) bool {
 			return s != first && slices.Contains(first.fenced, s.members[0].Name)
 		})
@@ -112,6 +116,25 @@ func fenceRaceResults(sides []*state) [][]*state {
 		return [][]*state{sides}
 	}
 	return list
+}
+
+// fencesFirst reports whether a partition is sure to fence another one before that one's delay has ended.
+func (b *baseline) fencesFirst(s, other *state) bool {
+	if !slices.Contains(s.fenced, other.members[0].Name) {
+		return false
+	}
+	_, latest := b.raceOf(s).Wait()
+	earliest, _ := b.raceOf(other).Wait()
+	return latest < earliest
+}
+
+func (b *baseline) raceOf(s *state) fencing.Race {
+	return fencing.Race{
+		Cluster: b.cluster,
+		Devices: func(on string) []fencing.Device { return fencing.Registered(b.cib, b.Now, on) },
+		Ours:    s.members,
+		Theirs:  slices.DeleteFunc(slices.Clone(b.members), func(n *status.Node) bool { return slices.Contains(s.members, n) }),
+	}
 }
 
 // servingNodes returns the nodes on which a resource has the role that it had before the failure.
