@@ -118,6 +118,7 @@ func (n *simNode) executeOtherAction(e step.Action) {
 		n.deliverLater("meta", c.jitter(30*time.Millisecond), step.GotMetadata{Agent: e.Agent, Text: dummyMetadata, Err: nil})
 	case step.RunFence:
 		c.runFence(n, e)
+	case step.AnnounceFencing: // The simulated ring has neither closed ports nor a quorum lease.
 	case step.QueryFenceTarget: // A simulated device without a host list controls every node.
 	case step.DescribeFence:
 		n.describeFence(e)

@@ -113,7 +113,7 @@ func (e *Engine) watchQuorum(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		w, err := e.cfg.Bus.WatchQuorum(ctx)
 		if err == nil {
-			e.readSettings(ctx)
+			e.onMessagingConnected(ctx)
 		}
 		for err == nil {
 			var v messaging.QuorumView

@@ -66,6 +66,9 @@ func (e *Engine) executeInquiry(a step.Action) bool {
 		if q, isRunning := e.queries[x.Token]; isRunning {
 			q.stop()
 		}
+	case step.AnnounceFencing:
+		e.settings.fencing.Store(&x)
+		e.wg.Go(func() { e.readSettings(e.ctx) })
 	case step.ReportGone:
 		e.wg.Go(func() { e.reportGone(x.Evidence) })
 	default:

@@ -9,10 +9,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/messaging"
 )
 
 const (
@@ -30,6 +32,10 @@ type ringSettings struct {
 	mu        sync.Mutex
 	timeouts  step.RingTimeouts // guarded by mu
 	positions map[string]int    // guarded by mu
+	// The field fencing holds the core's latest [step.AnnounceFencing], and announced is the last one that the current
+	// messaging daemon has received.
+	fencing   atomic.Pointer[step.AnnounceFencing]
+	announced *step.AnnounceFencing // guarded by mu
 }
 
 // watchSettings reports changes of the ring's settings to the core.
@@ -48,6 +54,29 @@ func (e *Engine) readSettings(ctx context.Context) {
 	defer cancel()
 	e.reportTimeouts(ctx)
 	e.reportNodeList(ctx)
+	e.announceFencing(ctx)
+}
+
+// onMessagingConnected exchanges the settings with a messaging daemon that may have restarted.
+func (e *Engine) onMessagingConnected(ctx context.Context) {
+	e.settings.mu.Lock()
+	e.settings.announced = nil
+	e.settings.mu.Unlock()
+	e.readSettings(ctx)
+}
+
+// announceFencing passes the core's latest announcement on. After a failure, the next poll tries again.
+func (e *Engine) announceFencing(ctx context.Context) {
+	admin, ok := e.cfg.Bus.(messaging.Admin)
+	latest := e.settings.fencing.Load()
+	if !ok || latest == e.settings.announced {
+		return
+	}
+	if err := admin.SetCmap(ctx, messaging.CmapEntry{Key: messaging.FencingKey, Type: "str", Value: latest.Value}); err != nil {
+		e.cfg.Log.Debug("cannot tell the messaging daemon whether the cluster fences", "error", err.Error())
+		return
+	}
+	e.settings.announced = latest
 }
 
 func (e *Engine) reportTimeouts(ctx context.Context) {

@@ -5,6 +5,7 @@ package engine
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -39,5 +40,30 @@ func TestEngineReportsRingTimeoutsToStateMachine(t *testing.T) {
 	want := step.RingTimeouts{Token: 11 * time.Second, Consensus: 13200 * time.Millisecond, Hold: 18 * time.Second}
 	if got := (<-e.events)(); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+// An announcedBus records the values that are written to cmap.
+type announcedBus struct {
+	settingsBus
+	messaging.Admin
+	values []string
+}
+
+func (b *announcedBus) SetCmap(_ context.Context, e messaging.CmapEntry) error {
+	b.values = append(b.values, e.Key+"="+e.Value)
+	return nil
+}
+
+func TestFencingIsAnnouncedOnceToEachMessagingDaemon(t *testing.T) {
+	bus := &announcedBus{}
+	e := &Engine{cfg: Config{Bus: bus}, ctx: t.Context()}
+	e.onMessagingConnected(t.Context())
+	e.executeInquiry(step.AnnounceFencing{Value: messaging.FencingNone})
+	e.wg.Wait()
+	e.readSettings(t.Context())
+	e.onMessagingConnected(t.Context())
+	if want := messaging.FencingKey + "=" + messaging.FencingNone; !slices.Equal(bus.values, []string{want, want}) {
+		t.Errorf("got %q, want %s twice", bus.values, want)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/evidence"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/messaging"
 )
 
 // This file connects the node to package evidence, which looks for proof that a silent member is gone.
@@ -29,12 +30,15 @@ const (
 type silenceInquiry struct {
 	evidence.Inquiry
 	prepareAt time.Duration // when the running members are next asked about, or 0
-	isUsable  bool          // see [evidence.IsUsable]
+	fencing   string        // the result of [evidence.Fencing], or "" before the CIB has been read
 }
 
 // configureEvidence handles a possible change of the configuration.
 func (l *Node) configureEvidence() {
-	l.inquiry.isUsable = evidence.IsUsable(l.Root, l.Options)
+	if now := evidence.Fencing(l.Root, l.Options); l.Root != nil && now != l.inquiry.fencing {
+		l.inquiry.fencing = now
+		l.Emit(step.AnnounceFencing{Value: now})
+	}
 	l.PrepareEvidence()
 }
 
@@ -73,7 +77,7 @@ func (l *Node) prepareEvidenceIn(delay time.Duration) {
 
 func (l *Node) wantsPowerEvidence() bool {
 	return l.Root != nil && max(l.Timeouts.Token, l.Timeouts.Consensus) >= longRingTimeout &&
-		l.inquiry.isUsable && l.Options.Bool("power-off-evidence")
+		l.inquiry.fencing == messaging.FencingAll && l.Options.Bool("power-off-evidence")
 }
 
 func (l *Node) updateInquiry() {
@@ -129,7 +133,7 @@ func (l *Node) situation() evidence.Situation {
 		Now:        l.Now.Mono,
 		Self:       l.Cfg.Self,
 		Members:    l.ringMembers(),
-		MayAsk:     hasCurrentDevices && l.inquiry.isUsable && !l.leaving && !l.fenced,
+		MayAsk:     hasCurrentDevices && l.inquiry.fencing == messaging.FencingAll && !l.leaving && !l.fenced,
 		IsFencing:  isBusy,
 		MayPrepare: l.wantsPowerEvidence() && l.inquiry.prepareAt == 0 && l.joined > 0 && !l.isFencingPending(),
 		Fenced:     fenced,

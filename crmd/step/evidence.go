@@ -38,8 +38,13 @@ type EvidenceAnswer struct {
 // ReportGone asks the messaging daemon to remove a silent member from the ring at once.
 type ReportGone struct{ Evidence messaging.Evidence }
 
-func (Silences) event()       {}
-func (EvidenceAnswer) event() {}
-func (AskEvidence) action()   {}
-func (StopAsking) action()    {}
-func (ReportGone) action()    {}
+// AnnounceFencing tells the messaging daemon whether recoveries wait for fencing. Value is one of the values of
+// [messaging.FencingKey]. The shell repeats it whenever that daemon has restarted.
+type AnnounceFencing struct{ Value string }
+
+func (AnnounceFencing) action() {}
+func (Silences) event()         {}
+func (EvidenceAnswer) event()   {}
+func (AskEvidence) action()     {}
+func (StopAsking) action()      {}
+func (ReportGone) action()      {}

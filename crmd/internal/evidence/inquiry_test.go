@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/fenceparam"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -24,7 +24,7 @@ func device(id, agent string, params ...string) fencing.Device {
 	for pair := range slices.Chunk(params, 2) {
 		d.Params[pair[0]] = pair[1]
 	}
-	d.Options, _ = fence.ParseOptions(d.Params)
+	d.Options, _ = fenceparam.ParseOptions(d.Params)
 	d.HasStatus, d.Unfences = agent != dumpAgent, agent == "fence_scsi"
 	return d
 }
@@ -304,19 +304,19 @@ func TestAnswerAfterTheRingsTimeoutStillShowsThatTheNodeIsGone(t *testing.T) {
 
 func TestEvidenceIsUsableOnlyIfEveryRecoveryWaitsForFencing(t *testing.T) {
 	const requires = `<meta_attributes><nvpair name="requires" value="quorum"/></meta_attributes>`
-	for config, want := range map[string]bool{
-		`<resources><primitive class="ocf"/></resources>`:                                                                   true,
-		`<resources><primitive class="stonith">` + requires + `</primitive></resources>`:                                    true,
-		`<resources><group><primitive class="ocf">` + requires + `</primitive></group></resources>`:                         false,
-		`<rsc_defaults>` + requires + `</rsc_defaults>`:                                                                     false,
-		`<crm_config><cluster_property_set><nvpair name="stonith-enabled" value="no"/></cluster_property_set></crm_config>`: false,
+	for config, want := range map[string]string{
+		`<resources><primitive class="ocf"/></resources>`:                                                                   messaging.FencingAll,
+		`<resources><primitive class="stonith">` + requires + `</primitive></resources>`:                                    messaging.FencingAll,
+		`<resources><group><primitive class="ocf">` + requires + `</primitive></group></resources>`:                         messaging.FencingSome,
+		`<rsc_defaults>` + requires + `</rsc_defaults>`:                                                                     messaging.FencingSome,
+		`<crm_config><cluster_property_set><nvpair name="stonith-enabled" value="no"/></cluster_property_set></crm_config>`: messaging.FencingNone,
 	} {
 		root, err := document.Parse([]byte("<cib><configuration>" + config + "</configuration></cib>"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := IsUsable(root, options.Read(root, time.Time{})); got != want {
-			t.Errorf("%s: usable: %t", config, got)
+		if got := Fencing(root, options.Read(root, time.Time{})); got != want {
+			t.Errorf("%s: got %s", config, got)
 		}
 	}
 }

@@ -10,19 +10,26 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/internal/fenceparam"
+	"github.com/quorate/quorate/messaging"
 )
 
 const dumpAgent = fencing.DumpAgent
 
-// IsUsable reports whether a cluster may act on evidence at all. Evidence can be wrong, and a node that was removed on
-// it keeps its resources until its own timeout ends. That is harmless only if every recovery waits for a fencing.
-func IsUsable(root *etree.Element, cluster options.Cluster) bool {
-	return cluster.Bool("stonith-enabled") &&
-		!skipsFencing(document.Section(root, "resources")) && !skipsFencing(document.Section(root, "rsc_defaults"))
+// Fencing returns the value of [messaging.FencingKey] for a cluster. Only with [messaging.FencingAll] may the cluster
+// act on evidence. Evidence can be wrong, and a node that was removed on it keeps its resources until its own timeout
+// ends. That is harmless only if every recovery waits for a fencing.
+func Fencing(root *etree.Element, cluster options.Cluster) string {
+	switch {
+	case !cluster.Bool("stonith-enabled"):
+		return messaging.FencingNone
+	case skipsFencing(document.Section(root, "resources")), skipsFencing(document.Section(root, "rsc_defaults")):
+		return messaging.FencingSome
+	}
+	return messaging.FencingAll
 }
 
 // skipsFencing reports whether e contains a setting that lets a service start without waiting for a fencing.
@@ -78,7 +85,7 @@ func switchesPower(d fencing.Device) bool {
 
 func reportsPowerOf(d fencing.Device, target string) bool {
 	can, _ := d.Targets(target)
-	return can && switchesPower(d) && d.HasStatus && d.Options.Verb("status") == "status" && fence.TrustsOff(d.Agent, d.Params)
+	return can && switchesPower(d) && d.HasStatus && d.Options.Verb("status") == "status" && fenceparam.TrustsOff(d.Agent, d.Params)
 }
 
 // sessionOf returns a key that is the same for all devices whose agents might compete for one session or port. A power

@@ -337,6 +337,7 @@ func (c *controller) delegateAction(a step.Action) {
 		c.stopAsking(a.Token)
 	case step.ReportGone:
 		c.reportGone(a.Evidence)
+	case step.AnnounceFencing: // The simulated ring has neither closed ports nor a quorum lease.
 	case step.QueryFenceTarget: // A simulated device without a host list controls every node.
 	case step.DescribeFence:
 		c.deliver(answerStream, c.describe(a.Agent))
