@@ -6,7 +6,7 @@
 // name, such as external/ipmi, refers to a cluster-glue plugin, which is run through the
 // stonith program.
 //
-// [Class.Call] runs one action on a device. [ParseOptions] parses the pcmk_* parameters. The methods of [Options]
+// [Class.Call] runs one action on a device. [fenceparam.ParseOptions] parses the pcmk_* parameters. The methods of [fenceparam.Options]
 // determine which nodes a device can fence, the device's name for each node, and the timeouts and retries. The
 // controller, not this package, chooses the device, the delay and the node that runs the agent.
 //

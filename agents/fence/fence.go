@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/fenceparam"
 	"github.com/quorate/quorate/internal/value"
 )
 
@@ -89,7 +90,7 @@ type Call struct {
 
 // Find returns the path of an agent.
 func (c *Class) Find(agent string) (string, error) {
-	if isPlugin(agent) {
+	if fenceparam.IsPlugin(agent) {
 		if p, ok := c.installedPlugins()[agent]; ok {
 			return p, nil
 		}
@@ -171,7 +172,7 @@ func (c *Class) runAgent(ctx context.Context, call Call, began time.Duration) ag
 		o.Stdout = secrets.Blank(o.Stdout)
 	}
 	r := o.Result("Fence agent", path, call.Timeout, func(code int) agents.ExitCode {
-		if code == 2 && call.Action == "status" && !isPlugin(call.Agent) {
+		if code == 2 && call.Action == "status" && !fenceparam.IsPlugin(call.Agent) {
 			return agents.InvalidParam
 		}
 		if code != 0 {
@@ -189,8 +190,8 @@ func (c *Class) runAgent(ctx context.Context, call Call, began time.Duration) ag
 func (c *Class) buildCommand(ctx context.Context, path string, call Call) (exec.Command, error) {
 	// Ignore invalid device options. They were already reported when the device was
 	// registered.
-	opts, _ := ParseOptions(call.Params)
-	if isPlugin(call.Agent) {
+	opts, _ := fenceparam.ParseOptions(call.Params)
+	if fenceparam.IsPlugin(call.Agent) {
 		return c.pluginCommand(call, opts)
 	}
 	var info Info
@@ -244,7 +245,7 @@ func (c *Class) Hosts(ctx context.Context, call Call) ([]string, agents.Result) 
 	if r.Status != agents.StatusDone || r.Exit != agents.OK {
 		return nil, r
 	}
-	return ParseHosts(exec.Printable(r.Stdout)), r
+	return fenceparam.ParseHosts(exec.Printable(r.Stdout)), r
 }
 
 // Info returns a summary of an agent's metadata.
@@ -276,7 +277,7 @@ func (c *Class) metadata(ctx context.Context, agent string) (string, error) {
 		return "", err
 	}
 	return c.cache.Get(ctx, path, func(ctx context.Context) (string, error) {
-		if !isPlugin(agent) {
+		if !fenceparam.IsPlugin(agent) {
 			return c.fetchMetadata(ctx, path, exec.Command{Path: path, Stdin: []byte("action=metadata\n")})
 		}
 		runner, err := exec.Find(c.cfg.Dirs, pluginRunner)

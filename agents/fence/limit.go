@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 // A limiter enforces pcmk_action_limit on this node. The zero value is ready for use.
@@ -33,7 +34,7 @@ func switches(action string) bool { return action == "off" || action == "reboot"
 // An action that switches a machine goes before all queries. It waits for at most half of its timeout and then runs in
 // any case, because a hung query must not prevent a fencing.
 func (l *limiter) acquire(ctx context.Context, ck clock.Clock, call Call) (release func()) {
-	opts, _ := ParseOptions(call.Params) // An invalid limit counts as the default.
+	opts, _ := fenceparam.ParseOptions(call.Params) // An invalid limit counts as the default.
 	isUrgent := switches(call.Action)
 	var expired <-chan time.Time
 	if wait := call.Timeout; wait > 0 {

@@ -11,14 +11,12 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/internal/fenceparam"
 	"github.com/quorate/quorate/internal/value"
 )
 
 // pluginRunner is the cluster-glue program that loads a plugin and runs one action.
 const pluginRunner = "stonith"
-
-// isPlugin reports whether an agent name refers to a cluster-glue plugin.
-func isPlugin(agent string) bool { return !strings.HasPrefix(agent, "fence_") }
 
 // installedPlugins maps the names of the installed plugins to their files.
 func (c *Class) installedPlugins() map[string]string {
@@ -43,14 +41,14 @@ func (c *Class) installedPlugins() map[string]string {
 
 // pluginCommand returns the command that runs an action of a plugin. The parameters are
 // passed in the environment, because any user can read the arguments of a process.
-func (c *Class) pluginCommand(call Call, o Options) (exec.Command, error) {
+func (c *Class) pluginCommand(call Call, o fenceparam.Options) (exec.Command, error) {
 	action, err := pluginAction(o.Verb(call.Action), o.Port(call.Target))
 	if err != nil {
 		return exec.Command{}, fmt.Errorf("fence: %s: %w", call.Agent, err)
 	}
 	cmd := exec.Command{Args: append([]string{"-t", call.Agent, "-E"}, action...)}
 	for _, name := range slices.Sorted(maps.Keys(call.Params)) {
-		if !isInternalParam(name) {
+		if !fenceparam.IsInternal(name) {
 			cmd.Env = append(cmd.Env, name+"="+call.Params[name])
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 const runnerScript = `#!/bin/sh
@@ -42,7 +43,7 @@ func TestStonithPluginsAndTheirHostsAreListed(t *testing.T) {
 	if got, err := c.List(t.Context(), ""); err != nil || !slices.Equal(got, []string{"external/pdu", "null"}) {
 		t.Errorf("list: %q, %v", got, err)
 	}
-	if info, err := c.Info(t.Context(), "external/pdu"); err != nil || (Options{}).Check(info) != DynamicList || !info.Supports("reboot") {
+	if info, err := c.Info(t.Context(), "external/pdu"); err != nil || (fenceparam.Options{}).Check(info.Actions) != fenceparam.DynamicList || !info.Supports("reboot") {
 		t.Errorf("info: %+v, %v", info, err)
 	}
 	if got, r := c.Hosts(t.Context(), Call{Agent: "null", Params: map[string]string{"hostlist": "a b"}}); !slices.Equal(got, []string{"a", "b"}) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 // Run runs an action of a STONITH resource.
@@ -70,7 +71,7 @@ func (c *Class) start(ctx context.Context, req agents.Request) agents.Result {
 // monitorDevice runs the device's monitor action, with retries. The timeout starts when the device is free, because
 // a device that is busy with a fencing has not failed.
 func (c *Class) monitorDevice(ctx context.Context, req agents.Request) agents.Result {
-	opts, _ := ParseOptions(req.Params)
+	opts, _ := fenceparam.ParseOptions(req.Params)
 	ck := c.clock()
 	release := c.limiter.acquire(ctx, ck, Call{Device: req.Instance, Params: req.Params, Action: "monitor"})
 	if release == nil {

@@ -4,7 +4,7 @@
 package options
 
 // usedByFencing lists the packages that read the parameters of fence devices.
-var usedByFencing = []string{"agents/fence"}
+var usedByFencing = []string{"internal/fenceparam"}
 
 // deviceParameters are the fence device parameters that the cluster itself interprets. The per-action
 // parameters are generated from deviceActions.

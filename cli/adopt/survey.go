@@ -258,6 +258,7 @@ func (j *job) checkCIB() {
 func (j *job) checkSchema() {
 	if j.to == stackQuorate {
 		j.remarks = append(j.remarks, j.before.Remarks()...)
+		j.obstacles = append(j.obstacles, j.before.FencingObstacles()...)
 	} else if name := j.before.Schema(); name != "none" && name != schema.Latest() && !schema.Older(name) {
 		j.obstacles = append(j.obstacles, fmt.Sprintf("Pacemaker %s does not know the schema %s: run 'crm "+
 			"configure schema %s'", cli.PacemakerVersion, name, schema.Latest()))

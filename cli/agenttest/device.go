@@ -12,10 +12,11 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 func (t *testRun) testFenceAgent(ctx context.Context, class *fence.Class) error {
-	if _, err := fence.ParseOptions(t.params); err != nil {
+	if _, err := fenceparam.ParseOptions(t.params); err != nil {
 		return exit.Errorf(exit.Usage, "%v", err)
 	}
 	if self, _ := os.Hostname(); t.powerCycle && strings.EqualFold(strings.Split(self, ".")[0], strings.Split(t.node, ".")[0]) {

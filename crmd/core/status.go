@@ -75,7 +75,7 @@ func (c *Core) FenceDevices(node string) []string {
 	}
 	var list []string
 	for _, d := range fencing.Registered(c.view.Root, c.view.Now.Wall, "") {
-		if can, _ := d.Targets(node); node == "" || can {
+		if can, _ := d.Targets(node); node == "" || can && !d.IsBarredFor(node) {
 			list = append(list, d.ID)
 		}
 	}

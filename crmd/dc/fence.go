@@ -31,7 +31,7 @@ func newFencer(c *view.Cluster) *fencer {
 	f.coordinator.IsMigrating = f.isMigrating
 	f.coordinator.LongestStall = func() time.Duration { return f.Timeouts.Reform() }
 	f.coordinator.LevelsOf = func(target string) ([][]fencing.Device, bool) {
-		return f.levelsFor("off", target), f.Root != nil
+		return f.levelsFor("reboot", target), f.Root != nil
 	}
 	return f
 }
@@ -292,8 +292,9 @@ func (f *fencer) startFencing(req fencing.Request) {
 	} else if name := f.Remote(req.Target); name != "" {
 		req.Target = name
 	}
-	req.Hint = fencing.Hint(f.Root, req.Target)
-	levels := f.levelsFor(req.Action, req.Target)
+	devices := f.Devices("")
+	req.Hint = fencing.Hint(f.Root, devices, req.Action, req.Target)
+	levels := fencing.LevelsTo(req.Action, f.Root, devices, req.Target)
 	if req.Action != "on" {
 		levels = levelsAfter(levels, refuted)
 		if req.Delay == 0 && !req.NoDelay {

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencer"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 // A fixedAgent gives the same result for every action, and records the actions.
@@ -51,7 +52,7 @@ func TestOnlyAPowerSwitchCanReportTheTargetOff(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			d := fencing.Device{ID: "d", Agent: "fence_x", Params: map[string]string{"pcmk_host_list": c.hosts, "plug": c.plug}}
-			d.Options, _ = fence.ParseOptions(d.Params)
+			d.Options, _ = fenceparam.ParseOptions(d.Params)
 			f := &fencer.Fencer{Class: &c.agent, Clock: clock.Runtime()}
 			if isOff, err := f.IsOff(t.Context(), d, "a", 4*time.Second); isOff != c.isOff || (err != nil) != c.hasError {
 				t.Errorf("%s: got %t and the error %v", name, isOff, err)

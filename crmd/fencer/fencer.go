@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 // Agents runs fence agents. [fence.Class] implements it.
@@ -108,7 +109,7 @@ func (j *job) remap(action string) string {
 	if action == "reboot" && j.device.Options.Verb(action) == action && (j.device.Unfences || j.info.OnAutomatic) {
 		return "off"
 	}
-	return j.device.Options.Remap(action, j.info)
+	return j.device.Options.Remap(action, j.info.Actions)
 }
 
 // prepare checks that this node can use the device to run the action against the target.
@@ -194,8 +195,8 @@ func (f *Fencer) sleep(ctx context.Context) bool {
 func (f *Fencer) checkTarget(ctx context.Context, j *job) error {
 	o, target := j.device.Options, j.call.Target
 	known := !o.Excludes(target)
-	switch o.Check(j.info) {
-	case fence.DynamicList:
+	switch o.Check(j.info.Actions) {
+	case fenceparam.DynamicList:
 		hosts, err := f.listHosts(ctx, j)
 		if err != nil && j.call.SelectsTarget(o, j.info) {
 			return f.checkStatus(ctx, j)
@@ -206,11 +207,11 @@ func (f *Fencer) checkTarget(ctx context.Context, j *job) error {
 			return err
 		}
 		known = o.InDynamic(target, hosts)
-	case fence.StatusCheck:
+	case fenceparam.StatusCheck:
 		if known {
 			return f.checkStatus(ctx, j)
 		}
-	case fence.StaticList, fence.NoCheck:
+	case fenceparam.StaticList, fenceparam.NoCheck:
 	}
 	if !known {
 		return &fencing.Failure{Cause: fencing.NotItsTarget, Err: fmt.Errorf("device %s cannot fence %s", j.device.ID, target)}

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 // fakeAgents answers each action with the next result in that action's queue, and repeats the last result when the
@@ -58,7 +59,7 @@ func (f *fakeAgents) Call(_ context.Context, c fence.Call) agents.Result {
 func (f *fakeAgents) Hosts(ctx context.Context, c fence.Call) ([]string, agents.Result) {
 	c.Action = "list"
 	r := f.Call(ctx, c)
-	return fence.ParseHosts(string(r.Stdout)), r
+	return fenceparam.ParseHosts(string(r.Stdout)), r
 }
 
 var (
@@ -67,7 +68,7 @@ var (
 )
 
 func fenceDevice(params map[string]string) fencing.Device {
-	opts, _ := fence.ParseOptions(params)
+	opts, _ := fenceparam.ParseOptions(params)
 	return fencing.Device{ID: "pdu", Agent: "fence_pdu", Params: params, Options: opts}
 }
 
@@ -216,7 +217,7 @@ func scsiFencer(t *testing.T, node string) (f *Fencer, log func() string) {
 // the machine on which it runs, so it cannot unfence any other machine.
 func TestSCSIUnfencingRunsOnlyOnTargetNode(t *testing.T) {
 	params := map[string]string{"pcmk_host_list": "node1 node2", "devices": "/dev/sdz", "passwd": "lrm://"}
-	opts, _ := fence.ParseOptions(params)
+	opts, _ := fenceparam.ParseOptions(params)
 	d := fencing.Device{ID: "disk", Agent: "fence_scsi", Params: params, Options: opts}
 
 	f, log := scsiFencer(t, "node1")

@@ -77,7 +77,7 @@ func (a *Agents) Problems(root *etree.Element, now time.Time) (list []string) {
 	}
 	for _, d := range Registered(root, now, "") {
 		if !d.Unfences && automatic(a.info[d.Agent]) {
-			list = append(list, d.warnNoUnfencing())
+			list = append(list, d.ID+": "+d.Agent+" has to unfence each node before the node runs resources: add meta provides=unfencing")
 		}
 	}
 	return list

@@ -11,8 +11,8 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/fenceparam"
 	"github.com/quorate/quorate/internal/value"
 )
 
@@ -46,8 +46,8 @@ func (d *Device) Delay(action, target string) (base, limit time.Duration) {
 }
 
 // parsedParams does not use d.Options, because a program for the first release sets only d.Params.
-func (d *Device) parsedParams() fence.Options {
-	opts, _ := fence.ParseOptions(d.Params) // Invalid parameters keep their defaults.
+func (d *Device) parsedParams() fenceparam.Options {
+	opts, _ := fenceparam.ParseOptions(d.Params) // Invalid parameters keep their defaults.
 	return opts
 }
 

@@ -5,14 +5,14 @@ package fencing
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/hazard"
 	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/internal/fenceparam"
 	"github.com/quorate/quorate/pengine/sched"
 )
 
@@ -24,7 +24,7 @@ type Device struct {
 	ID      string
 	Agent   string // the fence agent, such as fence_ipmilan
 	Params  map[string]string
-	Options fence.Options // the parameters that the cluster interprets itself
+	Options fenceparam.Options // the parameters that the cluster interprets itself
 	// Unfences is set if the device has to unfence a node before the node can run resources.
 	Unfences bool
 	// OnTarget is set if only the target can run the "on" action. OffOnly is set if the agent has no "on" action.
@@ -33,6 +33,8 @@ type Device struct {
 
 	Banned map[string]bool // the names of the nodes that must not run the device
 	Active map[string]bool // the names of the nodes on which the device is started
+	// Bars lists the uses of the device that are unsafe.
+	Bars []hazard.Bar
 }
 
 // Registered returns the usable fence devices, sorted by ID. Their parameters are
@@ -44,11 +46,17 @@ func Registered(root *etree.Element, now time.Time, on string) []Device {
 		return nil // There is no CIB yet.
 	}
 	list := make([]Device, 0, len(found))
+	bars := map[string][]hazard.Bar{}
+	if len(found) > 0 {
+		for _, b := range hazard.Bars(root, now) {
+			bars[b.Device] = append(bars[b.Device], b)
+		}
+	}
 	for _, d := range found {
-		opts, _ := fence.ParseOptions(d.Params) // Problems reports invalid parameters.
+		opts, _ := fenceparam.ParseOptions(d.Params) // Problems reports invalid parameters.
 		list = append(list, Device{
 			ID: d.ID, Agent: d.Agent, Params: d.Params, Options: opts, Unfences: d.Unfences,
-			Banned: d.Banned, Active: activeNodes(root, d.ID),
+			Banned: d.Banned, Active: activeNodes(root, d.ID), Bars: bars[d.ID],
 		})
 	}
 	return withWatchdog(list, WatchdogWait(options.Read(root, now)))
@@ -84,16 +92,21 @@ func (d *Device) Targets(target string) (can, sure bool) {
 	if d.Options.Excludes(target) {
 		return false, true
 	}
-	switch d.Options.Check(fence.Info{}) {
-	case fence.StaticList, fence.NoCheck:
+	switch d.Options.Check(nil) {
+	case fenceparam.StaticList, fenceparam.NoCheck:
 		return true, true
-	case fence.DynamicList, fence.StatusCheck:
+	case fenceparam.DynamicList, fenceparam.StatusCheck:
 	}
 	return true, false
 }
 
+// IsBarredFor reports whether the device is unsafe for a target in any level.
+func (d *Device) IsBarredFor(target string) bool {
+	return slices.ContainsFunc(d.Bars, func(b hazard.Bar) bool { return b.Level == nil && b.Forbids("reboot", target, nil) })
+}
+
 // IsHeuristic reports whether the device only checks a condition and switches nothing.
-func (d *Device) IsHeuristic() bool { return strings.HasPrefix(d.Agent, "fence_heuristics_") }
+func (d *Device) IsHeuristic() bool { return fenceparam.IsHeuristic(d.Agent) }
 
 // MayName reports whether a successful result of the given fencing level could name the device with the given ID. A
 // result normally names the level's first device, but skips heuristics (devices that only check a condition). A result

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/fenceparam"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -32,7 +32,7 @@ func raceDelays(t *testing.T, lead int, params ...string) (node1, node2 time.Dur
 			name, value, _ := strings.Cut(pair, "=")
 			d.Params[name] = value
 		}
-		d.Options, _ = fence.ParseOptions(d.Params)
+		d.Options, _ = fenceparam.ParseOptions(d.Params)
 		devices = append(devices, d)
 	}
 	one, two := []*status.Node{c.FindNode("node1")}, []*status.Node{c.FindNode("node2")}

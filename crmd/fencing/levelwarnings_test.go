@@ -12,7 +12,7 @@ import (
 )
 
 // warningsForLevels returns the warnings for a cluster whose nodes all have the given fencing levels. The levels
-// can use four devices: "disk" is a storage fencing device, "power" is a power switch, "cycle" can only reboot,
+// can use three devices: "disk" is a storage fencing device, "power" is a power switch,
 // and "slow" has a delay.
 func warningsForLevels(t *testing.T, nodes int, levels ...string) string {
 	t.Helper()
@@ -25,8 +25,6 @@ func warningsForLevels(t *testing.T, nodes int, levels ...string) string {
 		<primitive id="power" class="stonith" type="fence_x"/>
 		<primitive id="disk" class="stonith" type="fence_x">
 			<meta_attributes id="m"><nvpair id="p" name="provides" value="unfencing"/></meta_attributes></primitive>
-		<primitive id="cycle" class="stonith" type="fence_x">
-			<instance_attributes id="c"><nvpair id="o" name="pcmk_off_action" value="reboot"/></instance_attributes></primitive>
 		<primitive id="slow" class="stonith" type="fence_x">
 			<instance_attributes id="i"><nvpair id="d" name="pcmk_delay_base" value="30s"/></instance_attributes></primitive>
 		</resources><constraints/><fencing-topology>`)
@@ -51,8 +49,6 @@ func TestDangerousOrderOfFenceDevicesCausesWarning(t *testing.T) {
 		{"delay on the second device", 3, []string{"power,slow"}, ""},
 		{"power after storage with two nodes", 2, []string{"disk", "power"}, "power is tried after disk"},
 		{"power after storage with three nodes", 3, []string{"disk", "power"}, ""},
-		{"reboot before the other supply is off", 3, []string{"cycle,power"}, "cycle: with pcmk_off_action"},
-		{"reboot while the other supply is off", 3, []string{"power,cycle"}, ""},
 		{"storage after power", 2, []string{"power", "disk"}, ""},
 		{"storage and power in one level", 2, []string{"disk,power"}, ""},
 	} {
@@ -62,33 +58,6 @@ func TestDangerousOrderOfFenceDevicesCausesWarning(t *testing.T) {
 				t.Errorf("the warnings are %q, want %q", got, c.want)
 			}
 		})
-	}
-}
-
-func TestNodeMissingFromFencingTopologyCausesWarning(t *testing.T) {
-	for _, c := range []struct {
-		name, pattern, devices, hosts string
-		warns                         bool
-	}{
-		{"node2 has no level", "node1", "a,b", "node1 node2", true},
-		{"both nodes have the level", "node", "a,b", "node1 node2", false},
-		{"the level has one device", "node1", "b", "node1 node2", false},
-		{"only one device can fence node2", "node1", "a,b", "node1", false},
-	} {
-		root, err := document.Parse(fmt.Appendf(nil, `<cib><configuration><crm_config/>
-			<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>
-			<resources><primitive id="a" class="stonith" type="fence_x"/><primitive id="b" class="stonith" type="fence_x">
-			<instance_attributes id="i"><nvpair id="h" name="pcmk_host_list" value="%s"/></instance_attributes></primitive>
-			</resources><constraints/>
-			<fencing-topology><fencing-level id="l" index="1" target-pattern="%s" devices="%s"/></fencing-topology>
-			</configuration><status/></cib>`, c.hosts, c.pattern, c.devices))
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := strings.Join(Problems(root, wall), "\n")
-		if strings.HasPrefix(got, "node2 has no fencing level") != c.warns || (got != "") != c.warns {
-			t.Errorf("%s: the warnings are %q", c.name, got)
-		}
 	}
 }
 
@@ -103,7 +72,7 @@ func TestIgnoredFencingLevelCausesWarning(t *testing.T) {
 	}{
 		"":                                     {"", 2},
 		general + level(`target="node1"`, "b"): {"", 1},
-		general + level(`target-pattern="node1"`, "b"): {"the fencing level that uses b is ignored for node1", 1},
+		general + level(`target-pattern="node1"`, "b"): {"the level with b would be ignored", 1},
 		level(`target="node1"`, "ping"):                {"the fencing level that uses only ping is ignored", 0},
 	} {
 		root, err := document.Parse(fmt.Appendf(nil, `<cib><configuration><crm_config/><nodes><node id="1" uname="node1"/></nodes>

@@ -12,14 +12,16 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/hazard"
+	"github.com/quorate/quorate/cib/topology"
+	"github.com/quorate/quorate/internal/fenceparam"
 	"github.com/quorate/quorate/pengine/status"
 )
 
 // Problems returns a one-line warning for each mistake in the fencing configuration: invalid parameter values,
-// unknown node names, one plug for several nodes, and topology levels that are missing, lack a device or have a
-// dangerous order.
+// unknown node names, devices that are not used because they are unsafe, and topology levels that lack a device or have
+// a dangerous order.
 func Problems(root *etree.Element, now time.Time) []string {
 	c, err := status.Unpack(root, status.Settings{Now: now})
 	if err != nil {
@@ -30,16 +32,24 @@ func Problems(root *etree.Element, now time.Time) []string {
 	for _, d := range devices {
 		list = append(list, d.problems(c)...)
 		list = append(list, d.warnIgnoredHosts(c)...)
-		list = append(list, d.warnSharedPlug(c, devices)...)
 	}
-	return slices.Concat(list, topologyProblems(c, devices), levelOrderProblems(c, devices), missingLevelProblems(c, devices),
-		ignoredLevelProblems(c, devices), rebootInLevelProblems(c, devices), reservationProblems(c, devices),
-		oldPillProblems(c, devices))
+	return slices.Concat(UnusedDevices(root, now), list, topologyProblems(c, devices), levelOrderProblems(c, devices),
+		heuristicLevelProblems(c, devices))
+}
+
+// UnusedDevices returns one line for each hazard that keeps the cluster from using a configured fence device.
+func UnusedDevices(root *etree.Element, now time.Time) (list []string) {
+	for _, b := range hazard.Bars(root, now) {
+		if text := "unsafe fencing is not used, because " + b.String(); !b.OnlyOff && !slices.Contains(list, text) {
+			list = append(list, text)
+		}
+	}
+	return list
 }
 
 func (d *Device) problems(c *status.Cluster) []string {
 	var list []string
-	if _, err := fence.ParseOptions(d.Params); err != nil {
+	if _, err := fenceparam.ParseOptions(d.Params); err != nil {
 		for line := range strings.Lines(err.Error()) {
 			list = append(list, d.ID+": "+strings.TrimPrefix(strings.TrimSpace(line), "fence: "))
 		}
@@ -56,11 +66,6 @@ func (d *Device) problems(c *status.Cluster) []string {
 	case action != "" && action != "reboot":
 		list = append(list, d.ID+": the 'action' parameter is ignored; use pcmk_reboot_action or pcmk_off_action")
 	}
-	plugs := append(slices.Sorted(maps.Values(d.Options.HostMap)), d.Params["plug"], d.Params["port"])
-	if strings.EqualFold(d.Params["method"], "cycle") && strings.Contains(strings.Join(plugs, ""), ",") {
-		list = append(list, d.ID+": with method=cycle, a node's outlets are never all off at the same time, "+
-			"so the node keeps running: use method=onoff")
-	}
 	for _, name := range d.Options.HostList {
 		list = append(list, warnUnknownNode(c, d.ID+": pcmk_host_list", name)...)
 	}
@@ -73,7 +78,7 @@ func (d *Device) problems(c *status.Cluster) []string {
 // warnIgnoredHosts returns a warning if the cluster would not follow the device's configured host list. For
 // example, another parameter might cause the device to be used for nodes that are not in the list.
 func (d *Device) warnIgnoredHosts(c *status.Cluster) []string {
-	if check := d.Options.HostCheck; len(d.Options.HostList) > 0 && (check == fence.NoCheck || check == fence.DynamicList) {
+	if check := d.Options.HostCheck; len(d.Options.HostList) > 0 && (check == fenceparam.NoCheck || check == fenceparam.DynamicList) {
 		return []string{fmt.Sprintf("%s: pcmk_host_list is ignored with pcmk_host_check=%s, so the device may be used for "+
 			"other nodes too: remove one of the two parameters", d.ID, check)}
 	}
@@ -96,7 +101,7 @@ func (d *Device) warnIgnoredHosts(c *status.Cluster) []string {
 		}
 		for pair := range document.Children(set, "nvpair") {
 			name := document.Get(pair, "name")
-			o, _ := fence.ParseOptions(map[string]string{name: document.Get(pair, "value")})
+			o, _ := fenceparam.ParseOptions(map[string]string{name: document.Get(pair, "value")})
 			if at := slices.IndexFunc(o.Hosts(), d.Options.Excludes); at >= 0 {
 				return []string{fmt.Sprintf("%s is never used for %s, because %s lists that node only in an "+
 					"attribute set that has a rule: define a separate device for the node", d.ID, o.Hosts()[at], name)}
@@ -104,27 +109,6 @@ func (d *Device) warnIgnoredHosts(c *status.Cluster) []string {
 		}
 	}
 	return nil
-}
-
-// warnSharedPlug returns a warning if the device always switches the same plug, but would be tried for several nodes. It
-// could then switch off the wrong machine and report success.
-func (d *Device) warnSharedPlug(c *status.Cluster, devices []Device) []string {
-	param := fence.Call{Agent: d.Agent, Params: d.Params}.FixedPlug(d.Options)
-	if param == "" {
-		return nil
-	}
-	var targets []string
-	for _, n := range c.Nodes {
-		_, isUsed := findDevices(slices.Concat(Levels(c.Root, devices, n.Name)...), []string{d.ID})
-		if can, _ := d.Targets(n.Name); can && isUsed && !n.IsGuest() {
-			targets = append(targets, n.Name)
-		}
-	}
-	if len(targets) < 2 {
-		return nil
-	}
-	return []string{fmt.Sprintf("%s: %s is the same for %s and %s, so the device may fence the wrong machine: "+
-		"name one node in pcmk_host_list, or replace %[2]s with pcmk_host_map", d.ID, param, targets[0], targets[1])}
 }
 
 // warnUnknownNode returns a warning if no node has the given name. It returns no warning if the
@@ -158,29 +142,39 @@ func UnknownNode(root *etree.Element, name string) string {
 }
 
 // Hint explains why the configuration makes it impossible to fence a node, or returns "". If no node has the given
-// name, the hint lists the known nodes. If every topology level of the node refers to a missing device, the hint
-// lists the missing devices.
-func Hint(root *etree.Element, name string) string {
+// name, the hint lists the known nodes. If no level is usable, the hint names the devices that are unsafe or missing.
+func Hint(root *etree.Element, devices []Device, action, name string) string {
 	if text := UnknownNode(root, name); text != "" || root == nil {
 		return text
 	}
-	ids := levelsFor(root, name)
-	if len(ids) == 0 {
+	if len(LevelsTo(action, root, devices, name)) > 0 {
 		return ""
 	}
-	devices := Registered(root, time.Time{}, "")
+	if why := whyBarred(root, devices, action, name); why != "" {
+		return why
+	}
+	levels, _ := topology.Of(root, name)
 	var missing []string
-	for _, index := range slices.Sorted(maps.Keys(ids)) {
-		lacks := slices.DeleteFunc(ids[index], func(id string) bool {
+	for _, l := range levels {
+		missing = append(missing, slices.DeleteFunc(l.Devices, func(id string) bool {
 			return slices.ContainsFunc(devices, func(d Device) bool { return d.ID == id })
-		})
-		if len(lacks) == 0 {
-			return ""
-		}
-		missing = append(missing, lacks...)
+		})...)
+	}
+	if len(missing) == 0 {
+		return ""
 	}
 	return "no level of fencing-topology is usable, because these devices are missing or stopped: " +
 		strings.Join(missing, ", ")
+}
+
+// whyBarred explains why the first of a node's unsafe levels is not used, or returns "".
+func whyBarred(root *etree.Element, devices []Device, action, name string) string {
+	for _, level := range configuredLevels(root, devices, name) {
+		if bars := barsOf(level, action, name); len(bars) > 0 {
+			return bars[0].String()
+		}
+	}
+	return ""
 }
 
 func topologyProblems(c *status.Cluster, devices []Device) []string {
@@ -190,11 +184,11 @@ func topologyProblems(c *status.Cluster, devices []Device) []string {
 		if target := document.Get(l, "target"); target != "" {
 			list = append(list, warnUnknownNode(c, where, target)...)
 		}
-		if _, err := patternOf(l); err != nil {
+		if _, err := topology.Pattern(l); err != nil {
 			list = append(list, fmt.Sprintf("%s has an invalid target-pattern; correct it: %v", where, err))
 		}
-		for id := range strings.SplitSeq(document.Get(l, "devices"), ",") {
-			if id = strings.TrimSpace(id); !slices.ContainsFunc(devices, func(d Device) bool { return d.ID == id }) {
+		for _, id := range topology.Devices(l) {
+			if !slices.ContainsFunc(devices, func(d Device) bool { return d.ID == id }) {
 				list = append(list, fmt.Sprintf("%s is never used, because fence device %s does not exist or is stopped", where, id))
 			}
 		}

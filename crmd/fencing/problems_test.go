@@ -54,45 +54,43 @@ func TestConfigurationMistakesCauseWarnings(t *testing.T) {
 	}
 }
 
-func TestWarningIfFenceSBDSwitchesNodesOff(t *testing.T) {
-	const level = `<fencing-topology><fencing-level id="l" index="1" target-pattern=".*" devices="pdu,sbd"/></fencing-topology>`
-	for _, c := range []struct {
-		agent, action, param, topology string
-		warns                          bool
-	}{
-		{"fence_sbd", "reboot", "method=cycle", "", false},
-		{"fence_sbd", "off", "method=cycle", "", true},
-		{"fence_sbd", "off", "pcmk_off_action=reboot", "", false},
-		{"fence_sbd", "reboot", "method=onoff", "", true},
-		{"fence_sbd", "reboot", "pcmk_reboot_action=off", "", true},
-		{"fence_sbd", "reboot", "method=cycle", level, true},
-		{"fence_quorate_sbd", "off", "method=cycle", level, false},
-	} {
-		root := device(t, "", c.topology)
-		addPair := func(set *etree.Element, name, value string) {
-			pair := set.CreateElement("nvpair")
-			pair.CreateAttr("name", name)
-			pair.CreateAttr("value", value)
-		}
-		addPair(document.Section(root, "crm_config").CreateElement("cluster_property_set"), "stonith-action", c.action)
-		sbd := document.Section(root, "resources").CreateElement("primitive")
-		sbd.CreateAttr("id", "sbd")
-		sbd.CreateAttr("class", "stonith")
-		sbd.CreateAttr("type", c.agent)
-		name, value, _ := strings.Cut(c.param, "=")
-		addPair(sbd.CreateElement("instance_attributes"), name, value)
-		if got := strings.Join(Problems(root, wall), "\n"); strings.Contains(got, "old poison pill") != c.warns {
-			t.Errorf("%+v: got the warnings %q", c, got)
+func TestUnsafeDeviceIsNotUsed(t *testing.T) {
+	root := device(t, `<nvpair id="a" name="plug" value="1"/><nvpair id="b" name="pcmk_host_list" value="node1 node2"/>`, "")
+	const why = "pdu has the same plug for node1 and node2"
+	devices := Registered(root, wall, "")
+	if levels, hint := Levels(root, devices, "node1"), Hint(root, devices, "reboot", "node1"); len(levels) > 0 || !strings.Contains(hint, why) {
+		t.Errorf("got the levels %v and the hint %q", levels, hint)
+	}
+	if got := Problems(root, wall); len(got) != 1 || !strings.Contains(got[0], why) {
+		t.Errorf("got the warnings %q", got)
+	}
+	options := document.Add(document.Section(root, "crm_config"), "cluster_property_set", "id", "options")
+	document.Add(options, "nvpair", "id", "waiver", "name", "waived-rules", "value", "fence-plug:pdu")
+	if levels := Levels(root, Registered(root, wall, ""), "node1"); len(levels) != 1 {
+		t.Errorf("with a waiver, got the levels %v", levels)
+	}
+}
+
+func TestFenceSBDRebootsButDoesNotSwitchOff(t *testing.T) {
+	root := device(t, "", "")
+	document.Set(document.ByID(root, "primitive", "pdu"), "type", "fence_sbd")
+	for action, want := range map[string]int{"reboot": 1, "off": 0} {
+		if got := LevelsTo(action, root, Registered(root, wall, ""), "node1"); len(got) != want {
+			t.Errorf("%s: got the levels %v", action, got)
 		}
 	}
 }
 
+func hint(root *etree.Element, name string) string {
+	return Hint(root, Registered(root, wall, ""), "reboot", name)
+}
+
 func TestHintForAnUnknownFencingTargetListsTheNodes(t *testing.T) {
 	root := device(t, "", "")
-	if got, want := Hint(root, "node1.example.com"), "there is no node named node1.example.com: the nodes are node1, node2, rem1"; got != want {
+	if got, want := hint(root, "node1.example.com"), "there is no node named node1.example.com: the nodes are node1, node2, rem1"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got := Hint(root, "Node1"); got != "" {
+	if got := hint(root, "Node1"); got != "" {
 		t.Errorf("got %q for a node", got)
 	}
 }
@@ -104,14 +102,14 @@ func TestHintNamesTheMissingFenceDevices(t *testing.T) {
 		broken:                                   "no level of fencing-topology is usable, because these devices are missing or stopped: pdu2, ipmi",
 		broken + fmt.Sprintf(level, 3, 3, "pdu"): "",
 	} {
-		if got := Hint(device(t, "", "<fencing-topology>"+topology+"</fencing-topology>"), "node1"); got != want {
+		if got := hint(device(t, "", "<fencing-topology>"+topology+"</fencing-topology>"), "node1"); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }
 
 // This test checks that the cluster accepts the common formats of pcmk_host_map and pcmk_host_list. The cluster
-// parses both parameters with package fence, so it must accept every format that package fence accepts.
+// parses both parameters with package fenceparam, so it must accept every format that package fenceparam accepts.
 func TestCommonHostMapFormatsAreAccepted(t *testing.T) {
 	for _, params := range []string{
 		`<nvpair id="a" name="pcmk_host_map" value="node1=1;node2=2"/>`,

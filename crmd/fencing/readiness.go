@@ -88,7 +88,7 @@ func Ready(c *status.Cluster) []Readiness {
 		if !n.Online || n.IsGuest() {
 			continue
 		}
-		best := Readiness{Fault: "no fence device is configured for it", foreign: true}
+		best := Readiness{Fault: cmp.Or(whyBarred(c.Root, devices, "reboot", n.Name), "no fence device is configured for it"), foreign: true}
 		for _, level := range slices.Backward(Levels(c.Root, devices, n.Name)) {
 			if r := levelReadiness(c, level, n); r.rank() >= best.rank() {
 				best = r

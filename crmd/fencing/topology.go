@@ -4,23 +4,36 @@
 package fencing
 
 import (
-	"maps"
-	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/rule"
-	"github.com/quorate/quorate/internal/pattern"
+	"github.com/quorate/quorate/cib/hazard"
+	"github.com/quorate/quorate/cib/topology"
 )
 
 // Levels returns the devices to try for a target, level by level. If fencing-topology has no levels for the
 // target, each device that might be able to fence the target forms its own level. In that case, a device comes
-// first if its parameters explicitly list the target. The watchdog always comes last.
+// first if its parameters explicitly list the target. The watchdog always comes last. Levels that could report
+// a false success are left out; see [hazard.Bars].
 func Levels(root *etree.Element, devices []Device, target string) [][]Device {
+	return withoutBarred(configuredLevels(root, devices, target), "reboot", target)
+}
+
+// withoutBarred removes the levels that must not run an action against a target.
+func withoutBarred(levels [][]Device, action, target string) [][]Device {
+	return slices.DeleteFunc(levels, func(level []Device) bool { return len(barsOf(level, action, target)) > 0 })
+}
+
+func barsOf(level []Device, action, target string) (bars []hazard.Bar) {
+	var ids []string
+	for _, d := range level {
+		ids, bars = append(ids, d.ID), append(bars, d.Bars...)
+	}
+	return slices.DeleteFunc(bars, func(b hazard.Bar) bool { return !b.Forbids(action, target, ids) })
+}
+
+func configuredLevels(root *etree.Element, devices []Device, target string) [][]Device {
 	if levels, found := topologyLevels(root, devices, target); found {
 		return levels
 	}
@@ -28,7 +41,7 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	// this target. Keep the devices of that level together, instead of making each device a level of its own.
 	var sure, maybe, last [][]Device
 	grouped := map[string]bool{}
-	for _, ids := range levelsWithInvalidPatterns(root) {
+	for _, ids := range topology.WithInvalidPatterns(root) {
 		if level, complete := findDevices(devices, ids); complete && canFence(level) {
 			maybe = append(maybe, level)
 		}
@@ -51,12 +64,15 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 }
 
 // HasLevels reports whether fencing-topology has levels for a target.
-func HasLevels(root *etree.Element, target string) bool { return len(levelsFor(root, target)) > 0 }
+func HasLevels(root *etree.Element, target string) bool {
+	levels, _ := topology.Of(root, target)
+	return len(levels) > 0
+}
 
 // LevelsTo is like [Levels] for a given action. For "on", it adds the unfencing devices that are not part of any
 // usable level.
 func LevelsTo(action string, root *etree.Element, devices []Device, target string) [][]Device {
-	levels := Levels(root, devices, target)
+	levels := withoutBarred(Levels(root, devices, target), action, target)
 	used := slices.Concat(levels...)
 	for _, d := range devices {
 		can, _ := d.Targets(target)
@@ -72,14 +88,14 @@ func LevelsTo(action string, root *etree.Element, devices []Device, target strin
 // remaining devices might cut only one of two power supplies, and a running node would
 // count as fenced.
 func topologyLevels(root *etree.Element, devices []Device, target string) ([][]Device, bool) {
-	ids := levelsFor(root, target)
+	configured, _ := topology.Of(root, target)
 	var out [][]Device
-	for _, index := range slices.Sorted(maps.Keys(ids)) {
-		if level, complete := findDevices(devices, ids[index]); complete && canFence(level) {
+	for _, l := range configured {
+		if level, complete := findDevices(devices, l.Devices); complete && canFence(level) {
 			out = append(out, level)
 		}
 	}
-	return out, len(ids) > 0
+	return out, len(configured) > 0
 }
 
 // canFence reports whether a level has a device that acts on its target. A heuristic only checks a condition.
@@ -95,94 +111,4 @@ func findDevices(devices []Device, ids []string) (level []Device, complete bool)
 		}
 	}
 	return level, len(level) == len(ids)
-}
-
-// patternOf compiles the target-pattern of a level. A missing pattern is not an error.
-func patternOf(l *etree.Element) (*regexp.Regexp, error) {
-	return pattern.CompileFold(document.Get(l, "target-pattern"))
-}
-
-// levelsWithInvalidPatterns returns the device IDs of each level whose target-pattern cannot be compiled.
-func levelsWithInvalidPatterns(root *etree.Element) [][]string {
-	found := map[string][]string{}
-	for l := range document.Children(document.Section(root, "fencing-topology"), "fencing-level") {
-		if _, err := patternOf(l); err == nil {
-			continue
-		}
-		key := document.Get(l, "index") + " " + document.Get(l, "target-pattern")
-		for id := range strings.SplitSeq(document.Get(l, "devices"), ",") {
-			found[key] = append(found[key], strings.TrimSpace(id))
-		}
-	}
-	var levels [][]string
-	for _, key := range slices.Sorted(maps.Keys(found)) {
-		levels = append(levels, found[key])
-	}
-	return levels
-}
-
-// levelsFor returns the device IDs of each fencing level of a target, keyed by the level's index. A level can
-// select its targets by name, by pattern or by node attribute. If any level selects the target by name, only such
-// levels are used. Otherwise the first pattern or attribute that matches is chosen, and only the levels with that
-// pattern or attribute are used. XML elements with the same index form one level.
-func levelsFor(root *etree.Element, target string) map[int][]string {
-	found := map[int][]string{}
-	kind := ""
-	for l := range document.Children(document.Section(root, "fencing-topology"), "fencing-level") {
-		index, err := strconv.Atoi(document.Get(l, "index"))
-		if err != nil || index < 1 || !levelMatches(root, l, target) {
-			continue
-		}
-		switch k := levelKind(l); {
-		case k == kind:
-		case kind == "" || k == byName:
-			kind = k
-			clear(found)
-		default:
-			continue
-		}
-		for id := range strings.SplitSeq(document.Get(l, "devices"), ",") {
-			if id = strings.TrimSpace(id); !slices.Contains(found[index], id) {
-				found[index] = append(found[index], id)
-			}
-		}
-	}
-	return found
-}
-
-const byName = "name"
-
-// levelKind returns a key that describes how a level selects its targets. Levels with the
-// same key belong together.
-func levelKind(l *etree.Element) string {
-	if document.Get(l, "target") != "" {
-		return byName
-	}
-	return strings.Join([]string{
-		document.Get(l, "target-pattern"), document.Get(l, "target-attribute"),
-		document.Get(l, "target-value"),
-	}, "\x00")
-}
-
-func levelMatches(root, l *etree.Element, target string) bool {
-	if t := document.Get(l, "target"); t != "" {
-		return strings.EqualFold(t, target)
-	}
-	if document.Get(l, "target-pattern") != "" {
-		re, err := patternOf(l)
-		return err == nil && re.MatchString(target)
-	}
-	name := document.Get(l, "target-attribute")
-	nodes := document.Section(root, "nodes")
-	if name == "" || nodes == nil {
-		return false
-	}
-	for n := range document.Children(nodes, "node") {
-		if strings.EqualFold(document.Get(n, "uname"), target) {
-			attrs := map[string]string{}
-			rule.Blocks(document.Resolved(root, n), "instance_attributes", "", &rule.Input{}, attrs)
-			return attrs[name] == document.Get(l, "target-value")
-		}
-	}
-	return false
 }

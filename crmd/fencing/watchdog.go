@@ -11,9 +11,9 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 // WatchdogAgent is the agent name of the watchdog fence device, which only waits for the target's watchdog to
@@ -71,7 +71,7 @@ func WatchdogFor(d Device, wait, reform time.Duration) Device {
 	params["pcmk_action_limit"] = "-1"
 	params["pcmk_off_timeout"] = limit
 	params["pcmk_reboot_timeout"] = limit
-	d.Options, _ = fence.ParseOptions(params)
+	d.Options, _ = fenceparam.ParseOptions(params)
 	return d
 }
 

@@ -122,7 +122,7 @@ var purePackages = []string{
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls",
 	"crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing", "crmd/survival",
-	"crmd/internal/nodes", "crmd/internal/evidence",
+	"crmd/internal/nodes", "crmd/internal/evidence", "cib/topology", "internal/fenceparam",
 	"agents/sbd", "lrmd/queue", "lrmd/certificate",
 	"admin/health", "admin/check", "admin/preview", "admin/resource", "admin/node", "internal/sensitive", "pengine/decisions", "internal/release",
 	"console/view", "console/form", "console/plan",

@@ -102,9 +102,9 @@ func TestCheckFindsAWrongFencePassword(t *testing.T) {
 	}
 	c.run(device, "sh", "-ec", fakeFenceDevices)
 	c.awaitOutput(device, "ss -lntu", ":623")
-	c.run(node1, "sh", "-ec", "crm configure primitive bmc stonith:fence_ipmilan params ip=198.51.100.12 username=admin password=secret "+
-		"pcmk_host_list='node1 node2 node3' op monitor interval=60s; crm configure property stonith-enabled=true")
+	c.run(node1, "sh", "-ec", "for n in 1 2 3; do crm configure primitive bmc$n stonith:fence_ipmilan params ip=198.51.100.12 "+
+		"username=admin password=secret pcmk_host_list=node$n op monitor interval=60s; done; crm configure property stonith-enabled=true")
 	c.awaitCheck(node1, 0, "OK")
-	c.run(node1, "crm", "resource", "param", "bmc", "set", "password", "hunter2")
-	c.awaitCheck(node1, 2, `CRITICAL \[fence-device\] the fence device bmc .*password`, `CRITICAL \[unfenceable\] (?s:.*)`)
+	c.run(node1, "crm", "resource", "param", "bmc1", "set", "password", "hunter2")
+	c.awaitCheck(node1, 2, `CRITICAL \[fence-device\] the fence device bmc1 .*password`, `CRITICAL \[unfenceable\] (?s:.*)`)
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 // Attr is the node_state attribute that stores a [Record]. Unlike a transient attribute, Attr is kept when the
@@ -59,7 +60,7 @@ type Use struct {
 // value if the device uses no keys. It also returns the zero value if the key depends on the node's position in
 // the nodelist and that position is unknown.
 func UseOf(d fencing.Device, node string, positions map[string]int) Use {
-	disks := d.ReservedDisks()
+	disks := fenceparam.ReservedDisks(d.Agent, d.Params)
 	if len(disks) == 0 {
 		return Use{}
 	}

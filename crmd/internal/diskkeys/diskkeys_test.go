@@ -7,9 +7,9 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 func TestReservationKeyIsDerivedFromAgentArguments(t *testing.T) {
@@ -28,7 +28,7 @@ func TestReservationKeyIsDerivedFromAgentArguments(t *testing.T) {
 		{"fence_mpath", params{"plug": "7"}, "7"},
 		{"fence_brocade", params{"plug": "7"}, ""},
 	} {
-		opts, err := fence.ParseOptions(tc.params)
+		opts, err := fenceparam.ParseOptions(tc.params)
 		if err != nil {
 			t.Fatal(err)
 		}

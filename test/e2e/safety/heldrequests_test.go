@@ -155,7 +155,7 @@ func TestFencingIsRepeatedAfterWrongOutletWasSwitched(t *testing.T) {
 		c.awaitOutput(1, "crmadmin -D", "node1")
 		if faulty {
 			c.pause(2 * time.Second)
-			t.Log(c.try(1, "stonith_admin --reboot node3"))
+			t.Log(c.try(1, "stonith_admin --reboot node3 --force"))
 		}
 		c.start(2)
 		c.awaitCreation("active-node1")

@@ -82,7 +82,7 @@ func TestInquoratePartitionCanFenceOwnMemberWithPoisonPill(t *testing.T) {
 		c.shutDown(n)
 	}
 	c.awaitOutput(1, "crm_mon -1", "WITHOUT quorum")
-	c.spawn(1, "quorate", "stonith_admin", "--reboot", "node2")
+	c.spawn(1, "quorate", "stonith_admin", "--reboot", "node2", "--force")
 	c.awaitReset(2)
 	c.awaitOutput(1, "crm_mon -1", "OFFLINE: [ node2")
 }

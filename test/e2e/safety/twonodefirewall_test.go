@@ -33,6 +33,7 @@ func TestFencingDelayProtectsNodeWhosePeerStopsReceiving(t *testing.T) {
 	for title, delay := range map[string]string{
 		"priority delay": "\nproperty priority-fencing-delay=15s",
 		"device delay":   "pcmk_delay_base=15s",
+		"head start":     "",
 	} {
 		t.Run(title, func(t *testing.T) {
 			withControl(t, func(t *testing.T, faulty bool) {

@@ -195,15 +195,9 @@ func TestFencingLevelRevokesAccessToEveryDisk(t *testing.T) {
 }
 
 func TestVerifyWarnsAboutIncompleteSCSIFencingSetup(t *testing.T) {
-	for want, config := range map[string]string{
-		"can still access the disks of shared": hashedDevice("other") + hashedDevice("shared"),
-		"has to unfence each node":             strings.Replace(hashedDevice("shared"), " meta provides=unfencing", "", 1),
-	} {
-		t.Run(want, func(t *testing.T) {
-			if out, _ := twoDiskCluster(t, config).try(1, "crm_verify -LV"); !strings.Contains(out, want) {
-				t.Errorf("crm_verify printed %q", out)
-			}
-		})
+	out, _ := twoDiskCluster(t, hashedDevice("other")+hashedDevice("shared")).try(1, "crm_verify -LV")
+	if !strings.Contains(out, "could still write to the disks of shared") {
+		t.Errorf("crm_verify printed %q", out)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/schema"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pengine/status"
@@ -128,6 +129,14 @@ func (s *State) Obstacles() []string {
 			"set no-quorum-policy=stop during the migration")
 	}
 	return out
+}
+
+// FencingObstacles lists the fence devices that Pacemaker uses and Quorate would not, because they are unsafe.
+func (s *State) FencingObstacles() []string {
+	if !s.result.Cluster.Options.FencingEnabled {
+		return nil
+	}
+	return fencing.UnusedDevices(s.root, s.now)
 }
 
 // Remarks lists the settings that Quorate does not honor.

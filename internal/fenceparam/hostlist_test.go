@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package fence
+package fenceparam
 
 import "testing"
 
@@ -9,7 +9,7 @@ import "testing"
 // list or map is malformed. An IPMI device accepts any target name. If it were used for an unlisted node, it would
 // switch off the one machine that it controls and report that the unlisted node was fenced.
 func TestDeviceWithMalformedHostListCannotFenceUnlistedNodes(t *testing.T) {
-	ipmi := Info{Actions: []string{"status", "off", "reboot"}}
+	ipmi := []string{"status", "off", "reboot"}
 	for _, params := range []map[string]string{
 		{"pcmk_host_list": "node1.cluster.invalid"},
 		{"pcmk_host_list": `"node1"`},

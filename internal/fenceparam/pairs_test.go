@@ -1,18 +1,18 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package fence_test
+package fenceparam_test
 
 import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/internal/fenceparam"
 )
 
 func TestDelayListAcceptsNodeNamesWithLeadingDigits(t *testing.T) {
 	for _, node := range []string{"node1", "1host", "2nd", "1srv"} {
-		o, err := fence.ParseOptions(map[string]string{"pcmk_delay_base": node + ":5s"})
+		o, err := fenceparam.ParseOptions(map[string]string{"pcmk_delay_base": node + ":5s"})
 		own, _ := o.Delay("reboot", node)
 		other, _ := o.Delay("reboot", "other")
 		if err != nil || own != 5*time.Second || other != 0 {
@@ -27,7 +27,7 @@ func TestConflictingEntriesInHostMapAreInvalid(t *testing.T) {
 	for hostMap, isValid := range map[string]bool{
 		"node1:1,2;node2:3": true, "node1:1;node1:1": true, "node1:1;node1:2": false, "node1:1;NODE1:2": false,
 	} {
-		o, err := fence.ParseOptions(map[string]string{"pcmk_host_map": hostMap})
+		o, err := fenceparam.ParseOptions(map[string]string{"pcmk_host_map": hostMap})
 		if (err == nil) != isValid || !o.InStatic("node1") {
 			t.Errorf("%s: got the hosts %v and the error %v", hostMap, o.Hosts(), err)
 		}
