@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/ringconf"
 	"github.com/quorate/quorate/cli/crm/setup"
 	"github.com/quorate/quorate/cli/exit"
@@ -36,6 +37,9 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 		Short: short,
 		Args:  cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, nodes []string) error {
+			if err := cibsource.RequireCluster(io); err != nil {
+				return err
+			}
 			j, err := o.newJob(io, nodes)
 			if err == nil {
 				err = o.execute(ctx, io, j)

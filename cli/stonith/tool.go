@@ -174,10 +174,8 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 	case "deregister-level":
 		return editCIB(ctx, io, o.deregisterLevel)
 	case "fence", "reboot", "unfence", "confirm":
-		if io.Env("CIB_shadow") != "" {
-			// Refuse the command for a shadow copy. Allow it with CIB_file, because scripts that set that variable may
-			// need to fence.
-			return cibsource.RequireCluster(io)
+		if err := cibsource.RequireCluster(io); err != nil {
+			return err
 		}
 	}
 	c, err := cibsource.Controller(io)
@@ -287,7 +285,7 @@ func (o *options) fence(ctx context.Context, io *cli.IO, c crmd.Controller, acti
 		verb = "unfence"
 	}
 	switch failed, ok := errors.AsType[*crmd.FenceError](err); {
-	case errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, ipc.ErrSilent):
 		why, code = "Timer expired", exit.Timeout
 	case ok && failed.Cause != "":
 		code = codeOf(fencing.Cause(failed.Cause))

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/standin"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/server"
@@ -92,9 +93,12 @@ func TestStonithAdminPrintsTheExpectedOutput(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	io := &cli.IO{Paths: daemon.Paths{Root: root}, Env: func(name string) string {
-		return map[string]string{"CIB_file": filepath.Join(root, "cib.xml")}[name]
-	}}
+	io := &cli.IO{Paths: daemon.Paths{Root: root}, Env: func(string) string { return "" }}
+	stop, err := standin.ServeCIB(io.Paths, filepath.Join(root, "cib.xml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stop()
 	lis, err := ipc.Listen(io.Socket("crmd"))
 	if err != nil {
 		t.Fatal(err)
