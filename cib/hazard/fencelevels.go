@@ -28,6 +28,7 @@ func (f *fencing) ignoredLevels() (bars []Bar) {
 			for _, used := range t.configured {
 				if used.Index == l.Index && slices.ContainsFunc(l.Devices, func(id string) bool { return !slices.Contains(used.Devices, id) }) {
 					b.Device, b.Level = used.Devices[0], used.Devices
+					b.Problem += fmt.Sprintf(", and level %d cannot be used", l.Index)
 				}
 			}
 			bars = append(bars, b)
@@ -50,9 +51,10 @@ func (f *fencing) missingLevels() (bars []Bar) {
 		for _, group := range slices.DeleteFunc(groups, func(g []*device) bool { return len(g) < 2 }) {
 			for _, d := range group {
 				bars = append(bars, Bar{Device: d.id, Node: t.name, Hazard: Hazard{
-					Object:  t.name,
-					Problem: fmt.Sprintf("%s has no fencing level, so it would count as fenced once either %s or %s succeeds", t.name, group[0].id, group[1].id),
-					Remedy:  fmt.Sprintf("add a level for %s with the devices %s", t.name, strings.Join(idsOf(group), ",")),
+					Object: t.name,
+					Problem: fmt.Sprintf("%s and %s cannot be used for %s without a fencing level, because one success would count although both may be needed",
+						group[0].id, group[1].id, t.name),
+					Remedy: fmt.Sprintf("add a level for %s with the devices %s", t.name, strings.Join(idsOf(group), ",")),
 				}})
 			}
 		}
@@ -82,7 +84,7 @@ func (f *fencing) remainingDisks() (bars []Bar) {
 			if other := deviceOfOtherDisk(level, t.devices()); other != nil {
 				bars = append(bars, Bar{Device: level[0].id, Node: t.name, Level: idsOf(level), Hazard: Hazard{
 					Object:  level[0].id,
-					Problem: fmt.Sprintf("a node that %s has fenced could still write to the disks of %s", level[0].id, other.id),
+					Problem: fmt.Sprintf("%s cannot be used alone, because a fenced node could still write to the disks of %s", level[0].id, other.id),
 					Remedy:  "list all disks in one device, or put the devices in one fencing level",
 				}})
 			}

@@ -106,7 +106,7 @@ func (f *fencing) fixedPlugUsers(d *device) (param string, assigned, others []st
 func plugHazard(d *device, param string, nodes []string) Hazard {
 	h := Hazard{
 		Object: d.id,
-		Problem: fmt.Sprintf("%s has the same %s for %s and %s, so it would fence the wrong machine",
+		Problem: fmt.Sprintf("%s cannot be used, because it has the same %s for %s and %s and would fence the wrong machine",
 			d.id, param, nodes[0], nodes[1]),
 		Remedy: "name only the device's own node in pcmk_host_list",
 	}
@@ -150,7 +150,7 @@ func (f *fencing) cycledOutlets() (bars []Bar) {
 		}
 		h := Hazard{
 			Object:  d.id,
-			Problem: d.id + " has method=cycle, so the outlets of a node would never all be off at once",
+			Problem: d.id + " cannot be used with method=cycle, because the outlets of a node would never all be off at once",
 			Remedy:  "use method=onoff",
 		}
 		if strings.Contains(d.params["plug"]+d.params["port"], ",") {
@@ -172,7 +172,7 @@ func (f *fencing) wrongActions() (bars []Bar) {
 			if slices.Contains([]string{"on", "status", "monitor", "list", "metadata"}, d.verb(action)) && !fenceparam.IsHeuristic(d.agent) {
 				bars = append(bars, Bar{Device: d.id, Hazard: Hazard{
 					Object:  d.id,
-					Problem: fmt.Sprintf("%s has pcmk_%s_action=%s, which fences nothing", d.id, action, d.verb(action)),
+					Problem: fmt.Sprintf("%s cannot be used with pcmk_%s_action=%s, which fences nothing", d.id, action, d.verb(action)),
 					Remedy:  "remove that parameter",
 				}})
 			}
@@ -185,8 +185,8 @@ func (f *fencing) wrongActions() (bars []Bar) {
 				if len(switches) > 1 && d.verb("off") == "reboot" {
 					bars = append(bars, Bar{Device: d.id, Level: idsOf(level), Hazard: Hazard{
 						Object: d.id,
-						Problem: d.id + " has pcmk_off_action=reboot in a level of several switches, " +
-							"so it can restore a node's power before the others have cut theirs",
+						Problem: d.id + " cannot be used with pcmk_off_action=reboot in a level of several switches, " +
+							"because it could restore a node's power before the others have cut theirs",
 						Remedy: "remove that parameter",
 					}})
 				}
@@ -209,7 +209,7 @@ func (f *fencing) oldPills() (bars []Bar) {
 		}
 		b := Bar{Device: d.id, Hazard: Hazard{
 			Object:  d.id,
-			Problem: d.id + " would run fence_sbd to switch a node off, which takes an old poison pill for a success",
+			Problem: d.id + " cannot be used to switch a node off, because fence_sbd takes an old poison pill for a success",
 			Remedy:  "use the agent fence_quorate_sbd",
 		}}
 		b.OnlyOff = !switchesOff("reboot") && !switchesOff(f.options.Text("stonith-action"))
@@ -235,7 +235,7 @@ func (f *fencing) missingUnfencing() (bars []Bar) {
 		if fenceparam.ReservedDisks(d.agent, d.params) != nil && !d.unfences && !f.usesUnfencing() {
 			bars = append(bars, Bar{Device: d.id, Hazard: Hazard{
 				Object:  d.id,
-				Problem: d.id + " would never reserve its disks, so a fenced node could still write to them",
+				Problem: d.id + " cannot be used without unfencing, because it would never reserve its disks",
 				Remedy:  "add the meta-attribute provides=unfencing",
 			}})
 		}

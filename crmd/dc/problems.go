@@ -4,6 +4,8 @@
 package dc
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
@@ -41,7 +43,9 @@ func (w *warnings) checkSettings() {
 func (w *warnings) checkDevices() {
 	if !w.devicesChecked {
 		w.devicesChecked = true
-		w.devices = w.warnOnce(append(fencing.Problems(w.Root, w.Now.Wall), w.FenceAgents.Problems(w.Root, w.Now.Wall)...), w.devices)
+		root, now := w.Root, w.Now.Wall
+		problems := slices.Concat(fencing.UnusedDevices(root, now), fencing.Problems(root, now), w.FenceAgents.Problems(root, now))
+		w.devices = w.warnOnce(problems, w.devices)
 	}
 }
 

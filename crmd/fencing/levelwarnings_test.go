@@ -72,8 +72,7 @@ func TestIgnoredFencingLevelCausesWarning(t *testing.T) {
 	}{
 		"":                                     {"", 2},
 		general + level(`target="node1"`, "b"): {"", 1},
-		general + level(`target-pattern="node1"`, "b"): {"the level with b would be ignored", 1},
-		level(`target="node1"`, "ping"):                {"the fencing level that uses only ping is ignored", 0},
+		level(`target="node1"`, "ping"):        {"the fencing level that uses only ping is ignored", 0},
 	} {
 		root, err := document.Parse(fmt.Appendf(nil, `<cib><configuration><crm_config/><nodes><node id="1" uname="node1"/></nodes>
 			<resources><primitive id="a" class="stonith" type="fence_x"/><primitive id="b" class="stonith" type="fence_x"/>

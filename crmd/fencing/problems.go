@@ -20,8 +20,7 @@ import (
 )
 
 // Problems returns a one-line warning for each mistake in the fencing configuration: invalid parameter values,
-// unknown node names, devices that are not used because they are unsafe, and topology levels that lack a device or have
-// a dangerous order.
+// unknown node names, and topology levels that lack a device or have a dangerous order.
 func Problems(root *etree.Element, now time.Time) []string {
 	c, err := status.Unpack(root, status.Settings{Now: now})
 	if err != nil {
@@ -33,14 +32,14 @@ func Problems(root *etree.Element, now time.Time) []string {
 		list = append(list, d.problems(c)...)
 		list = append(list, d.warnIgnoredHosts(c)...)
 	}
-	return slices.Concat(UnusedDevices(root, now), list, topologyProblems(c, devices), levelOrderProblems(c, devices),
+	return slices.Concat(list, topologyProblems(c, devices), levelOrderProblems(c, devices),
 		heuristicLevelProblems(c, devices))
 }
 
 // UnusedDevices returns one line for each hazard that keeps the cluster from using a configured fence device.
 func UnusedDevices(root *etree.Element, now time.Time) (list []string) {
 	for _, b := range hazard.Bars(root, now) {
-		if text := "unsafe fencing is not used, because " + b.String(); !b.OnlyOff && !slices.Contains(list, text) {
+		if text := b.String(); !b.OnlyOff && !slices.Contains(list, text) {
 			list = append(list, text)
 		}
 	}

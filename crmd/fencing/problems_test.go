@@ -56,12 +56,12 @@ func TestConfigurationMistakesCauseWarnings(t *testing.T) {
 
 func TestUnsafeDeviceIsNotUsed(t *testing.T) {
 	root := device(t, `<nvpair id="a" name="plug" value="1"/><nvpair id="b" name="pcmk_host_list" value="node1 node2"/>`, "")
-	const why = "pdu has the same plug for node1 and node2"
+	const why = "pdu cannot be used, because it has the same plug for node1 and node2"
 	devices := Registered(root, wall, "")
 	if levels, hint := Levels(root, devices, "node1"), Hint(root, devices, "reboot", "node1"); len(levels) > 0 || !strings.Contains(hint, why) {
 		t.Errorf("got the levels %v and the hint %q", levels, hint)
 	}
-	if got := Problems(root, wall); len(got) != 1 || !strings.Contains(got[0], why) {
+	if got := UnusedDevices(root, wall); len(got) != 1 || !strings.Contains(got[0], why) {
 		t.Errorf("got the warnings %q", got)
 	}
 	options := document.Add(document.Section(root, "crm_config"), "cluster_property_set", "id", "options")

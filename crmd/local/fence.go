@@ -143,6 +143,13 @@ func (d *delayedRun) postponeIfLate(now time.Duration) {
 	}
 }
 
+// OnEvidenceAnswer handles a fence device's answer to a query for evidence.
+func (l *Node) OnEvidenceAnswer(ev step.EvidenceAnswer) {
+	l.noteAnswer(ev)
+	l.runDelayed()
+	l.updateInquiry()
+}
+
 // endDelayOnEvidence ends the delay before the fencing of a node that is known to be dead. The delay lets the target
 // fence this node first, which a dead node cannot do.
 func (l *Node) endDelayOnEvidence(d *delayedRun) {

@@ -49,13 +49,11 @@ func (l *Node) OnSilences(ev step.Silences) {
 	l.updateInquiry()
 }
 
-// OnEvidenceAnswer handles a fence device's answer to a query for evidence.
-func (l *Node) OnEvidenceAnswer(ev step.EvidenceAnswer) {
+// noteAnswer passes a fence device's answer on to the inquiry.
+func (l *Node) noteAnswer(ev step.EvidenceAnswer) {
 	for _, a := range l.inquiry.Answered(l.situation(), ev) {
 		l.Emit(a)
 	}
-	l.runDelayed()
-	l.updateInquiry()
 }
 
 // PrepareEvidence schedules the queries that show whether the devices know the running members as on. Call it when the
