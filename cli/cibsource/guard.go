@@ -38,7 +38,7 @@ func Guard(io *cli.IO) ipc.DialOption {
 	})
 }
 
-// Controller connects to the node's controller.
+// Controller connects to the node's controller. If the tool works on a file, the controller answers only queries.
 func Controller(io *cli.IO) (crmd.Controller, error) {
-	return crmdclient.Dial(io.Socket("crmd"), ipc.WaitAtMost(agentWait(io)))
+	return crmdclient.Dial(io.Socket("crmd"), ipc.WaitAtMost(agentWait(io)), Guard(io))
 }
