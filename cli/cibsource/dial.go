@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/agentstate"
 	cibclient "github.com/quorate/quorate/cib/client"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/internal/ipc"
@@ -20,11 +21,11 @@ func dial(io *cli.IO, user string) (cib.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if IsCalledByAgent(io) {
-		c = c.WithAnyDisks().WithRetries(monitorRetryLimit(io))
-	}
 	if io.Force {
 		c = c.Forced()
+	}
+	if IsCalledByAgent(io) {
+		return agentstate.Recording(c.WithAnyDisks().WithRetries(monitorRetryLimit(io)).As(user)), nil
 	}
 	return c.As(user), nil
 }
