@@ -30,6 +30,8 @@ func (c *Config) ModifyGroup(group, verb, rsc, position, neighbor string) error 
 	case g.Kind.Name != "group":
 		return fmt.Errorf("element %s is not a group", group)
 	case verb == "remove":
+		before := document.Clone(outermost(g.Element))
+		defer c.inheritRestrictions(before, c.root)
 		return c.leaveGroup(g, rsc)
 	case verb != "add":
 		return fmt.Errorf("syntax: expected add or remove (found %s)", verb)
@@ -78,7 +80,6 @@ func (c *Config) leaveGroup(g grammar.Object, rsc string) error {
 // clone. The constraints might have been the resource's own, because a new group takes over those of its members.
 func (c *Config) noteDeparture(from *etree.Element, rsc string) {
 	for parent := from; grammar.IsResource(parent); parent = parent.Parent() {
-		c.noteLostRestrictions(parent, []string{rsc})
 		for _, con := range c.section("constraints", false).ChildElements() {
 			named := grammar.Mentions(grammar.ObjectOf(con, ""))
 			if slices.Contains(named, document.ID(parent)) && !slices.Contains(named, rsc) {

@@ -4,6 +4,7 @@
 package config
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -28,34 +29,27 @@ func View(root *etree.Element) *Config {
 // original, and the second is the edited version. The caller may read or rebase the Config, but must not edit it.
 func Between(base, root *etree.Element) *Config { return &Config{base: base, root: root} }
 
-// Rebase applies the changes in c to a newer document. It returns the merged configuration and a list of
-// conflicts. If a change in c conflicts with the newer document, the change in c wins. A value that the user set
-// explicitly counts as a change even if it equals the old value.
-func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
+// Rebase applies the changes in c to a newer document. If one of the changed objects is no longer as the user saw it,
+// Rebase returns c itself and [merge.Conflicts]. A value that the user set explicitly counts as a change even if it equals
+// the old value.
+func (c *Config) Rebase(now *etree.Element) (*Config, error) {
 	next := New(now, c.provider)
 	maps.Copy(next.stated, c.stated)
 	next.lines = c.lines
+	var conflicts merge.Conflicts
 	if theirs := next.configuration(); document.Equal(View(c.base).configuration(), theirs) {
-		next.root.InsertChildAt(theirs.Index(), document.Clone(c.configuration()))
-		next.root.RemoveChild(theirs)
-		return next, c.addUnseenConflicts(nil)
-	}
-	own := c.withNodeIDsOf(now)
-	root, conflicts := merge.Diff(own.base, own.root).Apply(now)
-	root, overwritten := own.applyStated(root)
-	next.root = root
-	for _, conflict := range slices.Concat(overwritten, own.resolveRedirectedConstraints(next), own.restoreOverriddenValues(next)) {
-		if !slices.Contains(conflicts, conflict) {
-			conflicts = append(conflicts, conflict)
+		substitute(theirs, document.Clone(c.configuration()))
+	} else {
+		var err error
+		if next.root, err = merge.Diff(c.base, c.root).Apply(now); err != nil {
+			return c, err
 		}
+		conflicts = c.statedConflicts(now)
 	}
-	return next, c.addUnseenConflicts(conflicts)
-}
-
-// RenamedTwice returns the original IDs of the resources that have conflicting renames. A rename conflicts if c
-// gives the resource one new ID and the newer CIB gives it a different one.
-func (c *Config) RenamedTwice(now *etree.Element) []string {
-	return merge.Diff(c.base, c.root).RenamedTwice(now)
+	if conflicts = append(conflicts, c.unseenConflicts()...); len(conflicts) > 0 {
+		return c, conflicts
+	}
+	return next, nil
 }
 
 // CatchUp rebases c onto a newer CIB, so that later edits apply to the current values. If the rebase has
@@ -63,34 +57,49 @@ func (c *Config) RenamedTwice(now *etree.Element) []string {
 //
 // The newer CIB can contain changes by other clients, and CatchUp does not show these changes to the user. The
 // returned Config therefore remembers which version the user has seen (see [Config.Seen]). If the user later
-// overwrites an unseen change, the next [Config.Rebase] reports a conflict.
+// edits an object with an unseen change, the next [Config.Rebase] reports a conflict.
 func (c *Config) CatchUp(now *etree.Element) *Config {
-	next, conflicts := c.Rebase(now)
-	if len(conflicts) > 0 {
+	next, err := c.Rebase(now)
+	if err != nil {
 		return c
 	}
-	next.seen = c.Seen()
+	next.seen, next.shown = c.Seen(), c.shown
 	return next
 }
 
-// addUnseenConflicts checks whether the user's edits overwrite changes that the user has not seen. It appends one
-// conflict to the list for each such edit. Such changes come from other clients, and [Config.CatchUp] merges them into
-// c without telling the user.
-func (c *Config) addUnseenConflicts(list []merge.Conflict) []merge.Conflict {
+// MarkShown records that the user has seen the current version of some objects.
+func (c *Config) MarkShown(list []grammar.Object) {
 	if c.seen == nil {
-		return list
+		return
 	}
-	_, conflicts := merge.Diff(c.base, c.root).Apply(c.seen)
-	for _, conflict := range conflicts {
-		if _, exists := c.Find(conflict.Object); conflict.Gone && (exists || c.section(conflict.Object, false).Parent() != nil) {
-			continue // editing something that another client has just added is not a conflict
-		}
-		conflict.Gone = false
-		if !slices.Contains(list, conflict) {
-			list = append(list, conflict)
+	if c.shown == nil {
+		c.shown = map[string]*etree.Element{}
+	}
+	base := View(c.base)
+	for _, o := range list {
+		if old, ok := base.findCounterpart(o); ok {
+			c.shown[identity(o)[1]] = old.Element
 		}
 	}
-	return list
+}
+
+// unseenConflicts lists the edited objects that [Config.CatchUp] has updated without telling the user.
+func (c *Config) unseenConflicts() merge.Conflicts {
+	if c.seen == nil {
+		return nil
+	}
+	_, err := merge.Diff(c.base, c.root).Apply(c.seen)
+	conflicts, _ := errors.AsType[merge.Conflicts](err)
+	base := View(c.base)
+	conflicts = slices.DeleteFunc(conflicts, func(conflict merge.Conflict) bool {
+		old, _ := base.Find(conflict.Object)
+		// The user could name an object that somebody has just added only after learning about it.
+		return conflict.IsDeletion() || old.Element != nil && document.Equal(c.shown[conflict.Object], old.Element)
+	})
+	for i := range conflicts {
+		conflicts[i].Difference = "changed while this session was open" // the merge has described it backward
+	}
+	return conflicts
 }
 
 // ChangedIDs lists the IDs of the objects that were added, changed or deleted.
@@ -126,22 +135,6 @@ func (c *Config) Line(id string, hide func(string) bool) string {
 		return ""
 	}
 	return grammar.Text(c.Context(), o, grammar.Style{Hide: hide, OneLine: true})
-}
-
-// ConflictLine takes a merge conflict, and formats c's version of the conflicting object on one line. It returns "" if
-// the object has been deleted in c.
-func (c *Config) ConflictLine(conflict merge.Conflict, hide func(string) bool) string {
-	if line := c.Line(conflict.Object, hide); line != "" || conflict.Gone {
-		return line
-	}
-	// The object in the conflict does not exist in c. The conflict might be about an option, and c might store that
-	// option in a different set than the newer CIB does. Search all of c's sets for the option's name.
-	for _, o := range c.Objects() {
-		if isOptions(o) && document.ChildWith(o.Element, "nvpair", "name", conflict.Name) != nil {
-			return c.Line(o.ID, hide)
-		}
-	}
-	return ""
 }
 
 // Diff returns the old form of each changed object, prefixed with "-", and its new form, prefixed

@@ -6,6 +6,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/beevik/etree"
@@ -22,6 +23,8 @@ type Config struct {
 	base *etree.Element // the document as it was read
 	root *etree.Element
 	seen *etree.Element // see [Config.Seen]; nil if it is the same as base
+	// shown holds the objects that the user has seen in a newer version than that in seen.
+	shown map[string]*etree.Element
 	// This map holds the IDs of the elements that the user has set explicitly. An element is included even if the
 	// user set it to the value that it already had.
 	stated map[string]bool
@@ -43,6 +46,14 @@ func New(root *etree.Element, provider func(typ string) string) *Config {
 		document.Add(c.root, "configuration")
 	}
 	return c
+}
+
+// Clone returns a copy of c that can be edited separately.
+func (c *Config) Clone() *Config {
+	return &Config{
+		base: c.base, root: document.Clone(c.root), seen: c.seen, shown: maps.Clone(c.shown),
+		stated: maps.Clone(c.stated), provider: c.provider, lines: c.lines,
+	}
 }
 
 // Root returns the document with all changes applied.

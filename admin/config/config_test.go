@@ -172,7 +172,7 @@ func TestRebaseKeepsConcurrentChanges(t *testing.T) {
 	}
 	document.SetVersions(other.Root(), 0, 9, 3)
 	now, conflicts := c.Rebase(other.Root())
-	if len(conflicts) > 0 {
+	if conflicts != nil {
 		t.Fatal(conflicts)
 	}
 	for _, id := range []string{"mine", "cib-bootstrap-options"} {

@@ -24,7 +24,7 @@ func (c *Config) Update(list []grammar.Object) error {
 	if err := c.Unmask(list); err != nil {
 		return err
 	}
-	return c.update(list)
+	return c.Load(func() error { return c.update(list) })
 }
 
 func (c *Config) update(list []grammar.Object) error {
@@ -265,6 +265,10 @@ func (c *Config) Replace(list []grammar.Object) error {
 	if err := c.Unmask(list); err != nil {
 		return err
 	}
+	return c.Load(func() error { return c.replaceAll(list) })
+}
+
+func (c *Config) replaceAll(list []grammar.Object) error {
 	before := document.Clone(c.root)
 	c.Erase(false)
 	if err := c.update(list); err != nil {
@@ -307,6 +311,10 @@ func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	if err := c.Unmask(list); err != nil {
 		return err
 	}
+	return c.Load(func() error { return c.push(list, nodes) })
+}
+
+func (c *Config) push(list []grammar.Object, nodes bool) error {
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
 	list = c.flatten(list, false)
@@ -364,8 +372,8 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 		}
 		if o.Kind.Name == "node" {
 			c.remove(now.Element)
-		} else if err := c.Delete(o.ID); err != nil {
-			return err
+		} else {
+			c.dissolve(now)
 		}
 	}
 	return nil
@@ -383,6 +391,11 @@ func (c *Config) Exchange(old, list []grammar.Object) error {
 	if err := c.Unmask(list); err != nil {
 		return err
 	}
+	c.MarkShown(old)
+	return c.Load(func() error { return c.exchange(old, list) })
+}
+
+func (c *Config) exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
 	old, list = c.withMembersShownAsXML(old), c.flatten(list, true)
 	replaceable := map[[2]string]bool{}

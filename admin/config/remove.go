@@ -262,13 +262,21 @@ func (c *Config) Notes() []string {
 }
 
 // Delete removes an object from the configuration. If the object has member resources, the members stay in the
-// configuration, and each member inherits the object's constraints and tags. Deleting the last member of a group
+// configuration, and each member inherits the object's constraints, tags and restrictions. Deleting the last member of a group
 // also deletes the group. Deleting a template also deletes the primitives that use the template.
 func (c *Config) Delete(id string) error {
 	o, ok := c.Find(id)
 	if !ok {
 		return c.missing(id, "")
 	}
+	before := document.Clone(outermost(o.Element))
+	c.dissolve(o)
+	c.inheritRestrictions(before, c.root)
+	return nil
+}
+
+// dissolve is [Config.Delete] without the restrictions.
+func (c *Config) dissolve(o grammar.Object) {
 	for _, user := range c.TemplateUsers(o.ID) {
 		if p, ok := c.Find(user); ok {
 			c.remove(p.Element)
@@ -286,10 +294,8 @@ func (c *Config) Delete(id string) error {
 	for e := o.Element; len(heirs) > 0 && grammar.IsResource(e); e = e.Parent() {
 		c.inheritConstraints(document.ID(e), heirs)
 		c.inheritTags(document.ID(e), heirs)
-		c.noteLostRestrictions(e, heirs)
 	}
 	c.remove(o.Element)
-	return nil
 }
 
 // TemplateUsers returns the IDs of the primitives that are based on a template.

@@ -9,6 +9,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/admin/grammar"
+	"github.com/quorate/quorate/cib/agentstate"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/merge"
 )
@@ -52,56 +53,35 @@ func (c *Config) stateAttr(e *etree.Element, name, value string) {
 // edits that left a value unchanged. Call ForgetStated after the cluster has acknowledged those edits.
 func (c *Config) ForgetStated() { clear(c.stated) }
 
-// applyStated writes the values that the user has set explicitly into the result of a merge. If the merged document has
-// a different value, applyStated overwrites that value and reports a conflict.
-//
-// A merge normally skips a value that is the same as before the edit. To make every explicitly set value look changed,
-// applyStated takes these steps:
-//  1. It copies the edited configuration, and replaces each explicitly set value in the copy with a dummy value.
-//  2. It computes the patch that turns the copy into the edited configuration.
-//  3. It applies that patch to the merged document.
-func (c *Config) applyStated(merged *etree.Element) (*etree.Element, []merge.Conflict) {
-	const unknown = "\x00" // XML does not allow this character.
-	blank := document.Clone(c.root)
-	for id, e := range document.NewIndex(document.Child(blank, "configuration")) {
-		for i, a := range e.Attr {
-			// Do not replace the XML attributes that a merge uses to identify an element.
-			identifies := a.Key == "id" || a.Key == "name" || e.Tag == "fencing-level" && a.Key != "devices"
-			if c.stated[id] && !identifies {
-				e.Attr[i].Value = unknown
+// statedConflicts lists the objects and settings that the user has set to their old values, and that a newer CIB has
+// changed. A merge would skip them, so the commit would succeed although the user's values are not in effect.
+func (c *Config) statedConflicts(now *etree.Element) (conflicts merge.Conflicts) {
+	state, base, theirs := agentstate.Of(now, c.root), View(c.base), View(now)
+	was, present := document.NewIndex(base.configuration()), document.NewIndex(theirs.configuration())
+	isStated := func(e *etree.Element) bool { return !isReference(e) && c.stated[document.ID(e)] }
+	compare := func(o grammar.Object, own, old, current *etree.Element) {
+		if document.Equal(own, old) && !document.Equal(own, current) && slices.ContainsFunc(slices.Collect(document.All(own, "")), isStated) {
+			conflicts = append(conflicts, merge.Describe(identity(o)[1], old, current))
+		}
+	}
+	for _, o := range c.Objects() {
+		if !isOptions(o) && o.Kind.Name != "node" {
+			compare(o, withMemberPlaceholders(o.Element), base.ownPart(o), theirs.ownPart(o))
+			continue
+		}
+		for nv := range document.All(o.Element, "nvpair") {
+			if !state.Selects(nv) {
+				compare(o, nv, was[document.ID(nv)], present[document.ID(nv)])
 			}
 		}
 	}
-	merged, conflicts := merge.Diff(blank, c.root).Apply(merged)
-	present := document.NewIndex(document.Child(merged, "configuration"))
-	for own := range document.All(c.configuration(), "") {
-		id := document.ID(own)
-		switch {
-		case !c.stated[id] || present[id] == nil:
-		case own.Tag == "group" && copyOrder(present[id], own, "primitive"):
-			conflicts = append(conflicts, merge.Conflict{Object: id})
-		case own.Tag == "resource_set" && copyOrder(present[id], own, "resource_ref"):
-			conflicts = append(conflicts, merge.Conflict{Object: document.ID(own.Parent())})
-		}
-	}
-	return merged, conflicts
+	return conflicts
 }
 
-// copyOrder reorders the children of dst to match their order in src. It moves only the children with the given tag.
-// Children that are not in src stay in place. It reports whether any child moved.
-func copyOrder(dst, src *etree.Element, tag string) (moved bool) {
-	var shared []*etree.Element
-	var places []int
-	for member := range document.Children(src, tag) {
-		if e := document.ChildWith(dst, tag, "id", document.ID(member)); e != nil && !slices.Contains(shared, e) {
-			shared, places = append(shared, e), append(places, e.Index())
-		}
+// ownPart returns c's version of an object without its member resources, or nil if there is none.
+func (c *Config) ownPart(o grammar.Object) *etree.Element {
+	if found, ok := c.findCounterpart(o); ok {
+		return withMemberPlaceholders(found.Element)
 	}
-	moved = !slices.IsSorted(places)
-	slices.Sort(places)
-	for i, e := range shared {
-		dst.Child[places[i]] = e
-	}
-	dst.ReindexChildren()
-	return moved
+	return nil
 }

@@ -6,5 +6,5 @@
 //
 // [Undo] reverts a change in the current document, even if other changes have been made in the meantime. It skips
 // the parts of the change that have already been reverted. It returns an error if a later change has modified one
-// of the same settings.
+// of the same objects.
 package history

@@ -44,11 +44,11 @@ func TestUndoRevertsChangeOrReportsConflict(t *testing.T) {
 		{"an order", db + web + ip, ip + db + web, ip + db + web, db + web + ip},
 		{"already reverted by hand", web, stopped, web, web},
 		{"already deleted", "", ip, db, db},
-		{"changed again", web, stopped, strings.Replace(stopped, "Stopped", "Promoted", 1), "web.target-role was changed"},
-		{"the new resource was changed", db, db + web, db + stopped, "web was changed"},
-		{"its resource is gone", web + db, stopped + db, db, "web was changed or deleted"},
-		{"recreated with other content", web, "", stopped, "web was changed"},
-		{"another order since", db + web + ip, ip + db + web, web + ip + db, "resources was changed"},
+		{"changed again", web, stopped, strings.Replace(stopped, "Stopped", "Promoted", 1), "web has changed since: target-role=Promoted (was target-role=Stopped)"},
+		{"the new resource has changed", db, db + web, db + stopped, "web has changed"},
+		{"its resource is gone", web + db, stopped + db, db, "web has changed since: deleted"},
+		{"recreated with other content", web, "", stopped, "web has changed"},
+		{"another order since", db + web + ip, ip + db + web, web + ip + db, "resources has changed"},
 	} {
 		got, err := Undo(parse(t, c.now), parse(t, c.before), parse(t, c.after))
 		switch {
@@ -219,27 +219,6 @@ func TestUndoingAMoveDoesNotRestoreDeletedResource(t *testing.T) {
 		if _, err := Undo(parse(t, group(now)), before, after); !errors.Is(err, want) {
 			t.Errorf("with the members %s: got %v, want %v", now, err, want)
 		}
-	}
-}
-
-// This test checks that undoing the removal of a group member puts the member back between its
-// former neighbors. The position of the group's other children, such as meta_attributes, must
-// not affect the result.
-func TestUndoRestoresAGroupMemberToItsOldPosition(t *testing.T) {
-	const meta = `<meta_attributes id="m"/>`
-	group := func(children string) *etree.Element { return parse(t, `<group id="g">`+children+`</group>`) }
-	for _, now := range []string{meta + db + ip, db + ip + meta} {
-		got, err := Undo(group(now), group(db+meta+web+ip), group(db+meta+ip))
-		order := ""
-		for member := range document.All(got, "primitive") {
-			order += " " + document.ID(member)
-		}
-		if err != nil || order != " db web ip" {
-			t.Errorf("with the children %s: got error %v and the members%s", now, err, order)
-		}
-	}
-	if _, err := Undo(group(ip+db), group(db+web+ip), group(db+ip)); !errors.Is(err, ErrConflict) {
-		t.Errorf("after a swap of the neighbors: got %v, want a conflict", err)
 	}
 }
 

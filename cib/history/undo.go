@@ -5,7 +5,6 @@ package history
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/beevik/etree"
 
@@ -26,23 +25,9 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 		}
 	}
 	// Leave out the records of unconfirmed commits. A restored record would be overdue and trigger a rollback.
-	reverse := merge.Diff(trial.Without(after), trial.Without(before))
-	if ids := reverse.RenamedTwice(now); len(ids) > 0 {
-		return nil, fmt.Errorf("%w: %s was renamed or replaced again, so after the undo the resource could run twice",
-			ErrConflict, ids[0])
-	}
-	if ids := reverse.UnintendedClones(now); len(ids) > 0 {
-		return nil, fmt.Errorf("%w: the group of %s was changed or cloned later, so after the undo the resource would run on several nodes",
-			ErrConflict, ids[0])
-	}
-	next, conflicts := reverse.Undo(now)
-	if len(conflicts) > 0 {
-		names := make([]string, len(conflicts))
-		for i, c := range conflicts {
-			names[i] = c.String()
-		}
-		return nil, fmt.Errorf("%w: %s was changed or deleted since; undo the later change first, or edit the configuration by hand",
-			ErrConflict, strings.Join(names, ", "))
+	next, err := merge.Diff(trial.Without(after), trial.Without(before)).Undo(now)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w; undo the later change first, or edit the configuration by hand", ErrConflict, err)
 	}
 	if err := revertSchema(next, before, after); err != nil {
 		return nil, err

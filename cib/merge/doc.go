@@ -1,15 +1,15 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package merge applies a configuration change to a document that others have modified in the meantime. It
-// is a three-way merge that understands the structure of the CIB. The package is pure.
+// Package merge applies a configuration change to a document that others may have modified in the meantime. It has one
+// rule: a change applies only if the objects that it touches are still as its author saw them. Otherwise nothing is
+// applied, and the error shows the differences. The package is pure.
 //
-//	next, conflicts := merge.Diff(asRead, asEdited).Apply(present)
+//	next, err := merge.Diff(asRead, asEdited).Apply(present)
 //
-// Resources are matched by ID regardless of their location, so one side may move a resource into a group
-// while the other changes its parameters. Name-value pairs are matched by name, and fencing levels by target
-// and index. The result is not validated: a constraint from one side may refer to a resource that the other
-// side deleted.
+// An object is a resource together with its parent and the list of its members, a constraint, the fencing topology, or
+// any other child of a section. Nodes and the sets of options hold unrelated settings, so each of their attributes is
+// an object of its own. A change also conflicts if it leaves a reference to something that the other side has deleted.
 //
 // Every way to revert a change uses [Change.Undo]: quorate cib undo, the shell, the console, and the rollback of
 // an unconfirmed commit.

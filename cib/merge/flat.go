@@ -13,8 +13,8 @@ import (
 )
 
 // Configurations are merged in a flat form, in which all resources are siblings below one "pool" element. A "member"
-// element marks the original location of each resource, and comments and text are turned into elements. In this form, a single
-// algorithm can merge content, group membership and order.
+// element marks the original location of each resource, and comments and text are turned into elements. A resource can then be
+// compared without its members, and wherever it is.
 const (
 	tagPool    = "merge-pool"
 	tagMember  = "merge-member"
@@ -69,15 +69,16 @@ func shallowCopy(e *etree.Element) *etree.Element {
 	return out
 }
 
-// assemble converts the flat form back into a configuration. A resource whose group was deleted becomes a
-// top-level resource.
-func (m *merger) assemble(flat *etree.Element) *etree.Element {
-	pool := slices.Collect(document.Children(document.Child(flat, tagPool), ""))
-	unplaced := map[string]*etree.Element{}
-	for _, r := range pool {
-		unplaced[document.ID(r)] = r
-	}
-	placements := m.chooseParents(flat)
+// substitute replaces an element with a copy of another.
+func substitute(old, e *etree.Element) {
+	parent, at := old.Parent(), old.Index()
+	parent.RemoveChildAt(at)
+	parent.InsertChildAt(at, document.Clone(e))
+}
+
+// assemble converts the flat form back into a configuration.
+func assemble(flat *etree.Element) *etree.Element {
+	pool := resourcesOf(flat)
 	var fill func(e *etree.Element) *etree.Element
 	fill = func(e *etree.Element) *etree.Element {
 		out := shallowCopy(e)
@@ -89,8 +90,8 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 			case tagText:
 				out.AddChild(etree.NewText(document.Get(c, "text")))
 			case tagMember:
-				if r := unplaced[id]; r != nil && placements[id] == c {
-					delete(unplaced, id)
+				if r := pool[id]; r != nil {
+					delete(pool, id) // a damaged change must not cause an endless recursion
 					out.AddChild(fill(r))
 				}
 			default:
@@ -99,36 +100,23 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 		}
 		return out
 	}
-	out := fill(flat)
-	for _, r := range pool {
-		if section := document.Child(out, "resources"); section != nil && placements[document.ID(r)] == nil {
-			section.AddChild(fill(r))
-		}
-	}
-	for id := range placements {
-		if !slices.ContainsFunc(pool, func(r *etree.Element) bool { return document.ID(r) == id }) {
-			m.conflicts = append(m.conflicts, Conflict{Object: id, Gone: true})
-		}
+	return fill(flat)
+}
+
+// resourcesOf returns the resources of a flat configuration by ID.
+func resourcesOf(flat *etree.Element) map[string]*etree.Element {
+	out := map[string]*etree.Element{}
+	for r := range document.Children(document.Child(flat, tagPool), "") {
+		out[document.ID(r)] = r
 	}
 	return out
 }
 
-// chooseParents decides where each resource belongs in the merged configuration. It maps each resource ID to the
-// member element that marks that position.
-//
-// A resource can end up in two groups. For example, the change might have moved the resource to group A, while
-// someone else has moved it to group B in the target document. In that case, chooseParents records a conflict and
-// uses the position from the change (group A).
-func (m *merger) chooseParents(flat *etree.Element) map[string]*etree.Element {
-	out := map[string]*etree.Element{}
-	for member := range document.All(flat, tagMember) {
-		id := document.ID(member)
-		if out[id] != nil {
-			m.conflicts = append(m.conflicts, Conflict{Object: id})
-		}
-		if out[id] == nil || m.added[member] || m.added[member.Parent()] {
-			out[id] = member
-		}
+// parentsOf maps the ID of each member of a group, clone or bundle in a flat configuration to the ID of its parent.
+func parentsOf(flat *etree.Element) map[string]string {
+	out := map[string]string{}
+	for m := range document.All(document.Child(flat, tagPool), tagMember) {
+		out[document.ID(m)] = document.ID(m.Parent())
 	}
 	return out
 }

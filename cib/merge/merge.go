@@ -5,270 +5,212 @@ package merge
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib/agentstate"
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Change is the difference between two configurations. It holds an old and a new version of each modified
-// element. For an unchanged element, it holds only a stub that identifies the element. The stub of a group or clone
-// also lists the members.
-type Change struct{ before, after *etree.Element }
+// Apply returns a copy of a document with the change applied. If an object that the change touches has been changed
+// in another way, Apply returns [Conflicts] instead. The result is not validated against the schema.
+func (c Change) Apply(root *etree.Element) (*etree.Element, error) { return c.apply(root, false) }
 
-// A Conflict identifies an object or setting that both sides of a merge have modified, in different ways. The two sides
-// are the change and the document to which the change is applied.
-type Conflict struct {
-	Object string // the ID of a resource, constraint, node or set, or the name of a section
-	Name   string // the parameter or attribute, or "" for the object as a whole
-	Gone   bool   // one side deleted the object, and it stays deleted
-}
+// Undo is [Change.Apply] for a change that reverses an earlier one. It leaves the state of agents as it is.
+func (c Change) Undo(root *etree.Element) (*etree.Element, error) { return c.apply(root, true) }
 
-// String returns OBJECT or OBJECT.NAME.
-func (c Conflict) String() string { return strings.TrimSuffix(c.Object+"."+c.Name, ".") }
-
-// Diff returns the change that turns the configuration of one document into that of another.
-func Diff(before, after *etree.Element) Change {
-	c := Change{flatten(before), flatten(after)}
-	prune(c.before, c.after)
-	return c
-}
-
-// Parse is the inverse of [Change.Bytes].
-func Parse(data []byte) (Change, error) {
-	e, err := document.Parse(data)
-	if err != nil {
-		return Change{}, fmt.Errorf("merge: parse change: %w", err)
+func (c Change) apply(root *etree.Element, keepsState bool) (*etree.Element, error) {
+	m := merger{state: agentstate.Of(root)}
+	before, after, flat := document.Clone(c.before), document.Clone(c.after), flatten(root)
+	if c.partial {
+		fillStubs(before, after, flat)
 	}
-	sides := slices.Collect(document.Children(e, "configuration"))
-	if len(sides) != 2 {
-		return Change{}, errors.New("merge: parse change: expected two configuration elements")
+	if keepsState {
+		m.state.Strip(before)
+		m.state.Strip(after)
 	}
-	return Change{sides[0], sides[1]}, nil
-}
-
-// Bytes encodes the change as XML. Clusters store this encoding, so later releases must be able to parse it.
-func (c Change) Bytes() []byte {
-	return slices.Concat([]byte("<change>"), document.Compact(c.before), document.Compact(c.after), []byte("</change>"))
-}
-
-// Empty reports whether the change has no effect.
-func (c Change) Empty() bool { return document.Equal(c.before, c.after) }
-
-// Apply applies the change to a copy of the document, and returns the copy and any conflicts. Conflicts are
-// resolved in favor of the change, except that a deleted object stays deleted.
-func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) { return c.apply(root, false) }
-
-func (c Change) apply(root *etree.Element, undoes bool) (*etree.Element, []Conflict) {
-	m := merger{added: map[*etree.Element]bool{}, undoes: undoes}
-	flat := flatten(root)
-	lost, renamedTwice := c.lostRenames(flat)
-	for _, id := range lost {
-		m.conflicts = append(m.conflicts, Conflict{Object: id, Gone: slices.Contains(renamedTwice, id)})
+	tolerated := danglingReferences(flat)
+	m.checkPlaces(flat, before, after)
+	m.mergeChildren(flat, before, after)
+	if m.changed || len(m.conflicts) > 0 {
+		m.conflicts = append(m.conflicts, m.deletedTwice...)
 	}
-	m.mergeElement(flat, c.before, c.after)
+	if len(m.conflicts) == 0 {
+		m.checkReferences(flat, before, after, tolerated, c.missing)
+	}
+	if len(m.conflicts) > 0 {
+		slices.SortStableFunc(m.conflicts, func(a, b Conflict) int { return cmp.Compare(a.String(), b.String()) })
+		return nil, slices.CompactFunc(m.conflicts, func(a, b Conflict) bool { return a.String() == b.String() })
+	}
 	next := shallowCopy(root)
-	next.AddChild(m.assemble(flat))
-	renameDuplicateLevels(next)
+	next.AddChild(assemble(flat))
 	for _, token := range root.Child {
 		if e, ok := token.(*etree.Element); !ok || e.Tag != "configuration" {
 			next.AddChild(document.CloneToken(token, document.Clone))
 		}
 	}
-	for _, id := range c.unintendedClones(root, next) {
-		m.conflicts = append(m.conflicts, Conflict{Object: id})
+	if keepsState {
+		agentstate.Keep(next, root)
 	}
-	slices.SortStableFunc(m.conflicts, func(a, b Conflict) int { return cmp.Compare(a.String(), b.String()) })
-	return next, slices.CompactFunc(m.conflicts, func(a, b Conflict) bool { return a.String() == b.String() })
+	return next, nil
 }
 
-// prune shrinks a change by replacing each unchanged descendant with a stub. It modifies both arguments.
-func prune(before, after *etree.Element) {
-	if before.Tag == "fencing-topology" {
-		return // [keyLevelsByName] needs the unchanged levels too.
-	}
-	if p := before.Parent(); p != nil && p.Tag == "constraints" {
-		document.Set(before, attrWhole, "true")
-		document.Set(after, attrWhole, "true")
-		return
-	}
-	is := childrenOf(after)
-	for k, a := range childrenOf(before).at {
-		switch b := is.at[k]; {
-		case b == nil:
-		case k.tag == "rule" && isAttributeSet(before): // [Change.Undo] needs the whole rule
-		case !document.Equal(a, b):
-			prune(a, b)
-		default:
-			reduceToStub(a, k.name)
-			reduceToStub(b, k.name)
-		}
-	}
-}
-
-// reduceToStub removes everything from an element except its name and, if it is a resource, the list of its members.
-func reduceToStub(e *etree.Element, name string) {
-	var members []*etree.Element
-	if isResource(e) {
-		members = slices.Collect(document.Children(e, tagMember))
-	}
-	e.Attr, e.Child = nil, nil
-	document.Set(e, "id", name)
-	for _, member := range members {
-		document.Add(e, tagMember, "id", document.ID(member))
-	}
-}
-
+// A merger applies a change to a flat configuration. The arguments of its methods are three versions of an element:
+// the current one, which they modify, and those from before and after the change.
 type merger struct {
-	conflicts []Conflict
-	added     map[*etree.Element]bool // elements that the change added
-	undoes    bool                    // see [Change.Undo]
+	state     agentstate.Selector
+	conflicts Conflicts
+	changed   bool // the current configuration has been modified
+	// deletedTwice lists the objects that both sides have deleted. That is a conflict unless the whole change is
+	// already in effect, because either side may have renamed the object.
+	deletedTwice Conflicts
 }
 
-// recordConflict records a conflict at an element of a flat configuration.
-func (m *merger) recordConflict(e *etree.Element, attribute string, gone bool) {
-	if e.Tag == "nvpair" {
-		attribute = document.Get(e, "name")
+// isList reports whether an element holds several objects, as opposed to being one.
+func isList(e *etree.Element) bool {
+	switch parent := e.Parent(); {
+	case parent.Tag == "configuration":
+		return e.Tag != "fencing-topology"
+	case hasSettings(parent):
+		return document.ID(e) != "" && e.Tag != tagComment && document.Child(e, "rule") == nil
 	}
-	object := e
-	for ; e.Parent() != nil && e.Parent().Tag != "configuration"; e = e.Parent() {
-		object = e
-	}
-	m.conflicts = append(m.conflicts, Conflict{cmp.Or(document.ID(object), object.Tag), attribute, gone})
+	return false
 }
 
-// mergeElement merges the change to one element. It compares the element's versions
-// from before and after the change, and applies the difference to the current version.
-func (m *merger) mergeElement(now, before, after *etree.Element) {
-	if before.Tag != after.Tag {
-		now.Tag = after.Tag
-	}
-	m.mergeAttributes(now, before, after)
+// hasSettings reports whether each attribute in an element's sets is an object of its own.
+func hasSettings(e *etree.Element) bool {
+	return slices.Contains([]string{"crm_config", "rsc_defaults", "op_defaults", "node"}, e.Tag)
+}
+
+func (m *merger) mergeChildren(now, before, after *etree.Element) {
+	m.checkNames(now, before, after)
 	was, is, here := childrenOf(before), childrenOf(after), childrenOf(now)
-	if now.Tag == "fencing-topology" {
-		keyLevelsByName(&was, &is, &here)
-	}
-	if m.undoes {
-		m.checkUndo(now, was, is, here)
-	}
 	m.mergeOrder(now, was, is, here)
-	theirs := m.mergeReplacements(now, was, is, here)
 	for _, k := range was.keys {
-		switch {
-		case is.at[k] == nil:
-			m.mergeRemoval(here.at[k], was.at[k])
-		case document.Equal(was.at[k], is.at[k]):
-		case here.at[k] == nil:
-			m.recordConflict(is.at[k], "", true)
-		case document.Get(is.at[k], attrWhole) != "":
-			m.mergeConstraint(here.at[k], was.at[k], is.at[k])
-		default:
-			m.mergeElement(here.at[k], was.at[k], is.at[k])
+		if is.at[k] == nil {
+			m.mergeChild(now, 0, here.at[k], was.at[k], nil)
 		}
 	}
-	at := 0 // the index at which to insert the next new child
+	at := 0 // the index for the next new child
 	for _, k := range is.keys {
-		e := cmp.Or(here.at[k], theirs[k])
-		if was.at[k] == nil {
-			e = m.mergeAddition(now, at, e, is.at[k])
-		}
-		if e != nil {
+		if e := m.mergeChild(now, at, here.at[k], was.at[k], is.at[k]); e != nil {
 			at = e.Index() + 1
 		}
 	}
-	m.sortMembers(now, was, is, here)
 }
 
-func (m *merger) mergeAttributes(now, before, after *etree.Element) {
-	for _, a := range slices.Concat(before.Attr, after.Attr) {
-		name := a.FullKey()
-		was, had := document.Lookup(before, name)
-		is, has := document.Lookup(after, name)
-		v, there := document.Lookup(now, name)
-		if had == has && was == is || there == has && v == is {
-			continue
-		}
-		if there != had || v != was {
-			m.recordConflict(now, name, false)
-		}
-		if has {
-			document.Set(now, name, is)
-		} else {
-			document.Unset(now, name)
-		}
-	}
-}
-
-func isAttributeSet(e *etree.Element) bool {
-	return slices.Contains([]string{"instance_attributes", "meta_attributes", "utilization", "cluster_property_set"}, e.Tag)
-}
-
-// isContainer reports whether an element serves only to hold its children. If both sides of a merge have created
-// the same container, the merge combines the children of the two elements.
-func isContainer(e *etree.Element) bool {
-	if isAttributeSet(e) {
-		return document.Child(e, "rule") == nil
-	}
-	return len(e.Attr) == 0 && e.Tag != "fencing-topology"
-}
-
-// mergeAddition inserts an element that the change created, and returns the element that ends up in the
-// tree. The third argument is the target document's existing element with the same key, or nil if there
-// is none.
-func (m *merger) mergeAddition(parent *etree.Element, at int, here, e *etree.Element) *etree.Element {
+// mergeChild merges one child of an element, and returns the result. Each version and the result are nil if the child
+// does not exist. A new child is inserted at the given index.
+func (m *merger) mergeChild(parent *etree.Element, at int, now, before, after *etree.Element) *etree.Element {
+	versions := slices.DeleteFunc([]*etree.Element{now, before, after}, func(e *etree.Element) bool { return e == nil })
 	switch {
-	case here == nil:
-	case document.Equal(here, e), e.Tag == "nvpair" && document.Get(here, "value") == document.Get(e, "value"):
-		return here
-	case isContainer(e) && isContainer(here):
-		m.mergeElement(here, document.New(e.Tag), e)
-		return here
-	default:
-		m.recordConflict(here, "", false)
-		at = here.Index()
+	case document.Equal(before, after):
+		return now
+	case len(versions) == 3 && now.Tag == "node", !slices.ContainsFunc(versions, func(e *etree.Element) bool { return !isList(e) }):
+		return m.mergeList(parent, at, now, before, after)
+	case now == nil && after == nil:
+		if before.Tag != "nvpair" && before.Tag != tagMember && before.Tag != tagComment {
+			m.deletedTwice = append(m.deletedTwice, newConflict(before, nil))
+		}
+		return nil
+	case m.isSame(now, after):
+		return now
+	case !m.isSame(now, before) && !takesUtilization(now, before, after):
+		m.conflicts = append(m.conflicts, newConflict(before, now))
+		return now
+	}
+	m.changed = true
+	if now != nil {
+		at = now.Index()
 		parent.RemoveChildAt(at)
 	}
-	e = document.Clone(e)
+	if after == nil {
+		return nil
+	}
+	e := document.Clone(after)
 	parent.InsertChildAt(at, e)
-	m.added[e] = true
 	return e
 }
 
-// mergeRemoval deletes an element that the change deleted. It takes two versions of
-// the element: the one in the target document, and the one from before the change.
-func (m *merger) mergeRemoval(here, was *etree.Element) {
-	switch {
-	case here == nil:
-		return
-	case document.Equal(here, was):
-	case isContainer(was), was.Tag == "fencing-topology": // keep the fencing levels that were added in the meantime
-		m.mergeElement(here, was, shallowCopy(was))
-		if len(here.Child) > 0 {
-			return
-		}
-	default:
-		m.recordConflict(here, "", true)
+// mergeList is like mergeChild for an element that holds several objects. A missing list counts as empty.
+func (m *merger) mergeList(parent *etree.Element, at int, now, before, after *etree.Element) *etree.Element {
+	isOptional := after == nil || now == nil && before != nil
+	empty := shallowCopy(cmp.Or(before, after))
+	before, after = cmp.Or(before, empty), cmp.Or(after, empty)
+	if now == nil {
+		now = shallowCopy(before)
+		parent.InsertChildAt(at, now)
 	}
-	here.Parent().RemoveChild(here)
+	switch {
+	case document.SameAttrs(now, after), document.SameAttrs(before, after):
+	case document.SameAttrs(now, before):
+		now.Attr, m.changed = slices.Clone(after.Attr), true
+	default:
+		m.conflicts = append(m.conflicts, newConflict(before, now))
+	}
+	m.mergeChildren(now, before, after)
+	if isOptional && len(now.Child) == 0 {
+		parent.RemoveChild(now)
+		return nil
+	}
+	return now
 }
 
-// mergeOrder reorders an element's children as the change did. It moves only the children that
-// exist in all three versions: before the change, after the change, and in the target
-// document.
+// isSame reports whether two versions of an object are equal. It ignores the state of agents in a node's entry, which
+// is compared as a whole when it is added or deleted.
+func (m *merger) isSame(a, b *etree.Element) bool {
+	if a != nil && b != nil && a.Tag == "node" {
+		a, b = document.Clone(a), document.Clone(b)
+		m.state.Strip(a)
+		m.state.Strip(b)
+	}
+	return document.Equal(a, b)
+}
+
+// takesUtilization reports whether a resource has changed only in its utilization, which the change leaves alone. It
+// then copies the current utilization into the new version. The agents of virtual machines update these values while
+// they run, so the values must not prevent a rollback.
+func takesUtilization(now, before, after *etree.Element) bool {
+	const tag = "utilization"
+	without := func(e *etree.Element) *etree.Element {
+		e = document.Clone(e)
+		for _, set := range e.SelectElements(tag) {
+			e.RemoveChild(set)
+		}
+		return e
+	}
+	if now == nil || before == nil || now.Tag != "primitive" || !document.Equal(without(now), without(before)) {
+		return false
+	}
+	if after == nil {
+		return true
+	}
+	if !slices.EqualFunc(before.SelectElements(tag), after.SelectElements(tag), document.Equal) {
+		return false
+	}
+	for _, set := range after.SelectElements(tag) {
+		after.RemoveChild(set)
+	}
+	for set := range document.Children(now, tag) {
+		after.InsertChildAt(min(set.Index(), len(after.Child)), document.Clone(set))
+	}
+	return true
+}
+
+// mergeOrder reorders an element's children as the change did. It moves only the children that exist in all three
+// versions.
 func (m *merger) mergeOrder(now *etree.Element, was, is, here siblings) {
 	old, wanted, present := was.commonKeys(is, here), is.commonKeys(was, here), here.commonKeys(was, is)
 	if slices.Equal(old, wanted) || slices.Equal(present, wanted) {
 		return
 	}
 	if !slices.Equal(present, old) {
-		m.recordConflict(now, "", false)
+		m.conflicts = append(m.conflicts, Conflict{Object: label(now), Difference: "its contents were reordered"})
 	}
 	for i, k := range present {
 		now.Child[here.at[k].Index()] = here.at[wanted[i]]
 	}
 	now.ReindexChildren()
+	m.changed = true
 }

@@ -42,34 +42,35 @@ func build(text string) *etree.Element {
 	return root
 }
 
-func TestApplyMergesChangesAndReportsConflicts(t *testing.T) {
-	for _, c := range []struct{ base, ours, theirs, want, conflicts string }{
-		{"a", "a b", "a c", "a b c", "[]"},
-		{"a", "a b", "a b", "a b", "[]"},
-		{"a", "a:x=1", "a:y=2", "a:x=1:y=2", "[]"},
-		{"a:x=1", "a", "a:x=1:y=2", "a:y=2", "[]"},
-		{"a b", "g( a b )", "a:x=1 b", "g( a:x=1 b )", "[]"},
-		{"g( a b )", "g( b a )", "g( a b #last c )", "g( b a #last c )", "[]"},
-		{"g( b #note )", "g( #note a )", "g( b #note )", "g( #note a )", "[]"},
-		{"g( #note a b )", "g( #note c a b )", "g( a b #note )", "g( c a #note b )", "[]"},
-		{"a:x=1", "a:x=2", "a:x=3", "a:x=2", "[a.x]"},
-		{"", "a:x=1", "a:y=1", "a:x=1", "[a]"},
-		{"a b", "b", "a:x=1 b", "b", "[a]"},
-		{"a b", "a:x=1 b", "b", "b", "[a]"},
-		{"a b", "g( a b )", "b", "g( b )", "[a]"},
-		{"a b", "h( a ) b", "g( a b )", "h( a ) g( b )", "[a]"},
-		{"g( a ) c", "a c", "g( a c )", "a c", "[g]"},
-		{"g( a b c )", "g( b a c )", "g( a c b )", "g( b a c )", "[g]"},
+func TestChangeAppliesOnlyToWhatItsAuthorSaw(t *testing.T) {
+	for _, c := range []struct{ base, ours, theirs, want, refusal string }{
+		{base: "a", ours: "a b", theirs: "a c", want: "a b c"},
+		{base: "a", ours: "a b", theirs: "a b", want: "a b"},
+		{base: "a b", ours: "a:x=1 b", theirs: "a b:y=2", want: "a:x=1 b:y=2"},
+		{base: "a b", ours: "g( a b )", theirs: "a:x=1 b", want: "g( a:x=1 b )"},
+		{base: "a b", ours: "c b", theirs: "c b", want: "c b"},
+		{base: "a", ours: "a:x=1", theirs: "a:y=2", refusal: "a has changed since: added y=2"},
+		{base: "a:x=1", ours: "a:x=2", theirs: "a:x=3", refusal: "a has changed since: x=3 (was x=1)"},
+		{base: "a:passwd=1", ours: "", theirs: "a:passwd=2", refusal: "a has changed since: passwd=****** (was passwd=******)"},
+		{base: "", ours: "a:x=1", theirs: "a:y=1", refusal: "a has changed since: added y=1"},
+		{base: "a b", ours: "a:x=1 b", theirs: "b", refusal: "a has changed since: deleted"},
+		{base: "a b", ours: "g( a b )", theirs: "b", refusal: "a has changed since: deleted"},
+		{base: "a", ours: "b", theirs: "c", refusal: "a has changed since: deleted"},
+		{base: "a", ours: "b", theirs: "", refusal: "a has changed since: deleted"},
+		{base: "a b", ours: "h( a ) b", theirs: "g( a b )", refusal: "a has changed since: moved to g"},
+		{base: "g( a b )", ours: "g( b a )", theirs: "g( a b c )", refusal: "g has changed since: added member=c"},
+		{base: "g( a )", ours: "g( a b )", theirs: "k( g( a ) )", refusal: "g has changed since: moved to k"},
+		{base: "g( a )", ours: "k( g( a ) )", theirs: "g( a b )", refusal: "g has changed since: its members are now a b"},
 	} {
-		got, conflicts := Diff(build(c.base), build(c.ours)).Apply(build(c.theirs))
-		if !document.Equal(got, build(c.want)) || fmt.Sprint(conflicts) != c.conflicts {
-			t.Errorf("%+v: %v\n%s", c, conflicts, document.Format(got))
+		got, err := Diff(build(c.base), build(c.ours)).Apply(build(c.theirs))
+		if c.refusal != "" && (got != nil || fmt.Sprint(err) != c.refusal) || c.refusal == "" && !document.Equal(got, build(c.want)) {
+			t.Errorf("%+v: %v", c, err)
 		}
 	}
 }
 
-func TestDiffOmitsUnchangedValues(t *testing.T) {
-	c := Diff(build("a:p=secret:x=1 b:p=secret"), build("g( a:p=secret:x=2 b:p=secret )"))
+func TestDiffOmitsUnchangedResources(t *testing.T) {
+	c := Diff(build("a:x=1 b:p=secret"), build("g( a:x=2 b:p=secret )"))
 	if bytes.Contains(c.Bytes(), []byte("secret")) {
 		t.Errorf("%s", c.Bytes())
 	}
@@ -96,10 +97,13 @@ func TestMergeLosesNoResources(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, conflicts := c.Apply(base); !document.Equal(got, ours) || len(conflicts) > 0 {
-			t.Fatalf("alone: %v\n%s", conflicts, document.Format(got))
+		if got, err := c.Apply(base); !document.Equal(got, ours) {
+			t.Fatalf("alone: %v", err)
 		}
-		got, _ := c.Apply(theirs)
+		got, err := c.Apply(theirs)
+		if err != nil {
+			return
+		}
 		for _, id := range []string{"a", "b", "c", "d"} {
 			count := func(e *etree.Element) int { return len(e.FindElements("//primitive[@id='" + id + "']")) }
 			if want := min(1, max(0, count(ours)+count(theirs)-count(base))); count(got) != want {

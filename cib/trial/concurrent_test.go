@@ -21,16 +21,12 @@ import (
 // applied. The patchset must either be refused or preserve the second client's write. A write to the status
 // section must not cause a refusal.
 func TestConfirmAndRollbackKeepConcurrentWrite(t *testing.T) {
-	takeBack := func(root *etree.Element) (*etree.Element, error) {
-		diff, _, err := trial.TakeBack(root)
-		return diff, err
-	}
 	for name, tc := range map[string]struct {
 		end   func(*etree.Element) (*etree.Element, error)
 		other string
 	}{
-		"the rollback deletes a set":       {takeBack, `<meta_attributes id="m"><nvpair id="concurrent" name="is-managed" value="false"/></meta_attributes>`},
-		"the rollback modifies an element": {takeBack, `<primitive id="db" type="concurrent"/>`},
+		"the rollback deletes a set":       {trial.TakeBack, `<meta_attributes id="m"><nvpair id="concurrent" name="is-managed" value="false"/></meta_attributes>`},
+		"the rollback modifies an element": {trial.TakeBack, `<primitive id="db" type="concurrent"/>`},
 		"the confirmation deletes acls":    {trial.Confirm, `<acls><acl_role id="concurrent"/></acls>`},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -11,6 +11,9 @@
 // watch the record, apply the patchset that [TakeBack] returns. Each patchset is valid only for the configuration
 // that it was computed from, so exactly one of the two takes effect. Only one trial can be pending at a time.
 //
+// A rollback never overwrites a later change. To keep the rollback possible, the CIB daemon refuses the writes for
+// which [Obstacles] names an object.
+//
 // Controllers write with full privileges, so a user could bypass ACLs by forging a rollback record. To prevent
 // that, a record is valid only if the configuration also has a matching seal. The seal is an empty ACL role whose
 // ID contains the record's digest. Only a user who may create ACL roles can forge a seal, and such a user can

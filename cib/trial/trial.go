@@ -55,8 +55,6 @@ var (
 	ErrNone = errors.New("trial: no commit is waiting for confirmation")
 	// ErrPending means that another commit is already waiting for confirmation.
 	ErrPending = errors.New("trial: another commit is waiting for confirmation")
-	// ErrWouldClone means that a rollback would put a resource into a clone, although no commit has done so.
-	ErrWouldClone = errors.New("trial: a rollback of the commit would run a single resource on several nodes")
 )
 
 // A Trial is a commit that is waiting for confirmation.
@@ -105,7 +103,7 @@ func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*et
 
 // BeginTemporary is like [Begin], but is for a temporary change that the client intends to revert itself. For example,
 // a client stops a resource in order to restart it. The automatic rollback is then only a safety net. Because the
-// administrator never asked for a rollback, the rollback must not overwrite any later change. See [IsOvertaken].
+// administrator never asked for a rollback, a rollback that is impossible needs no attention. See [IsOvertaken].
 func BeginTemporary(before, after *etree.Element, now time.Time, span time.Duration) (*etree.Element, error) {
 	next, err := Begin(before, after, now, span)
 	if err == nil {
@@ -158,47 +156,76 @@ func Confirm(root *etree.Element) (*etree.Element, error) {
 	return t.guardedPatchset(root, Without(root)), nil
 }
 
-// TakeBack returns the patchset that rolls back the unconfirmed commit. Changes that were made after the commit
-// are normally kept. A later change is dropped if it modified the same value as the commit, or if it depends on
-// something that the commit added. The second result names the dropped changes.
-func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err error) {
+// TakeBack returns the patchset that rolls back the unconfirmed commit. It keeps all later changes. If one of them has
+// touched an object of the commit, the error wraps [merge.Conflicts].
+func TakeBack(root *etree.Element) (*etree.Element, error) {
 	t, ok := Pending(root)
 	if !ok {
-		return nil, nil, ErrNone
+		return nil, ErrNone
 	}
+	next, err := t.rolledBack(root)
+	if err != nil {
+		return nil, err
+	}
+	if faults := schema.Validate(next, nil); len(faults) > 0 {
+		return nil, fmt.Errorf("trial: rolling back the commit would make the configuration invalid: %s", faults[0])
+	}
+	return t.guardedPatchset(root, next), nil
+}
+
+func (t Trial) rolledBack(root *etree.Element) (*etree.Element, error) {
 	undo, err := unpack(t.undo)
 	if err != nil {
-		return nil, nil, fmt.Errorf("trial: read the rollback record: %w", err)
+		return nil, fmt.Errorf("trial: read the rollback record: %w", err)
 	}
-	if ids := undo.RenamedTwice(root); len(ids) > 0 {
-		return nil, nil, fmt.Errorf("trial: %s was renamed or replaced again, so after a rollback of the commit "+
-			"the resource could run twice", ids[0])
+	next, err := undo.Undo(Without(root))
+	if err != nil {
+		return nil, fmt.Errorf("trial: %w", err)
 	}
-	if ids := undo.UnintendedClones(root); len(ids) > 0 {
-		return nil, nil, fmt.Errorf("%w, because the group of %s was changed or cloned later", ErrWouldClone, ids[0])
+	return next, nil
+}
+
+// Obstacles takes the documents from before and after a write, and names the objects whose change would prevent the
+// rollback of the unconfirmed commit. It returns "" if the write is harmless, if it ends the wait for confirmation, or
+// if the rollback was already impossible. The result contains no values, because the writer may not be allowed to see them.
+func Obstacles(before, after *etree.Element) string {
+	t, pending := Pending(after)
+	if earlier, _ := Pending(before); !pending || earlier.ID != t.ID {
+		return ""
 	}
-	next, conflicts := undo.Undo(Without(root))
-	for _, c := range conflicts {
-		lost = append(lost, c.String())
+	_, err := TakeBack(after)
+	if err == nil {
+		return ""
 	}
-	kept, dropped := repairConstraints(root, next)
-	lost = slices.DeleteFunc(lost, func(id string) bool { return slices.Contains(kept, id) })
-	lost = slices.Concat(lost, dropped, dropDependents(root, next))
-	if faults := schema.Validate(next, nil); len(faults) > 0 {
-		return nil, nil, fmt.Errorf("trial: rolling back the commit would make the configuration invalid: %s", faults[0])
+	if _, err := TakeBack(before); err != nil {
+		return ""
 	}
-	return t.guardedPatchset(root, next), lost, nil
+	if conflicts, ok := errors.AsType[merge.Conflicts](err); ok {
+		return conflicts.Objects()
+	}
+	if len(schema.Validate(after, nil)) > 0 {
+		return "" // the write fails for a better reason
+	}
+	return "an ID that the rollback needs"
+}
+
+// Carry returns a copy of a changed document that has the rollback record of the current document. It returns next
+// itself if no commit is waiting for confirmation.
+func Carry(now, next *etree.Element) (*etree.Element, error) {
+	if _, pending := Pending(now); !pending {
+		return next, nil
+	}
+	return merge.Diff(Without(now), Without(next)).Apply(now)
 }
 
 // IsOvertaken reports whether the pending commit is a temporary change (see [BeginTemporary]) that can no longer be
-// rolled back safely. A rollback is unsafe if it would fail, or if it would drop a later change. Such a commit must be
-// ended with [Confirm] instead of [TakeBack].
+// rolled back. Such a commit must be ended with [Confirm] instead of [TakeBack].
 func IsOvertaken(root *etree.Element) bool {
 	if field(record(root), nameTemporary) == "" {
 		return false
 	}
-	_, lost, err := TakeBack(root)
-	return err != nil || len(lost) > 0
+	_, err := TakeBack(root)
+	return err != nil
 }
 
 // guardedPatchset returns a patchset that turns the first document into the second. The CIB daemon refuses the

@@ -5,7 +5,6 @@ package trial
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 	"time"
 
@@ -70,7 +69,7 @@ func TestConfirmAndRollbackAreMutuallyExclusive(t *testing.T) {
 	before, root := withUnconfirmedCommit(t)
 	keep, err := Confirm(root)
 	kept := applied(t, root, keep, err)
-	undo, _, err := TakeBack(root)
+	undo, err := TakeBack(root)
 	undone := applied(t, root, undo, err)
 	if !document.Equal(undone, before) || document.ByID(kept, "", "new") == nil || len(recordElements(kept)) > 0 {
 		t.Errorf("undone:\n%skept:\n%s", document.Format(undone), document.Format(kept))
@@ -85,20 +84,18 @@ func TestConfirmAndRollbackAreMutuallyExclusive(t *testing.T) {
 func TestRollbackKeepsIndependentLaterChanges(t *testing.T) {
 	want, root := withUnconfirmedCommit(t)
 	resources := document.Section(root, "resources")
-	document.Add(resources, "clone", "id", "many").AddChild(document.ByID(root, "", "new"))
-	document.Add(document.Section(root, "constraints"), "rsc_order", "id", "after", "first", "old", "then", "many")
 	addResource(resources, "later")
 	addResource(document.Section(want, "resources"), "later")
-	diff, lost, err := TakeBack(root)
-	if got := applied(t, root, diff, err); !document.Equal(got, want) || fmt.Sprint(lost) != "[new many after]" {
-		t.Errorf("lost %v:\n%s", lost, document.Format(got))
+	diff, err := TakeBack(root)
+	if got := applied(t, root, diff, err); !document.Equal(got, want) {
+		t.Errorf("got\n%s", document.Format(got))
 	}
 }
 
 func TestRollbackRecordWithWrongDigestIsIgnored(t *testing.T) {
 	before, root := withUnconfirmedCommit(t)
 	document.Set(document.ChildWith(record(root), "nvpair", "name", nameUndo), "value", pack(merge.Diff(before, document.Empty(""))))
-	if _, _, err := TakeBack(root); !errors.Is(err, ErrNone) {
+	if _, err := TakeBack(root); !errors.Is(err, ErrNone) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -110,8 +107,7 @@ func FuzzRollback(f *testing.F) {
 	f.Add([]byte(`<c><configuration><merge-pool/><resources id="x"/></configuration><configuration id-ref="a"/></c>`))
 	f.Fuzz(func(_ *testing.T, data []byte) {
 		if c, err := merge.Parse(data); err == nil {
-			next, _ := c.Apply(root)
-			dropDependents(root, next)
+			_, _ = c.Undo(root) // it must not panic
 		}
 	})
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cli/internal/standin"
 	"github.com/quorate/quorate/internal/paths"
 )
 
@@ -55,6 +56,7 @@ type testNode struct {
 	root    string
 	cibFile string
 	stdin   io.Reader
+	env     map[string]string
 }
 
 func emptyNode(t *testing.T) *testNode {
@@ -111,8 +113,13 @@ func (n *testNode) run(want exit.Code, pattern, tool string, args ...string) str
 	n.t.Helper()
 	var out bytes.Buffer
 	stdio := &cli.IO{Stdin: n.stdin, Stdout: &out, Stderr: &out, Paths: paths.Tree{Root: n.root}, Env: func(name string) string {
-		return map[string]string{"CIB_file": n.cibFile}[name]
+		return n.env[name]
 	}}
+	if n.cibFile != "" {
+		stop, err := standin.ServeCIB(stdio.Paths, n.cibFile)
+		n.must(err)
+		defer stop()
+	}
 	run := map[string]func() int{
 		"backup":  func() int { return runBackup(n.t.Context(), stdio, args) },
 		"restore": func() int { return runRestore(n.t.Context(), stdio, args) },
@@ -128,6 +135,9 @@ func (n *testNode) state() map[string]string {
 	n.t.Helper()
 	state := map[string]string{}
 	n.must(filepath.Walk(n.root, func(name string, info fs.FileInfo, err error) error {
+		if name == filepath.Join(n.root, "run") {
+			return filepath.SkipDir // it holds only the sockets
+		}
 		if err == nil {
 			data, _ := os.ReadFile(name) // fails for a directory
 			state[strings.TrimPrefix(name, n.root)] = fmt.Sprint(info.Mode(), ownerOf(info), string(data))
@@ -372,4 +382,21 @@ func TestBackupReplacesOnlyBackups(t *testing.T) {
 	n.run(exit.CantCreat, `is not a backup`, "backup", n.cibFile)
 	n.run(exit.CantCreat, `is not a backup`, "backup", n.root)
 	emptyNode(t).run(exit.NoInput, `no cluster configuration`, "backup", saved)
+}
+
+func TestRestoreLeavesTheNodeAloneWithACIBFile(t *testing.T) {
+	n, saved := backedUpNode(t)
+	n.editCIB(`id="web"`, `id="mail"`)
+	n.write(secretPath, 0o600, "another token")
+	before := n.state()
+	file := filepath.Join(t.TempDir(), "cib.xml")
+	n.must(os.WriteFile(file, []byte(before["CIB_file"]), 0o600))
+	n.env = map[string]string{"CIB_file": file}
+	n.run(exit.UnimplementFeature, "working on the file", "restore", "--yes", saved)
+	n.run(exit.OK, "is restored", "restore", "--yes", "--only", "cib", saved)
+	n.env = map[string]string{"CIB_shadow": "copy"}
+	n.run(exit.UnimplementFeature, "working on the file", "restore", "--yes", "--only", "cib", saved)
+	if diff := cmp.Diff(before, n.state()); diff != "" {
+		t.Errorf("the node changed:\n%s", diff)
+	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/admin/preview"
 	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/agentstate"
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/schema"
@@ -79,8 +80,8 @@ func sameConfiguration(a, b *etree.Element) bool {
 	return document.Equal(document.Child(a, "configuration"), document.Child(b, "configuration"))
 }
 
-// replaceConfiguration replaces the configuration in a CIB with the saved one. The CIB keeps its version, its status and its
-// nodes. It also keeps its schema, unless the saved configuration needs a newer one.
+// replaceConfiguration replaces the configuration in a CIB with the saved one. The CIB keeps its version, its status, its
+// nodes and what [config.Config.Restore] keeps. It also keeps its schema, unless the saved configuration needs a newer one.
 func (r *restore) replaceConfiguration(root *etree.Element) error {
 	from := r.backup.cib
 	if up, err := schema.Upgrade(from, schema.Of(root)); err == nil {
@@ -90,12 +91,16 @@ func (r *restore) replaceConfiguration(root *etree.Element) error {
 	if old == nil {
 		return errors.New("the cluster's configuration cannot be read; run the command as root")
 	}
-	restored := document.Clone(document.Child(from, "configuration"))
-	keepDetectedProperties(document.Child(old, "crm_config"), document.Child(restored, "crm_config"))
-	if nodes := document.Child(restored, "nodes"); nodes != nil {
+	from = document.Clone(from)
+	if nodes := document.Section(from, "nodes"); nodes != nil {
 		keepNodes(document.Child(old, "nodes"), nodes, r.ring)
 	}
-	root.InsertChildAt(old.Index(), restored)
+	conf := config.New(root, nil)
+	conf.Restore(from, r.modes)
+	for _, text := range conf.Notes() {
+		r.note("Note: %s.", text)
+	}
+	root.InsertChildAt(old.Index(), document.Child(conf.Root(), "configuration"))
 	root.RemoveChild(old)
 	if len(schema.Validate(root, nil)) > 0 {
 		document.Set(root, "validate-with", schema.Of(from))
@@ -104,33 +109,6 @@ func (r *restore) replaceConfiguration(root *etree.Element) error {
 		return fmt.Errorf("the saved configuration does not fit this cluster: %s", faults[0])
 	}
 	return nil
-}
-
-// detectedProperties lists the properties in which the DC records facts about the running cluster.
-var detectedProperties = []string{"have-watchdog", "dc-version", "cluster-infrastructure"}
-
-// keepDetectedProperties copies the detected properties from the current crm_config section to the restored one. Their saved
-// values describe the cluster of the past, and an outdated have-watchdog would affect fencing.
-func keepDetectedProperties(current, restored *etree.Element) {
-	for set := range document.Children(current, "cluster_property_set") {
-		for pair := range document.Children(set, "nvpair") {
-			if name := document.Get(pair, "name"); slices.Contains(detectedProperties, name) {
-				keepProperty(restored, document.ID(set), pair)
-			}
-		}
-	}
-}
-
-func keepProperty(restored *etree.Element, setID string, pair *etree.Element) {
-	if saved := pairNamed(restored, document.Get(pair, "name")); saved != nil {
-		document.Set(saved, "value", document.Get(pair, "value"))
-		return
-	}
-	set := document.ChildWith(restored, "cluster_property_set", "id", setID)
-	if set == nil {
-		set = document.Add(restored, "cluster_property_set", "id", setID)
-	}
-	set.AddChild(document.Clone(pair))
 }
 
 // writeCIB restores the configuration of a running cluster, unless it has changed since the user saw the differences.
@@ -144,7 +122,7 @@ func (r *restore) writeCIB(ctx context.Context) error {
 	}
 	defer func() { _ = store.Close() }()
 	return cibsource.Edit(ctx, store, client, func(root *etree.Element) error {
-		if !sameConfiguration(root, r.current) {
+		if !config.Same(r.current, root) {
 			return cib.NotSent(errors.New("somebody has changed the configuration in the meantime; run the command again"))
 		}
 		return r.replaceConfiguration(root)
@@ -161,7 +139,7 @@ func (r *restore) planStoredCIB() error {
 	if slices.ContainsFunc(entries, func(e os.DirEntry) bool {
 		return strings.HasPrefix(e.Name(), "cib") || strings.HasPrefix(e.Name(), "changes-")
 	}) {
-		if stored, err := disk.ReadLatest(r.io.Paths.CIBDir()); err != nil || !sameConfiguration(stored, r.backup.cib) {
+		if stored, err := disk.ReadLatest(r.io.Paths.CIBDir()); err != nil || !config.Same(r.backup.cib, stored) {
 			r.refuse("this stopped node has another CIB, which can be replaced only while the cluster runs. " +
 				"Restore the files with --only ring,settings,secrets, start the cluster, and run this command again")
 		}
@@ -169,6 +147,7 @@ func (r *restore) planStoredCIB() error {
 	}
 	// With the lowest version and no identity, the new CIB loses against that of any node that has survived.
 	seed := document.Clone(r.backup.cib)
+	agentstate.Keep(seed, document.Empty("")) // the disks may have newer data than when the agents wrote their state
 	document.SetVersions(seed, 0, 1, 0)
 	for _, name := range []string{"dc-uuid", "have-quorum", "no-quorum-panic", "execution-date"} {
 		seed.RemoveAttr(name)

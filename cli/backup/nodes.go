@@ -12,13 +12,8 @@ import (
 
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/messaging/conf"
-	"github.com/quorate/quorate/pengine/status"
 )
-
-// remoteMarks lists the permanent attributes in which the DC records that a remote node may still run resources.
-var remoteMarks = []string{status.InUseAttr, view.RemoteCutOffAttr}
 
 // keepNodes adapts a restored nodes section to the nodes that the cluster has today. The scheduler would ignore the
 // resources of a node without an entry, and would fence a machine that has an entry but has left the cluster for good.
@@ -32,7 +27,6 @@ func keepNodes(current, restored *etree.Element, ring []conf.NodeConf) {
 			if isRemote(saved) != isRemote(now) {
 				document.Set(saved, "type", cmp.Or(document.Get(now, "type"), "member"))
 			}
-			keepRemoteMarks(now, saved)
 		case document.ChildWith(current, "node", "id", document.ID(saved)) != nil, !isRemote(saved) && !mayInclude(ring, name):
 			restored.RemoveChild(saved)
 		}
@@ -58,35 +52,6 @@ func isRemote(entry *etree.Element) bool { return document.Get(entry, "type") ==
 // mayInclude reports whether a ring's node list may include the named node. It returns false only if that is certain.
 func mayInclude(ring []conf.NodeConf, name string) bool {
 	return len(ring) == 0 || slices.ContainsFunc(ring, func(n conf.NodeConf) bool { return n.Name == "" || strings.EqualFold(n.Name, name) })
-}
-
-// keepRemoteMarks replaces the marks in a node's saved entry with those in its current entry.
-func keepRemoteMarks(current, saved *etree.Element) {
-	for _, name := range remoteMarks {
-		now, was := pairNamed(current, name), pairNamed(saved, name)
-		switch {
-		case now != nil && was != nil:
-			document.Set(was, "value", document.Get(now, "value"))
-		case was != nil:
-			was.Parent().RemoveChild(was)
-		case now != nil:
-			id := document.ID(now.Parent())
-			set := document.ChildWith(saved, "instance_attributes", "id", id)
-			if set == nil {
-				set = document.Add(saved, "instance_attributes", "id", id)
-			}
-			set.AddChild(document.Clone(now))
-		}
-	}
-}
-
-func pairNamed(e *etree.Element, name string) *etree.Element {
-	for pair := range document.All(e, "nvpair") {
-		if document.Get(pair, "name") == name {
-			return pair
-		}
-	}
-	return nil
 }
 
 // nodesOfRing returns the node list in the text of a corosync.conf, or nil if the text is not valid.

@@ -36,18 +36,23 @@ func TestRestoreKeepsTheClustersMembership(t *testing.T) {
 			saved: `<node id="2" uname="old"/>`, current: `<node id="2" uname="node2"/>`, ring: "unreadable", want: "node2", unwanted: `"old"`,
 		},
 		"renumbered node": {
-			saved: withAttribute("7", "node2", "member", "standby"), current: `<node id="2" uname="node2"/>`, ring: ringWith("node2"),
-			want: "n7standby", unwanted: `id="7"`,
+			saved: withAttribute("7", "node2", "member", "site"), current: `<node id="2" uname="node2"/>`, ring: ringWith("node2"),
+			want: "n7site", unwanted: `id="7"`,
 		},
+		"old promotion score": {
+			saved: withAttribute("2", "node2", "member", "master-db"), current: withAttribute("2", "node2", "member", "standby"),
+			want: "n2standby", unwanted: "master-db",
+		},
+		"promotion score of a node yet to join": {saved: withAttribute("2", "node2", "member", "master-db"), ring: ringWith("node2"), unwanted: "master-db"},
 		"converted node": {
 			saved: `<node id="node2" uname="node2" type="remote"/>`, current: `<node id="2" uname="node2"/>`, want: `id="2"`, unwanted: "remote",
 		},
 		"remote node cut off since": {
-			saved: withAttribute("far", "far", "remote", "standby"), current: withAttribute("far", "far", "remote", "remote-cut-off"),
-			want: "nfarstandby nfarremote-cut-off",
+			saved: withAttribute("far", "far", "remote", "site"), current: withAttribute("far", "far", "remote", "remote-cut-off"),
+			want: "nfarsite nfarremote-cut-off",
 		},
 		"remote node unfenced since": {
-			saved: withAttribute("far", "far", "remote", "remote-cut-off"), current: withAttribute("far", "far", "remote", "standby"),
+			saved: withAttribute("far", "far", "remote", "remote-cut-off"), current: withAttribute("far", "far", "remote", "site"),
 			unwanted: "nfar",
 		},
 	} {

@@ -27,6 +27,7 @@ import (
 type restore struct {
 	io                 *cli.IO
 	dryRun, yes, force bool
+	modes              bool     // also restore the standby and maintenance settings
 	only               []string // the selected parts; empty selects all
 
 	backup *archive

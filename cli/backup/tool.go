@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
@@ -54,12 +55,21 @@ func runRestore(ctx context.Context, io *cli.IO, args []string) int {
 		Use:   "restore FILE",
 		Short: restoreShort,
 		Args:  cobra.ExactArgs(1),
-		RunE:  func(cmd *cobra.Command, args []string) error { return r.run(cmd.Context(), args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			// With CIB_file, the configuration can be restored into that file, but nothing may change on the node.
+			intoFile := cibsource.File(r.io) != "" && slices.Equal(r.only, []string{string(partCIB)})
+			if err := cibsource.RequireCluster(io); err != nil && !r.dryRun && !intoFile {
+				return err
+			}
+			r.io.Force = r.force
+			return r.run(cmd.Context(), args[0])
+		},
 	}
 	flags := cmd.Flags()
 	flags.BoolVarP(&r.dryRun, "dry-run", "n", false, "Check the backup and show what would change, without changing anything")
 	flags.BoolVarP(&r.yes, "yes", "y", false, "Do not ask before replacing files or the configuration")
-	flags.BoolVarP(&r.force, "force", "f", false, "Restore the backup even if it comes from another cluster or lacks some nodes")
+	flags.BoolVarP(&r.force, "force", "f", false, "Restore the backup even if it comes from another cluster or lacks some nodes, or without quorum")
+	flags.BoolVar(&r.modes, "modes", false, "Also restore the saved standby and maintenance settings, instead of keeping the current ones")
 	flags.StringSliceVar(&r.only, "only", nil, "Restore only these `parts`, separated by commas: ring, settings, secrets, cib")
 	return cli.Execute(ctx, io, cmd, args)
 }

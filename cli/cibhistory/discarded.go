@@ -9,11 +9,16 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/internal/quote"
 )
 
 // runDiscardedCommand runs the subcommands that list, restore and dismiss discarded configurations. When cluster
@@ -53,7 +58,7 @@ func (c *invocation) runDiscardedCommand(ctx context.Context, command string, ar
 			c.io.Printf("%s", document.Format(root))
 			return nil
 		}
-		if err := c.restore(ctx, document.Compact(root)); err != nil {
+		if err := c.restore(ctx, root); err != nil {
 			return err
 		}
 	}
@@ -66,17 +71,32 @@ func (c *invocation) runDiscardedCommand(ctx context.Context, command string, ar
 	return nil
 }
 
-// restore replaces the cluster's configuration with that of a saved document.
-func (c *invocation) restore(ctx context.Context, saved []byte) error {
+// restore replaces the cluster's configuration with that of a saved document, as [config.Config.Restore] does.
+func (c *invocation) restore(ctx context.Context, saved *etree.Element) error {
 	store, err := cibsource.Open(c.io)
 	if err != nil {
 		return cibsource.Failed("quorate cib", err)
 	}
 	defer func() { _ = store.Close() }()
-	res, err := store.Do(ctx, cib.Request{Op: cib.OpReplace, Section: "configuration", Data: saved, Client: "quorate"})
+	var notes []string
+	err = cibsource.Edit(ctx, store, "quorate", func(root *etree.Element) error {
+		conf := config.New(root, nil)
+		conf.Restore(trial.Without(saved), c.modes)
+		notes = conf.Notes()
+		root.RemoveChild(document.Child(root, "configuration"))
+		root.InsertChildAt(0, document.Child(conf.Root(), "configuration"))
+		return nil
+	})
 	if err != nil {
 		return cibsource.Failed("quorate cib: restore", err)
 	}
-	c.io.Printf("The configuration is restored as version %d.%d\n", res.Version.AdminEpoch, res.Version.Epoch)
+	for _, text := range notes {
+		c.io.Printf("Note: %s.\n", quote.Line(text))
+	}
+	head, err := store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true})
+	if err != nil {
+		return cibsource.Failed("quorate cib: the configuration is restored, but cannot be read", err)
+	}
+	c.io.Printf("The configuration is restored as version %d.%d\n", head.Version.AdminEpoch, head.Version.Epoch)
 	return nil
 }

@@ -46,6 +46,7 @@ type invocation struct {
 	as     string
 	patch  bool
 	dry    bool
+	modes  bool
 }
 
 // Run implements "quorate cib".
@@ -62,6 +63,8 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	fs.BoolVarP(&c.patch, "patch", "p", false, "Make the log command show the changes as patchsets for cibadmin --patch")
 	fs.StringVar(&c.as, "output-as", asText, "Output format of the log command: text, json")
 	fs.BoolVar(&c.dry, "dry-run", false, "Show what the undo or restore command would do, without changing anything")
+	fs.BoolVarP(&io.Force, "force", "f", io.Force, "Undo or restore even without quorum, although a later merge could discard the change")
+	fs.BoolVar(&c.modes, "modes", false, "Make the restore command also restore the saved standby and maintenance settings")
 	return cli.Execute(ctx, io, cmd, args)
 }
 

@@ -43,7 +43,7 @@ func TestCommandsKeepConcurrentChanges(t *testing.T) {
 	}{
 		{"crm -F configure load update -", "priority", []cib.Request{
 			modify("status", `<node_state id="1"/>`),
-			modify("resources", `<meta_attributes id="m"><nvpair id="concurrent" name="target-role" value="Stopped"/></meta_attributes>`),
+			modify("resources", `<primitive id="concurrent" class="lsb" type="y"/>`),
 		}},
 		{"stonith_admin --deregister-level node1 --index 1", "ipmi", []cib.Request{
 			modify("fencing-topology", `<fencing-level id="concurrent" target="node2" index="1" devices="pdu"/>`),

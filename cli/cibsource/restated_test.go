@@ -33,7 +33,7 @@ func (s *mergingStore) Do(ctx context.Context, req cib.Request) (cib.Result, err
 
 // This test checks that a command takes effect even if it appears to change nothing. The local node's outdated CIB
 // has target-role=Stopped for the resource db, but another partition has changed the value to Started. The user
-// runs a command that stops db, and the partitions merge. Afterward, the value must be Stopped.
+// runs a command that stops db, and the partitions merge. Afterward, the value must be Stopped, unless the shell has refused the edit.
 func TestNoOpEditSurvivesPartitionMerge(t *testing.T) {
 	const stopped = `<configuration><resources><primitive id="db" class="lsb" type="x"><meta_attributes id="m">` +
 		`<nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive></resources></configuration>`
@@ -43,7 +43,14 @@ func TestNoOpEditSurvivesPartitionMerge(t *testing.T) {
 			if _, err := store.Store.Do(t.Context(), cib.Request{Op: cib.OpBump}); err != nil {
 				t.Fatal(err)
 			}
-			if out, code := runOn(t, &startingDaemon{Store: store, outdated: store}, line, ""); code != 0 {
+			out, code := runOn(t, &startingDaemon{Store: store, outdated: store}, line, "")
+			if strings.Contains(line, "configure") {
+				if code == 0 || !strings.Contains(out, "somebody else changed db") {
+					t.Errorf("exit code %d: %s", code, out)
+				}
+				return
+			}
+			if code != 0 {
 				t.Fatalf("exit code %d: %s", code, out)
 			}
 			res, err := store.Store.Do(t.Context(), cib.Request{Op: cib.OpQuery})

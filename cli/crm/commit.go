@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,10 +17,12 @@ import (
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/hazard"
 	"github.com/quorate/quorate/cib/merge"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/internal/value"
 )
 
@@ -37,8 +38,8 @@ var (
 
 // A commitMode holds the options of a commit.
 type commitMode struct {
-	force   bool          // commit despite errors and conflicts
-	replace bool          // replace concurrent changes instead of merging with them
+	force   bool          // commit despite errors
+	replace bool          // refuse the commit if anything else has changed
 	dry     bool          // show the changes without sending them
 	confirm time.Duration // the cluster rolls back the commit unless it is confirmed within this time
 	undoes  bool          // this commit reverts another one and is not added to the undo stack
@@ -79,6 +80,10 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 			}
 		}
 	}
+	if mode.force && !sh.io.Force {
+		sh.io.Force = true
+		defer func() { sh.io.Force = false }()
+	}
 	if mode.review != nil {
 		return sh.reportAsJSON(mode.review, func() error { return sh.commitPending(ctx, mode) })
 	}
@@ -115,7 +120,7 @@ func (sh *shell) confirmEdits(ctx context.Context) (settled bool, err error) {
 	}
 	err = sh.withLatestCIB(ctx, func(now *etree.Element) error {
 		_, conflicts := s.conf.Rebase(trial.Without(now))
-		if settled = len(conflicts) == 0; !settled {
+		if settled = conflicts == nil; !settled {
 			return nil
 		}
 		return sh.confirmUnchanged(ctx, now)
@@ -161,8 +166,10 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 		if err != nil {
 			return nil, err
 		}
-		if err := sh.checkRollbackReach(now, merged, mode); err != nil {
-			return nil, err
+		if mode.dry {
+			if found := check.Refusals(now, merged.Root(), "crm", time.Now()); len(found) > 0 {
+				return nil, errors.New(hazard.Refusal(found))
+			}
 		}
 		if err := sh.reviewChanges(ctx, merged, mode); err != nil || mode.dry {
 			return nil, err
@@ -189,50 +196,45 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 	return nil, errConcurrentChange
 }
 
-// mergeChanges rebases the uncommitted changes in conf onto the latest CIB. A conflict is an error
-// unless the commit is forced. Conflicting renames are always an error.
+// mergeChanges applies the uncommitted changes in conf to the latest CIB. A conflict is an error even if the commit is
+// forced.
 func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode commitMode) (*config.Config, error) {
-	force := mode.force || sh.force
-	if mode.replace && !sameConfiguration(conf.Seen(), now) {
-		if !force {
-			return nil, errors.New("the configuration was changed by somebody else in the meantime; " +
-				"run commit without 'replace' to keep both their changes and yours")
-		}
-		conf = config.Between(now, conf.Root())
-	}
-	merged, conflicts := conf.Rebase(now)
 	if mode.undoes {
-		_, stricter := merge.Diff(conf.Base(), conf.Root()).Undo(now)
-		conflicts = append(conflicts, slices.DeleteFunc(stricter, func(c merge.Conflict) bool { return slices.Contains(conflicts, c) })...)
-	}
-	if len(conflicts) > 0 {
-		if ids := conf.RenamedTwice(now); len(ids) > 0 {
-			return nil, fmt.Errorf("%s was renamed or replaced in the meantime, "+
-				"and your change could make the resource run twice, so nothing was changed; "+
-				"edit the current configuration instead", ids[0])
+		next, err := merge.Diff(conf.Base(), conf.Root()).Undo(now)
+		if err != nil {
+			return nil, sh.conflictError(err, conf, now, "nothing was undone; undo the later change first, or edit the configuration")
 		}
+		return config.Between(now, next), nil
+	}
+	if mode.replace && !config.Same(conf.Seen(), now) {
+		return nil, errors.New("the configuration was changed by somebody else in the meantime; " +
+			"run commit without 'replace' to keep both their changes and yours")
+	}
+	merged, err := conf.Rebase(now)
+	if err != nil {
+		return nil, sh.conflictError(err, conf, now, "nothing was committed; run 'refresh' and repeat your changes")
+	}
+	return merged, nil
+}
+
+// conflictError shows each conflicting object as the user saw it, as it is now, and as the user wants it.
+func (sh *shell) conflictError(err error, conf *config.Config, now *etree.Element, advice string) error {
+	conflicts, ok := errors.AsType[merge.Conflicts](err)
+	if !ok {
+		return err
 	}
 	var lines []string
+	seen, theirs := config.View(conf.Seen()), config.View(now)
 	for _, c := range conflicts {
-		switch {
-		case !force:
-			lines = append(lines, fmt.Sprintf("somebody else changed %s in the meantime", c),
-				"  theirs: "+cmp.Or(config.View(now).Line(c.Object, sh.isHidden), "(deleted)"),
-				"  yours:  "+cmp.Or(conf.ConflictLine(c, sh.isHidden), "(deleted)"))
-		case c.Gone:
-			sh.warn("%s: one user changed this object while another deleted it; it stays deleted", c)
-		default:
-			sh.warn("%s: overriding somebody else's change", c)
+		line := func(in *config.Config) string { return cmp.Or(in.Line(c.Object, sh.isHidden), "(none)") }
+		lines = append(lines, fmt.Sprintf("somebody else changed %s in the meantime", c))
+		if line(seen) == line(theirs) {
+			lines[len(lines)-1] += ": " + quote.Line(c.Difference)
+			continue
 		}
+		lines = append(lines, "  before: "+line(seen), "  theirs: "+line(theirs), "  yours:  "+line(conf))
 	}
-	if len(lines) == 0 {
-		return merged, nil
-	}
-	if mode.undoes {
-		return nil, joinAsError(append(lines, "nothing was undone; use 'crm -F' to override the later change"))
-	}
-	return nil, joinAsError(append(lines, "nothing was committed; use 'commit force' to override the other user's changes, or "+
-		"'refresh' to drop yours"))
+	return joinAsError(append(lines, advice))
 }
 
 func sameConfiguration(a, b *etree.Element) bool {
@@ -255,7 +257,7 @@ func (sh *shell) reviewChanges(ctx context.Context, conf *config.Config, mode co
 	for _, text := range findingTexts(r.findings, check.Warning) {
 		sh.warn("%s", text)
 	}
-	wrong := findingTexts(r.findings, check.Error)
+	wrong := findingTexts(check.Blocking(r.findings), check.Error)
 	for _, text := range wrong {
 		if mode.force {
 			sh.warn("ignoring this error because the commit is forced: %s", text)

@@ -51,7 +51,7 @@ func configureLevel() *level {
 		leave: (*shell).endConfigure,
 	}
 	for _, k := range grammar.Kinds() {
-		c := command{name: k.Name, aliases: k.Aliases, usage: k.Usage, short: k.Short, edits: true, run: defineHandler(k.Name)}
+		c := command{name: k.Name, aliases: k.Aliases, usage: k.Usage, short: k.Short, edits: true, ownParser: true, run: defineHandler(k.Name)}
 		switch k.Name {
 		case "node":
 			c.run = guardLevelCommand(nodeLevel, "node %s:member", c.run)
@@ -77,15 +77,16 @@ func configureLevel() *level {
 func editCommands() []command {
 	return []command{
 		{
-			name:  "monitor",
-			usage: grammar.MonitorUsage,
-			short: "add a monitor to a primitive",
-			edits: true,
+			name:      "monitor",
+			usage:     grammar.MonitorUsage,
+			short:     "add a monitor to a primitive",
+			ownParser: true,
+			edits:     true,
 			run: changeHandler(func(c *config.Config, args []string) error {
 				return c.AddMonitor(append([]string{"monitor"}, args...))
 			}),
 		},
-		{name: "xml", usage: grammar.XMLUsage, short: "define any object in XML", edits: true, run: defineHandler("xml")},
+		{name: "xml", usage: grammar.XMLUsage, short: "define any object in XML", edits: true, ownParser: true, run: defineHandler("xml")},
 		{
 			name:  "show",
 			usage: "[xml|--json] [changed|OBJECT|GLOB|type:KIND|tag:TAG|related:OBJECT|obscure:NAME]…",
@@ -100,13 +101,13 @@ func editCommands() []command {
 			edits: true,
 			run:   filter,
 		},
-		{name: "load", usage: loadUsage, short: "load objects from a file", run: load},
+		{name: "load", usage: loadUsage, short: "load objects from a file", ownParser: true, run: load},
 		{name: "save", usage: "[xml] [OBJECT…] FILE", short: "write objects to a file", run: save},
 		{name: "delete", aliases: []string{"rm"}, usage: "[--force] OBJECT…", short: "delete objects", edits: true, run: remove},
 		{name: "rename", usage: "OBJECT NEW-ID", short: "change the ID of an object", edits: true, run: rename},
 		{
 			name:  "modgroup",
-			usage: "GROUP {add RESOURCE [after|before RESOURCE]|remove RESOURCE}",
+			usage: modgroupUsage,
 			short: "change the members of a group",
 			edits: true,
 			run:   modgroup,
@@ -132,52 +133,48 @@ func reviewCommands() []command {
 	return []command{
 		{name: "verify", short: "check the configuration, including uncommitted changes", run: verify},
 		{name: "_test", short: "check the configuration against the schema only", run: checkStructure},
-		{name: "_regtest", usage: "{on|off}", short: "switch the option debug, as -R does", checkArgs: true, run: switchDebug},
+		{name: "_regtest", usage: "{on|off}", short: "switch the option debug, as -R does", run: switchDebug},
 		{name: "refresh", short: "drop all uncommitted changes and reload the configuration", run: refresh},
 		{
-			name:      "ptest",
-			aliases:   []string{"simulate"},
-			usage:     simulateUsage,
-			short:     "show what the cluster would do after a commit",
-			checkArgs: true,
-			run:       simulateHandler(true),
+			name:    "ptest",
+			aliases: []string{"simulate"},
+			usage:   simulateUsage,
+			short:   "show what the cluster would do after a commit",
+			run:     simulateHandler(true),
 		},
 		{
-			name:      "validate-all",
-			usage:     "RESOURCE…",
-			short:     "ask the agents to validate the parameters of resources",
-			checkArgs: true,
-			run:       validateAll,
+			name:  "validate-all",
+			usage: "RESOURCE…",
+			short: "ask the agents to validate the parameters of resources",
+			run:   validateAll,
 		},
 		{
-			name:      "rsctest",
-			usage:     "RESOURCE… [NODE…]",
-			short:     "start, monitor and stop resources on each node, bypassing the cluster",
-			checkArgs: true,
-			run:       rsctest,
+			name:  "rsctest",
+			usage: "RESOURCE… [NODE…]",
+			short: "start, monitor and stop resources on each node, bypassing the cluster",
+			run:   rsctest,
 		},
 		{
-			name:      "graph",
-			usage:     "[dot [FILE [FORMAT]]]",
-			short:     "draw the configuration with Graphviz",
-			checkArgs: true,
-			run:       drawGraph,
+			name:  "graph",
+			usage: "[dot [FILE [FORMAT]]]",
+			short: "draw the configuration with Graphviz",
+			run:   drawGraph,
 		},
-		{name: "diff", short: "show the uncommitted changes", checkArgs: true, run: showDiff},
-		{name: "commit", usage: commitUsage, short: "send the changes to the cluster", run: commit},
-		{name: "confirm", short: "confirm a commit that was made with --confirm", checkArgs: true, run: confirmCommit},
+		{name: "diff", short: "show the uncommitted changes", run: showDiff},
+		{name: "commit", usage: commitUsage, short: "send the changes to the cluster", ownParser: true, run: commit},
+		{name: "confirm", short: "confirm a commit that was made with --confirm", run: confirmCommit},
 		{
-			name:      "undo",
-			usage:     "[VERSION]",
-			short:     "undo the last commit, or the change that produced VERSION",
-			checkArgs: true,
-			run:       undo,
-		},
-		{
-			name:  "log",
+			name:  "undo",
 			usage: "[VERSION]",
-			short: "show the history of configuration changes, newest first",
-			run:   toolHandler("cib", "log"),
+			short: "undo the last commit, or the change that produced VERSION",
+			run:   undo,
+		},
+		{
+			name:      "log",
+			usage:     "[VERSION]",
+			short:     "show the history of configuration changes, newest first",
+			ownParser: true,
+			run:       toolHandler("cib", "log"),
 		},
 		{name: "assist", short: "shortcuts for common configuration tasks", level: assistLevel},
 		{name: "cib", short: "shadow copies of the configuration", level: cibLevel},
@@ -292,10 +289,8 @@ func (sh *shell) rebaseSessionOn(now *etree.Element) {
 // tryRebase rebases the uncommitted changes in conf onto a newer CIB and returns the result. If the changes
 // conflict with the newer CIB, tryRebase returns conf unchanged, so that a later commit reports the conflicts.
 func tryRebase(conf *config.Config, now *etree.Element) *config.Config {
-	if next, conflicts := conf.Rebase(trial.Without(now)); len(conflicts) == 0 {
-		return next
-	}
-	return conf
+	next, _ := conf.Rebase(trial.Without(now))
+	return next
 }
 
 // endConfigure commits the pending changes when the user leaves the configure level. An interactive
@@ -324,7 +319,12 @@ func (sh *shell) endConfigure(ctx context.Context) error {
 func defineHandler(kind string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		list := append([]string{kind}, args...)
-		if err := changeHandler((*config.Config).Define)(ctx, sh, list); err != nil {
+		define := (*config.Config).Define
+		if (kind == "node" || kind == "property" || kind == "xml") && !sh.interactive && !sh.oneShot {
+			// A script may be the output of "save", with the promotion scores of that time.
+			define = func(c *config.Config, list []string) error { return c.Load(func() error { return c.Define(list) }) }
+		}
+		if err := changeHandler(define)(ctx, sh, list); err != nil {
 			return err
 		}
 		if kind == "ms" {
@@ -433,15 +433,14 @@ func rename(ctx context.Context, sh *shell, args []string) error {
 	return sh.session.conf.Rename(args[0], args[1])
 }
 
+const modgroupUsage = "GROUP {add RESOURCE [{after|before} RESOURCE]|remove RESOURCE}"
+
 func modgroup(_ context.Context, sh *shell, args []string) error {
-	if len(args) < 3 || len(args) == 4 {
-		return fmt.Errorf("configure.modgroup: expected %s", "modgroup GROUP {add RESOURCE [after|before RESOURCE]|remove RESOURCE}")
+	if len(args) != 3 && (len(args) != 5 || args[1] != "add") {
+		return errors.New("configure.modgroup: expected modgroup " + modgroupUsage)
 	}
 	side, near := "", ""
 	if len(args) > 3 {
-		if args[1] != "add" {
-			return fmt.Errorf("configure.modgroup: expected add (found %s), because only add takes a position", args[1])
-		}
 		side, near = args[3], args[4]
 	}
 	if err := sh.session.conf.ModifyGroup(args[0], args[1], args[2], side, near); err != nil {
@@ -450,9 +449,12 @@ func modgroup(_ context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-func set(_ context.Context, sh *shell, args []string) error {
+func set(ctx context.Context, sh *shell, args []string) error {
 	if len(args) != 2 {
 		return errors.New("configure.set: expected 2 arguments: set ID.[OPERATION.[INTERVAL.]]NAME VALUE")
+	}
+	if done, err := sh.setStashedSecret(ctx, args[0], args[1]); done || err != nil {
+		return err
 	}
 	if err := sh.session.conf.Set(args[0], args[1]); err != nil {
 		return fmt.Errorf("configure.set: %w", err)
@@ -464,8 +466,12 @@ func erase(_ context.Context, sh *shell, args []string) error {
 	if len(args) > 1 || len(args) == 1 && args[0] != "nodes" {
 		return fmt.Errorf("configure.erase: expected 'nodes' or nothing (found '%s')", strings.Join(args, " "))
 	}
-	sh.session.conf.Erase(len(args) == 1)
-	return nil
+	conf := sh.session.conf
+	if len(args) == 1 {
+		conf.Erase(true)
+		return nil
+	}
+	return conf.Load(func() error { conf.Erase(false); return nil })
 }
 
 func refresh(ctx context.Context, sh *shell, _ []string) error {

@@ -89,7 +89,7 @@ func (sh *shell) loadDry(ctx context.Context, args []string, asJSON bool) error 
 	err := sh.editSession(ctx, false, func() error {
 		own := sh.session.conf
 		defer func() { sh.session.conf = own }()
-		loaded, _ = own.Rebase(own.Base()) // this makes a copy
+		loaded = own.Clone()
 		sh.session.conf = loaded
 		return sh.loadFile(ctx, args)
 	})

@@ -13,8 +13,8 @@ import (
 
 // This test checks that a commit does not silently drop an edit that appears to change nothing. The user sets an
 // option in a configure session, and the session's copy of the CIB already has that value. The cluster has a
-// different value, which can happen if the copy was read without quorum. A normal commit must then fail, and a
-// forced commit must write the user's value.
+// different value, which can happen if the copy was read without quorum. The commit must then fail, even if it is
+// forced.
 func TestCommitDoesNotSilentlyDropAnApparentNoOp(t *testing.T) {
 	const (
 		theirs   = "set o.stonith-enabled no"
@@ -25,11 +25,11 @@ func TestCommitDoesNotSilentlyDropAnApparentNoOp(t *testing.T) {
 		fails                     bool
 	}{
 		"set":                  {restated, theirs, "commit", "stonith-enabled=no", true},
-		"forced":               {restated, theirs, "commit force", "stonith-enabled=false", false},
+		"forced":               {restated, theirs, "commit force", "stonith-enabled=no", true},
 		"leaving the level":    {restated, theirs, "up", "stonith-enabled=no", true},
 		"with another change":  {"property o: stonith-enabled=false batch-limit=9", theirs, "commit", "stonith-enabled=no", true},
-		"before another edit":  {restated, theirs, "property o: batch-limit=9;commit force", "stonith-enabled=false batch-limit=9", false},
-		"loaded":               {"load update FILE", theirs, "commit force", "stonith-enabled=false", false},
+		"before another edit":  {restated, theirs, "property o: batch-limit=9;commit force", "stonith-enabled=no", true},
+		"loaded":               {"load update FILE", theirs, "commit force", "stonith-enabled=no", true},
 		"another value is set": {"property o: batch-limit=9", theirs, "commit", "stonith-enabled=no batch-limit=9", false},
 		"an unrelated change":  {restated, "property o: batch-limit=9", "commit", "stonith-enabled=false batch-limit=9", false},
 		"already committed":    {restated + ";commit", theirs, "property o: batch-limit=9;commit", "stonith-enabled=no batch-limit=9", false},

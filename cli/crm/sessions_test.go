@@ -199,7 +199,7 @@ func TestCommitDetectsChangeDuringConfirmationPrompt(t *testing.T) {
 }
 
 func TestGroupWithAnUnconfirmedConstraintCannotBeDeleted(t *testing.T) {
-	for edit, isRefused := range map[string]bool{"order p Mandatory: c g": true, "set a.port 4": false} {
+	for edit, isRefused := range map[string]bool{"order p Mandatory: c g": true, "set c.port 4": false} {
 		d := newFixture(t)
 		d.step("given", "primitive a ocf:test:svc port=1\nprimitive b ocf:test:svc port=2\nprimitive c ocf:test:svc port=3\n"+
 			"group g a b\ncolocation o inf: g c")
@@ -207,7 +207,7 @@ func TestGroupWithAnUnconfirmedConstraintCannotBeDeleted(t *testing.T) {
 		d.sh.ask = func(string) string { return "y" }
 		d.must(d.sh.commitAs(t.Context(), commitMode{confirm: time.Minute}))
 		d.runSecondShell("delete g", "configure")
-		isKept, isExplained := strings.Contains(d.stored(), "group g"), strings.Contains(d.out.String(), "will stay as they are")
+		isKept, isExplained := strings.Contains(d.stored(), "group g"), strings.Contains(d.out.String(), "waiting for confirmation, and")
 		if isKept != isRefused || isExplained != isRefused {
 			t.Errorf("after %q, the configuration is\n%s%s", edit, d.stored(), &d.out)
 		}

@@ -7,8 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/beevik/etree"
@@ -27,12 +25,9 @@ import (
 const (
 	// maxUndos limits the number of commits that a session can undo.
 	maxUndos = 20
-	// maxSkipped limits how far "undo" searches the CIB history for a user's last change. The search skips automatic
-	// changes, and gives up after it has skipped maxSkipped of them.
-	maxSkipped = 100
 )
 
-const nothingToUndo = "There is nothing to undo, because the change has already been reverted or overwritten"
+const nothingToUndo = "There is nothing to undo, because the change has already been reverted or concerns only the state of agents"
 
 // pushUndo pushes the inverse of a commit onto the undo stack.
 func (sh *shell) pushUndo(done *config.Config) {
@@ -55,59 +50,8 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 				"any user who may read the cluster properties can see the values that the commit changes")
 		}
 		return trial.Begin(now, merged.Root(), time.Now(), span)
-	case pending:
-		merged, _ = merged.Rebase(now) // this rebase only adds the existing rollback record, so it cannot conflict
 	}
-	return merged.Root(), nil
-}
-
-// checkRollbackReach returns an error if a new commit would interfere with the rollback of an unconfirmed "commit
-// --confirm". If the new commit is forced, checkRollbackReach prints a warning instead.
-//
-// A new commit interferes in these cases:
-//
-//   - It copies or renames a constraint that the rollback would restore. The rollback restores only the original
-//     constraint, so the copy would keep the unconfirmed change.
-//   - It renames or dissolves a resource whose constraints the rollback needs; see [config.Config.LostAnchors].
-//   - It makes the rollback impossible, because the rollback would then clone a single resource.
-func (sh *shell) checkRollbackReach(now *etree.Element, merged *config.Config, mode commitMode) error {
-	diff, _, err := trial.TakeBack(now)
-	if err != nil { // No commit is waiting for confirmation, or its rollback is already impossible.
-		return nil //nolint:nilerr // there is no rollback to protect
-	}
-	restored, err := patch.Apply(document.Clone(now), diff)
-	if err != nil {
-		return fmt.Errorf("cannot preview the rollback of the unconfirmed commit: %w", err)
-	}
-	problems := rollbackProblems(config.Between(now, restored), merged)
-	withRecord, _ := merged.Rebase(now) // This rebase only adds the rollback record, so it cannot conflict.
-	if _, _, err := trial.TakeBack(withRecord.Root()); errors.Is(err, trial.ErrWouldClone) {
-		problems = append(problems, "an earlier commit is waiting for confirmation, and could not be rolled back after "+
-			"your change ("+err.Error()+")")
-	}
-	for _, problem := range problems {
-		if !mode.force && !sh.force {
-			return errors.New(problem + "; nothing was committed: first run 'configure confirm' or 'configure undo'")
-		}
-		sh.warn("%s", problem)
-	}
-	return nil
-}
-
-// rollbackProblems describes the ways in which a new commit would interfere with a pending rollback.
-func rollbackProblems(rollback, commit *config.Config) (problems []string) {
-	changed := rollback.ChangedIDs()
-	for _, id := range commit.SupersededConstraints() {
-		if slices.Contains(changed, id) {
-			problems = append(problems, "an earlier commit that changes the constraint "+id+" is waiting for confirmation; "+
-				"if it is rolled back, the new constraints that you are adding will stay as they are")
-		}
-	}
-	if ids := commit.LostAnchors(rollback); len(ids) > 0 {
-		problems = append(problems, "an earlier commit that affects the grouping or cloning of "+strings.Join(ids, ", ")+
-			" is waiting for confirmation; after your change, its rollback could lose a constraint")
-	}
-	return problems
+	return trial.Carry(now, merged.Root())
 }
 
 // warnUnconfirmed prints a reminder if a commit is waiting for confirmation.
@@ -121,7 +65,7 @@ func (sh *shell) warnUnconfirmed(root *etree.Element) {
 			t.Epoch, t.Deadline.Local().Format(time.TimeOnly), left)
 		return
 	}
-	if _, _, err := trial.TakeBack(root); err != nil {
+	if _, err := trial.TakeBack(root); err != nil {
 		sh.warn("The commit of epoch %d was not confirmed in time, but cannot be rolled back (%v); "+
 			"run `crm configure confirm` and correct the configuration by hand", t.Epoch, err)
 		return
@@ -200,16 +144,13 @@ func (sh *shell) revert(ctx context.Context, back *config.Config) error {
 }
 
 func (sh *shell) undoUnconfirmed(ctx context.Context, now *etree.Element) error {
-	diff, lost, err := trial.TakeBack(now)
+	diff, err := trial.TakeBack(now)
 	if err != nil {
-		return fmt.Errorf("configure.undo: %w", err)
+		return fmt.Errorf("configure.undo: %w; run 'configure confirm' and correct the configuration by hand", err)
 	}
 	next, err := patch.Apply(document.Clone(now), diff)
 	if err != nil {
 		return fmt.Errorf("configure.undo: %w", err)
-	}
-	if len(lost) > 0 {
-		sh.warn("these later changes are rolled back too: %s", strings.Join(lost, " "))
 	}
 	if err := sh.reviewChanges(ctx, config.Between(trial.Without(now), next), commitMode{undoes: true, force: true}); err != nil {
 		return err
@@ -224,9 +165,12 @@ func (sh *shell) undoFromHistory(ctx context.Context, now *etree.Element, args [
 			"you can undo only the commits made in this session")
 	}
 	changes := disk.Changes(sh.io.Paths.CIBDir())
-	version, err := lastUserChange(now, changes)
+	var version cib.Version
+	var err error
 	if len(args) > 0 {
 		version, err = history.ParseVersion(args[0])
+	} else {
+		version, err = lastUserChange(now, changes)
 	}
 	if err != nil {
 		return fmt.Errorf("configure.undo: %w", err)
@@ -257,33 +201,15 @@ func (sh *shell) undoSchemaChange(ctx context.Context, changes history.Changes, 
 	})
 }
 
-// lastUserChange finds the newest change that a user made, and returns its CIB version. It skips the controller's
-// changes and the confirmations of commits.
+// lastUserChange finds the newest change that a person made, and returns its CIB version.
 func lastUserChange(now *etree.Element, changes history.Changes) (cib.Version, error) {
-	skipped := 0
-	for ch, err := range changes {
-		if err != nil {
-			return cib.Version{}, err
-		}
-		skipped++
-		if skipped > maxSkipped {
-			break
-		}
-		_, version := history.Versions(ch)
-		before, after, err := history.Around(now, changes, version)
-		if err != nil {
-			return version, err
-		}
-		switch client := document.Get(after, "update-client"); {
-		case client == trial.Client:
-			return version, fmt.Errorf("there is nothing to undo, because the cluster has already rolled back the last "+
-				"commit; to apply that commit again, use 'undo %d.%d'", version.AdminEpoch, version.Epoch)
-		case client == "crmd":
-		case document.Get(before, "validate-with") != document.Get(after,
-			"validate-with"), !sameConfiguration(trial.Without(before), trial.Without(after)):
-			return version, nil
-		}
+	version, client, err := history.LastByPerson(now, changes)
+	switch {
+	case errors.Is(err, history.ErrUnknown):
+		return version, fmt.Errorf("found no change to undo (%w); note that only root and hacluster can read the change log", err)
+	case client == trial.Client:
+		return version, fmt.Errorf("there is nothing to undo, because the cluster has already rolled back the last "+
+			"commit; to apply that commit again, use 'undo %d.%d'", version.AdminEpoch, version.Epoch)
 	}
-	return cib.Version{}, errors.New("found no change to undo in this node's change log; " +
-		"note that only root and hacluster can read the change log")
+	return version, err
 }

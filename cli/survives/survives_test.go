@@ -12,6 +12,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
@@ -81,8 +83,17 @@ func cluster(t *testing.T, d *datadriven.TestData) []byte {
 	}
 	conf := config.New(root, func(string) string { return "heartbeat" })
 	list, err := conf.ReadText(strings.NewReader(d.Input))
+	scores := map[*etree.Element]string{} // loading a text does not set promotion scores
+	for _, o := range list {
+		for _, nv := range o.Element.FindElements("instance_attributes/nvpair[@name='master-db']") {
+			scores[nv] = document.Get(o.Element, "uname")
+		}
+	}
 	if err == nil {
 		err = conf.Update(list)
+	}
+	for nv, node := range scores {
+		conf.SetNodeAttribute(node, "master-db", document.Get(nv, "value"))
 	}
 	if err != nil {
 		t.Fatal(err)

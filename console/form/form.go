@@ -5,6 +5,9 @@ package form
 
 import (
 	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/url"
@@ -32,10 +35,14 @@ type Field struct {
 	Choices                 []string // the allowed values
 	Required, Secret, Lines bool
 	Problem                 string
+	// Seal stands for a secret's current value, so that the form can tell whether it has changed.
+	Seal string
 
 	changed bool
-	check   func(string) error
-	set     func(string)
+	// overtaken describes a change that somebody else has made to the field since the page was loaded, or is "".
+	overtaken string
+	check     func(string) error
+	set       func(string)
 }
 
 // A Group is a set of fields under one heading.
@@ -55,12 +62,16 @@ type Form struct {
 
 	root   *etree.Element // the copy of the configuration that the form edits
 	finish func() error
+	// isOneObject is set if all fields belong to one object. Otherwise each field is a setting of its own.
+	isOneObject bool
 }
 
 // A Source holds the data from which forms are built.
 type Source struct {
 	Picture  *view.Picture
 	Describe func(agent string) (metadata.Agent, error) // takes a name such as ocf:heartbeat:IPaddr2
+	// SealKey is a random text that keeps a user from guessing a secret by its [Field.Seal].
+	SealKey string
 }
 
 // Open returns the form named by the query parameter "form", filled in with the query's values.
@@ -78,9 +89,50 @@ func Open(src Source, q url.Values) (*Form, error) {
 	}
 	f.Groups = slices.DeleteFunc(f.Groups, func(g Group) bool { return len(g.Fields) == 0 })
 	for _, field := range f.Fields() {
-		field.fill(q, f.Creates)
+		field.fill(q, f.Creates, src.SealKey)
 	}
+	f.refuseOvertaken()
 	return f, nil
+}
+
+const reloadAdvice = "Copy your edits and reload the page."
+
+// refuseOvertaken marks the edited fields whose object has changed since the page was loaded.
+func (f *Form) refuseOvertaken() {
+	var all []string
+	for _, field := range f.Fields() {
+		if field.overtaken != "" {
+			all = append(all, field.overtaken)
+		}
+	}
+	for _, field := range f.Fields() {
+		difference := field.overtaken
+		if f.isOneObject {
+			difference = strings.Join(all, ", ")
+		}
+		if field.changed && difference != "" {
+			field.Problem = "Someone else changed this after the page was loaded: " + difference + ". " + reloadAdvice
+		}
+	}
+}
+
+func seal(key, value string) string {
+	mac := hmac.New(sha256.New, []byte(key))
+	mac.Write([]byte(value))
+	return hex.EncodeToString(mac.Sum(nil))
+}
+
+// difference compares the field's current value with the one that the page showed.
+func (f *Field) difference(q url.Values) string {
+	was := q.Get("was:" + f.Name)
+	switch {
+	case f.Lines: // a text editor compares the objects in the text
+	case q.Has("was:"+f.Name) && was != f.Value:
+		return fmt.Sprintf("%s is now %q instead of %q", f.Label, f.Value, was)
+	case q.Has("seal:"+f.Name) && q.Get("seal:"+f.Name) != f.Seal:
+		return f.Label + " has a new value"
+	}
+	return ""
 }
 
 // Fields lists the fields of all groups.
@@ -110,10 +162,10 @@ func (f *Form) Apply() (*etree.Element, error) {
 	return f.root, nil
 }
 
-func (f *Field) fill(q url.Values, creates bool) {
+func (f *Field) fill(q url.Values, creates bool, sealKey string) {
 	switch {
 	case f.Secret && f.Value != "":
-		f.Value = records.Hidden
+		f.Value, f.Seal = records.Hidden, seal(sealKey, f.Value)
 	case !f.Lines:
 		f.Value = quote.Line(f.Value)
 	}
@@ -121,6 +173,9 @@ func (f *Field) fill(q url.Values, creates bool) {
 	// while the choices are "true" and "false".
 	if f.Choices != nil && !slices.Contains(f.Choices, f.Value) {
 		f.Choices = append([]string{f.Value}, f.Choices...)
+	}
+	if !creates {
+		f.overtaken = f.difference(q)
 	}
 	was := f.Value
 	if q.Has("was:" + f.Name) {

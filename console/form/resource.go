@@ -29,7 +29,7 @@ func (f *Form) resource(src Source, q url.Values) error {
 	if e == nil || !grammar.IsResource(e) {
 		return fmt.Errorf("resource %q does not exist", id)
 	}
-	f.Title = "Edit " + id
+	f.Title, f.isOneObject = "Edit "+id, true
 	var agent string
 	var about metadata.Agent
 	if s := src.Picture.Service(id); s != nil && e.Tag == "primitive" {

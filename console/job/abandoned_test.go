@@ -24,7 +24,7 @@ import (
 //  3. The test simulates the controllers' handling of the expired deadline.
 //
 // If the console stopped the resource in order to restart it, the stop must be rolled back, unless the other client has
-// also set target-role. If the stop was an ordinary unconfirmed change, it must always be rolled back.
+// changed the resource too.
 func TestStopIsRolledBackIfTheConsoleDiesWhileRestartingAResource(t *testing.T) {
 	const stop = `<nvpair id="role" value="Stopped"/>`
 	for name, tc := range map[string]struct {
@@ -32,14 +32,15 @@ func TestStopIsRolledBackIfTheConsoleDiesWhileRestartingAResource(t *testing.T) 
 		other, want string
 	}{
 		"nothing else changes":    {plan.Step{Kind: plan.Borrow}, "", "Started"},
-		"another value changes":   {plan.Step{Kind: plan.Borrow}, `<primitive id="db" description="x"/>`, "Started"},
+		"another object changes":  {plan.Step{Kind: plan.Borrow}, `<primitive id="web" description="x"/>`, "Started"},
 		"the resource is stopped": {plan.Step{Kind: plan.Borrow}, stop, "Stopped"},
-		"an unconfirmed change":   {plan.Step{Kind: plan.Write}, stop, "Started"},
+		"an unconfirmed change":   {plan.Step{Kind: plan.Write}, "", "Started"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			first := document.Empty("pacemaker-3.9")
 			db := document.Add(document.Section(first, "resources"), "primitive", "id", "db", "class", "lsb", "type", "x")
 			document.Add(document.Add(db, "meta_attributes", "id", "m"), "nvpair", "id", "role", "name", "target-role", "value", "Started")
+			document.Add(db.Parent(), "primitive", "id", "web", "class", "lsb", "type", "y")
 			stopped := document.Clone(first)
 			document.Set(document.ByID(stopped, "nvpair", "role"), "value", attrs.StoppedForRestart)
 			tc.step.Change = merge.Diff(first, stopped)
@@ -57,7 +58,7 @@ func TestStopIsRolledBackIfTheConsoleDiesWhileRestartingAResource(t *testing.T) 
 			if tc.other != "" {
 				send(cib.OpModify, []byte(tc.other))
 			}
-			diff, _, err := trial.TakeBack(store.root)
+			diff, err := trial.TakeBack(store.root)
 			if trial.IsOvertaken(store.root) {
 				diff, err = trial.Confirm(store.root)
 			}

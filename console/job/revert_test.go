@@ -64,8 +64,8 @@ func TestJobCancelsItsAutomaticRollbackAfterAConflictingChange(t *testing.T) {
 			if j.revert(t.Context(), plan.Step{Kind: plan.Return, Change: merge.Diff(moving, moved)}) == nil {
 				t.Error("the conflict is not reported")
 			}
-			if _, lost, err := trial.TakeBack(store.root); err == nil {
-				t.Errorf("a rollback is still pending, and will overwrite %v", lost)
+			if _, pending := trial.Pending(store.root); pending {
+				t.Error("a rollback is still pending")
 			}
 			if got := document.Get(document.ByID(store.root, "rsc_location", "cli-prefer-db"), "node"); got != tc.wantNode {
 				t.Errorf("the resource prefers %q, want %q", got, tc.wantNode)

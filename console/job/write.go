@@ -39,13 +39,16 @@ func Permitted(ctx context.Context, store cib.Store, s *view.Scene, p *plan.Plan
 	if len(s.Access.Roles) == 0 || len(p.Steps) == 0 || p.Steps[0].Kind > plan.Borrow {
 		return nil
 	}
-	next, _ := p.Steps[0].Change.Apply(s.Root)
+	next, err := p.Steps[0].Change.Apply(s.Root)
+	if err != nil {
+		return err
+	}
 	diff := patch.Make(s.Root, next)
 	if diff == nil {
 		return nil
 	}
 	patch.WithoutVersions(diff)
-	_, err := store.Do(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), DryRun: true})
+	_, err = store.Do(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), DryRun: true})
 	return err
 }
 
@@ -165,13 +168,12 @@ func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) err
 	if ownTrial || pending && step.Kind == plan.TakeBack {
 		base = trial.Without(root)
 	}
-	next, conflicts := step.Change.Apply(base)
-	if len(conflicts) > 0 {
-		conflict := fmt.Errorf("someone else changed %s in the meantime", conflicts[0])
-		if ownTrial {
-			return cmp.Or(endTrial(ctx, j.feed.Store, root), conflict)
-		}
-		return conflict
+	next, err := step.Change.Apply(base)
+	if err != nil && ownTrial {
+		return cmp.Or(endTrial(ctx, j.feed.Store, root), err)
+	}
+	if err != nil {
+		return err
 	}
 	if span > 0 {
 		begin := trial.Begin
@@ -188,15 +190,11 @@ func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) err
 	return err
 }
 
-// endTrial cancels the automatic rollback of a temporary change. It is called when another client has made a
-// conflicting change, which prevents the job from reverting the temporary change as planned. A pending rollback
-// could later overwrite the other client's change.
-//
-// If the temporary change can be rolled back without losing any later change, endTrial rolls it back immediately.
-// Otherwise endTrial makes the temporary change permanent.
+// endTrial ends a temporary change that the job cannot revert as planned, because another client has made a conflicting
+// change. It rolls the temporary change back if that is still possible, and otherwise makes it permanent.
 func endTrial(ctx context.Context, store cib.Store, root *etree.Element) error {
-	diff, lost, err := trial.TakeBack(root)
-	if err != nil || len(lost) > 0 {
+	diff, err := trial.TakeBack(root)
+	if err != nil {
 		diff, err = trial.Confirm(root)
 	}
 	if err == nil {

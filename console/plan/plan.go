@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/admin/preview"
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/hazard"
 	"github.com/quorate/quorate/cib/merge"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/schema"
@@ -89,6 +90,7 @@ type Input struct {
 	Scene    *view.Scene
 	Now      time.Time
 	Describe func(agent string) (metadata.Agent, error)
+	SealKey  string // see [form.Source]
 	// Machine lets the checker suggest similar agents and look for alert programs. Its field Describe is ignored.
 	Machine check.Machine
 	// The Undo callback handles a request with do=undo. It looks up the change that the user wants to undo, and returns
@@ -180,9 +182,23 @@ func (b *builder) addWriteStep(kind Kind, next *etree.Element) error {
 	if faults := check.Structure(next); len(faults) > 0 && len(check.Structure(b.first)) == 0 {
 		return fmt.Errorf("the configuration would not be valid: %s", faults[0].Text)
 	}
+	if kind != TakeBack {
+		b.refuseHazards(next)
+	}
 	b.conf = next
 	copyConfiguration(b.simulated, next)
 	return b.addStep(Step{Kind: kind, Change: change})
+}
+
+// refuseHazards disables the plan if the CIB would refuse the given configuration.
+func (b *builder) refuseHazards(next *etree.Element) {
+	for _, h := range check.Refusals(b.Scene.Root, next, "console", b.Now) {
+		text := "This change cannot be applied: " + quote.Line(h.String())
+		if h.Rule == hazard.UnconfirmedCommit {
+			text = "An earlier change to the same objects is waiting for confirmation. Keep or undo that change first."
+		}
+		b.Off = cmp.Or(b.Off, text)
+	}
 }
 
 // copyConfiguration replaces the configuration section of the first CIB with a copy of that
@@ -271,7 +287,8 @@ func (b *builder) describeDiff() {
 	}
 }
 
-// checkConfiguration warns of the problems that the plan adds to the configuration.
+// checkConfiguration lists the problems that the plan adds to the configuration, and disables the plan for those that make
+// the shell refuse a commit. As in the shell, nothing prevents the rollback of an unconfirmed change.
 func (b *builder) checkConfiguration() {
 	if b.Reverse.Empty() {
 		return
@@ -292,6 +309,9 @@ func (b *builder) checkConfiguration() {
 	b.Findings = check.Introduced(in)
 	for _, f := range b.Findings {
 		b.warn(quote.Line(f.Text))
+	}
+	if wrong := check.Blocking(b.Findings); len(wrong) > 0 && b.Steps[0].Kind != TakeBack {
+		b.Off = cmp.Or(b.Off, "This change cannot be applied: "+quote.Line(wrong[0].Text))
 	}
 }
 

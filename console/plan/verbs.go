@@ -154,7 +154,7 @@ func (b *builder) revoke() error {
 }
 
 func (b *builder) form() error {
-	f, err := form.Open(form.Source{Picture: b.Scene.Picture, Describe: b.Describe}, b.q)
+	f, err := form.Open(form.Source{Picture: b.Scene.Picture, Describe: b.Describe, SealKey: b.SealKey}, b.q)
 	if err != nil {
 		return err
 	}
@@ -212,13 +212,9 @@ func (b *builder) undo() error {
 	if err != nil {
 		return err
 	}
-	next, conflicts := reverse.Undo(b.conf)
-	var names []string
-	for _, c := range conflicts {
-		names = append(names, c.String())
-	}
-	if len(names) > 0 {
-		return fmt.Errorf("The change cannot be undone, because %s changed afterwards.", view.List(names))
+	next, err := reverse.Undo(b.conf)
+	if err != nil {
+		return fmt.Errorf("The change cannot be undone, because %w.", err)
 	}
 	b.Title = "Undo: " + title
 	b.requireWritable("resources")
@@ -226,7 +222,7 @@ func (b *builder) undo() error {
 }
 
 func (b *builder) takeBack() error {
-	diff, lost, err := trial.TakeBack(b.Scene.Root)
+	diff, err := trial.TakeBack(b.Scene.Root)
 	if errors.Is(err, trial.ErrNone) {
 		return errors.New("No change is waiting for confirmation.")
 	} else if err != nil {
@@ -235,9 +231,6 @@ func (b *builder) takeBack() error {
 	next, err := patch.Apply(document.Clone(b.Scene.Root), diff)
 	if err != nil {
 		return err
-	}
-	if len(lost) > 0 {
-		b.warn("Later changes to " + view.List(lost) + " will also be rolled back.")
 	}
 	b.Title = "Undo the change"
 	b.requireWritable("acls")

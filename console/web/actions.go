@@ -70,6 +70,7 @@ func (c *call) makePlan(s *view.Scene, q url.Values, ahead time.Duration) (*plan
 		Scene:    s,
 		Now:      time.Now(),
 		Describe: c.describe,
+		SealKey:  sealKey,
 		Machine:  check.NewMachine(c.r.Context(), c.feed.Agents, os.Stat),
 		Undo:     c.findInverseChange,
 		Canceled: c.r.Context().Err,
@@ -229,8 +230,8 @@ func (c *call) viewJob(j *job.Job) jobView {
 
 func (c *call) isUndone(p *plan.Plan) bool {
 	now := view.Configuration(c.scene.Root)
-	next, _ := p.Reverse.Apply(now)
-	return merge.Diff(now, next).Empty()
+	next, err := p.Reverse.Undo(now)
+	return err == nil && merge.Diff(now, next).Empty()
 }
 
 func (c *call) showJob() error {

@@ -113,6 +113,7 @@ func TestTextEditorPreservesSecrets(t *testing.T) {
 			if c.apply(q, "Done."); c.configuration() != strings.Replace(before, `"80"`, `"81"`, 1) {
 				t.Error(c.configuration())
 			}
+			q = view.Query("do", "form", "form", kind, "was:text", text, "text", strings.Replace(text, "80", "82", 1))
 			c.expect("POST /check", q, http.StatusOK, "Someone else changed this")
 		})
 	}
@@ -149,5 +150,58 @@ func TestSupportReportProtectsPrivateData(t *testing.T) {
 		if !strings.Contains(all, "db://u:") || strings.Contains(all, consoletest.Secret) {
 			t.Error(all)
 		}
+	})
+}
+
+// editedText returns the request of a text editor in which the user has made some replacements.
+func (c client) editedText(kind string, replacements ...string) string {
+	text := html.UnescapeString(between(c.expect("GET /edit?form="+kind, "", http.StatusOK), `spellcheck="false">`, "</textarea>"))
+	return view.Query("do", "form", "form", kind, "was:text", text, "text", strings.NewReplacer(replacements...).Replace(text))
+}
+
+func TestConsoleRefusesWhatTheShellRefuses(t *testing.T) {
+	withExampleCluster(t, func(c client) {
+		c = c.as("hacluster")
+		for _, edit := range [][]string{
+			{"ip=192", "ipp=192"},
+			{"enable-acl=true", "enable-acl=true no-quorum-policy=banana"},
+			{"migration-threshold=3", "target-role=Stoped"},
+		} {
+			q := c.editedText("text", edit...)
+			page := c.expect("POST /plan", q, http.StatusOK, "This change cannot be applied")
+			c.expect("POST /apply", q+"&digest="+between(page, `digest="`, `"`), http.StatusForbidden)
+		}
+	})
+}
+
+func TestTextEditorKeepsNodesAndOtherUsersChanges(t *testing.T) {
+	withExampleCluster(t, func(c client) {
+		c = c.as("hacluster")
+		q := c.editedText("text", "node 1: node1\n", "", "port=80", "port=81")
+		c.configure("location shop-home shop 77: node3")
+		synctest.Wait()
+		c.apply(q, "Done.")
+		c.expect("GET /edit?form=text", "", http.StatusOK, "node 1: node1", "port=81", "77: node3")
+	})
+}
+
+func TestFormAppliesOnlyToWhatItShowed(t *testing.T) {
+	withExampleCluster(t, func(c client) {
+		c = c.as("hacluster")
+		const (
+			resource = "do=form&form=resource&id=import&"
+			options  = "do=form&form=options&was:d:resource-stickiness=200&"
+		)
+		for q, want := range map[string]string{
+			resource + "was:p:port=79&p:port=81":               "port is now",
+			resource + "was:p:port=79&p:port=79&description=x": "port is now",
+			resource + "seal:p:password=older&p:password=mine": "password has a new value",
+			options + "d:resource-stickiness=50":               "resource-stickiness is now",
+		} {
+			c.expect("POST /plan", q, http.StatusUnprocessableEntity, "Someone else changed this", want)
+		}
+		c.apply(options+"d:resource-stickiness=200&o:batch-limit=7", "Done.")
+		c.apply(resource+"p:port=81&timer=5m", "Rolls back in")
+		c.as("writer").expect("POST /plan", resource+"p:port=82", http.StatusOK, "Keep or undo that change first")
 	})
 }

@@ -6,6 +6,7 @@ package web
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -30,8 +31,11 @@ import (
 	"github.com/quorate/quorate/internal/release"
 )
 
+// sealKey is the [form.Source.SealKey] of this process. A restart ends all sessions, so no form outlives the key.
+var sealKey = rand.Text()
+
 func (c *call) openForm(q url.Values) (*form.Form, error) {
-	return form.Open(form.Source{Picture: c.scene.Picture, Describe: c.describe}, q)
+	return form.Open(form.Source{Picture: c.scene.Picture, Describe: c.describe, SealKey: sealKey}, q)
 }
 
 func (c *call) formPage() error {

@@ -97,9 +97,9 @@ func (c *Core) rollbackPatch() (*etree.Element, error) {
 			"because rolling it back would conflict with a later change")
 		return trial.Confirm(c.view.Root)
 	}
-	diff, lost, err := trial.TakeBack(c.view.Root)
+	diff, err := trial.TakeBack(c.view.Root)
 	if err == nil {
-		c.view.Log(step.Warn, "rolling back a commit that was not confirmed", "later_changes_lost", strings.Join(lost, " "))
+		c.view.Log(step.Warn, "rolling back a commit that was not confirmed")
 	}
 	return diff, err
 }

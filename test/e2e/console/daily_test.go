@@ -63,7 +63,7 @@ func (b *tab) startImport() {
 	b.press("#problem-report", "Start import")
 	b.awaitText("#plan", "report starts on node1")
 	b.apply("Start import")
-	b.press("", "Keep")
+	b.press("", "Dismiss")
 	b.awaitText("#verdict", allUp)
 }
 
@@ -96,7 +96,7 @@ func standby(b *tab) {
 	b.press("", "Undo")
 	b.apply("Undo: Put node1 in standby")
 	b.expectOutput("crm_resource -r db --locate", "node1 Promoted")
-	b.press("", "Keep")
+	b.press("", "Dismiss")
 }
 
 func move(b *tab) {
@@ -105,7 +105,7 @@ func move(b *tab) {
 	b.choose("Node", "node2")
 	b.awaitText("#plan", "shop stops on node3, starts on node2")
 	b.apply("Move shop to node2")
-	b.press("", "Keep")
+	b.press("", "Dismiss")
 	b.expectOutput("crm_resource -r shop-web --locate", "node2")
 	if now := b.sh(2, "cibadmin --query --scope configuration"); now != b.baseline {
 		b.t.Errorf("the move left changes in the configuration:\n%s", now)
@@ -218,7 +218,7 @@ func phoneAndKeyboard(b *tab) {
 	b.awaitText(":focus", "^Standby$")
 	b.press("#node-1", "Standby")
 	b.apply("Put node1 in standby")
-	b.press("", "Keep")
+	b.press("", "Dismiss")
 }
 
 func otherActions(b *tab) {

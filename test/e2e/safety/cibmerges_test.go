@@ -73,18 +73,6 @@ func TestRenamingOrGroupingAResourceKeepsConcurrentlyAddedOrdering(t *testing.T)
 	}
 }
 
-// This test checks that a rollback keeps the order of a group's members. An unconfirmed commit renames the member
-// d, and a later change inserts c before the renamed member. After the rollback, d must still start after c.
-func TestRollbackKeepsPositionOfRenamedGroupMember(t *testing.T) {
-	withControl(t, func(t *testing.T, faulty bool) {
-		c := editableChain(t, "group o a b d")
-		c.commitOnTrial("rename " + map[bool]string{false: "x", true: "d"}[faulty] + " e")
-		c.run(2, "crm configure modgroup o add c after b")
-		c.checkRolledBack()
-		c.checkDWaitsForSlowC()
-	})
-}
-
 // This test checks that "cib undo" keeps the order of a group's members. An administrator renames the member d,
 // inserts c before the renamed member, and then undoes the renaming. Whether the undo succeeds or is refused, the
 // member must still start after c.
@@ -98,42 +86,6 @@ func TestUndoKeepsPositionOfRenamedGroupMember(t *testing.T) {
 		t.Log(c.try(1, "cib undo "+epoch))
 		c.checkDWaitsForSlowC()
 	})
-}
-
-// This test checks that resource c is still ordered before resource d after a rollback. Every committed version of
-// the configuration has that order. An unconfirmed commit puts c in a group. Before that commit is rolled back, a
-// second commit deletes resource b, which appears in the same order constraint as c and d.
-func TestRollingBackTheCreationOfAGroupKeepsTheStartOrder(t *testing.T) {
-	withControl(t, func(t *testing.T, faulty bool) {
-		c := editableChain(t, "order o Mandatory: c ( a b d )")
-		c.commitOnTrial("group g c")
-		c.run(2, "crm configure delete "+map[bool]string{false: "x", true: "b"}[faulty])
-		c.checkRolledBack()
-		c.checkDWaitsForSlowC()
-	})
-}
-
-// This test checks that a conflict in one part of an unconfirmed commit does not prevent the rollback of another
-// part. The commit disables fencing and also changes an order constraint. A later commit changes that constraint
-// or deletes one of its resources. The rollback must still enable fencing again.
-func TestRollbackRestoresPropertyDespiteUnrelatedConflict(t *testing.T) {
-	t.Parallel()
-	for title, s := range map[string]struct{ edit, later string }{
-		"control":  {"delete o", "delete x"},
-		"deleted":  {"delete o", "delete d"},
-		"extended": {"group g c", "load update FILE"},
-	} {
-		t.Run(title, func(t *testing.T) {
-			c := editableChain(t, "order o Mandatory: c d")
-			c.write("order.crm", 0o644, "order o Mandatory: g d x\n")
-			c.commitOnTrial("property stonith-enabled=false\n" + s.edit)
-			c.run(2, "crm configure "+strings.Replace(s.later, "FILE", c.path("order.crm"), 1))
-			c.checkRolledBack()
-			if strings.Contains(c.run(1, "crm configure show"), "stonith-enabled=false") {
-				t.Error("fencing is still disabled")
-			}
-		})
-	}
 }
 
 // This test checks that an instance of a globally unique clone is promoted after its agent has run "crm_attribute

@@ -64,30 +64,6 @@ func TestUndoingAGroupReorderKeepsANewMemberAfterItsPredecessor(t *testing.T) {
 	})
 }
 
-// This test checks that a rollback does not create a second copy of a resource. An unconfirmed commit renames a
-// resource that has no parameters, and a later commit renames the resource again. The cluster must refuse the
-// rollback, and the service must run at most once.
-func TestRollbackDoesNotDuplicateResourceRenamedTwice(t *testing.T) {
-	withControl(t, func(t *testing.T, faulty bool) {
-		c := startedCluster(t, fenceDevice+"property stop-all-resources=true")
-		defer c.logStatusAtEnd(1)
-		c.write("ocf/test/service", 0o755, strings.ReplaceAll(c.read("ocf/test/service"), "$OCF_RESKEY_mark", "active"))
-		c.loadConfig(1, "primitive svc ocf:test:service")
-		c.awaitIdle(1)
-		c.commitOnTrial("rename svc wbe")
-		if faulty {
-			c.run(1, "crm configure rename wbe web")
-		}
-		if faulty {
-			c.awaitText("node1.log", "renamed or replaced again")
-		} else {
-			c.checkRolledBack()
-		}
-		c.run(1, "crm_attribute -n stop-all-resources -v false")
-		c.checkAtMostOneInstance(3 * time.Second)
-	})
-}
-
 // This test checks that an undo does not apply a ban to the wrong node. An administrator turns a rule that bans
 // node1 into a preference, adds a rule that prefers node3, and then undoes the first change. No version of the
 // constraint bans node3, so the service must keep running there.

@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"io"
 	"strings"
 	"testing"
 )
@@ -71,40 +70,6 @@ func TestCommittedOptionIsNotOverriddenUnderItsOtherName(t *testing.T) {
 		}
 		if options := c.run(1, "cibadmin -Q -o crm_config"); strings.Contains(options, `"fencing-enabled" value="false"`) {
 			t.Errorf("fencing is still disabled:\n%s", options)
-		}
-	})
-}
-
-// This test checks that two concurrent renames both take effect in an order constraint between
-// the resources c and d. A "crm configure" session renames c. Another administrator then
-// renames d, and the session runs "commit force". In the control case, d is renamed before the
-// session begins.
-func TestForcedCommitMergesTwoConcurrentRenames(t *testing.T) {
-	withControl(t, func(t *testing.T, concurrent bool) {
-		c := editableChain(t, "order o Mandatory: c d")
-		other := func() { c.run(2, "crm configure rename d second") }
-		if !concurrent {
-			other()
-		}
-		script := "configure\nrename c first\nsave " + c.path("edited") + "\n"
-		session := c.command(t.Context(), 1, "quorate", "crm")
-		var out strings.Builder
-		session.Stdout, session.Stderr = &out, &out
-		in, err := session.StdinPipe()
-		c.check(err)
-		c.check(session.Start())
-		_, err = io.WriteString(in, script)
-		c.check(err)
-		c.awaitCreation("edited")
-		if concurrent {
-			other()
-		}
-		_, err = io.WriteString(in, "commit force\n")
-		c.check(err)
-		c.check(in.Close())
-		t.Log(session.Wait(), out.String())
-		if order := c.run(1, "crm configure show o"); !strings.Contains(order, "first second") {
-			t.Errorf("the constraint is %s", order)
 		}
 	})
 }

@@ -37,37 +37,6 @@ func undoFirstOfTwoRenames(t *testing.T, undo string) {
 	})
 }
 
-// This test checks that a commit is rolled back even if a later commit has extended the same location constraint.
-// The unconfirmed commit replaces a node preference with a rule that bans every node, and the later commit appends
-// another rule.
-func TestLocationConstraintIsRolledBackDespiteAppendedRule(t *testing.T) {
-	withControl(t, func(t *testing.T, faulty bool) {
-		const mistake, extra = "location l c rule -inf: #uname ne node9", " rule 50: #uname eq node3"
-		c := editableChain(t, "location l c 50: node1")
-		c.commitOnTrial("delete l\n" + mistake)
-		c.loadConfig(1, map[bool]string{false: "location other c", true: mistake}[faulty]+extra)
-		c.checkRolledBack()
-		if constraint := c.run(1, "crm configure show l"); strings.Contains(constraint, "node9") {
-			t.Errorf("the constraint still bans every node:\n%s", constraint)
-		}
-	})
-}
-
-// This test checks that a rollback does not apply a ban to the wrong resource. A location constraint bans the resource
-// "old" from node3. An unconfirmed commit changes the banned node to node2. A later commit reuses the constraint's ID
-// for svc. After the rollback, svc must still run on node3.
-func TestRollbackDoesNotBanWrongResource(t *testing.T) {
-	withControl(t, func(t *testing.T, faulty bool) {
-		c := clusterWithService(t)
-		c.loadConfig(1, "primitive old ocf:test:service params mark=old\nlocation l old rule -inf: #uname eq node3")
-		c.runConfigure("delete l\nlocation l old rule -inf: #uname eq node2\ncommit force --confirm 5s")
-		c.loadConfig(1, "location "+map[bool]string{false: "other", true: "l"}[faulty]+" svc rule 50: #uname eq node3")
-		c.checkRolledBack()
-		t.Log(c.run(1, "crm configure show l"))
-		c.check(c.runsOn(3)())
-	})
-}
-
 // This test checks that a stopped Heartbeat service is started even if its status message contains the word
 // "RUNNING". The script always exits with 0, and its message names the missing file RUNNING_PID.
 func TestHeartbeatScriptStartsDespiteMisleadingStatusMessage(t *testing.T) {

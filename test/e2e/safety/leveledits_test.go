@@ -135,36 +135,6 @@ func TestNodeWithHigherPriorityWinsFencingRace(t *testing.T) {
 	}
 }
 
-// This test checks that the rollback of an unconfirmed commit keeps a later change to another fencing level. The
-// unconfirmed commit adds a level for node1, and the later change adds a device to the level of node3.
-func TestRollbackKeepsLaterChangeOfAnotherLevel(t *testing.T) {
-	for title, form := range map[string]struct{ shell, tool string }{
-		"control":    {"nodeN:", "node3"},
-		"names":      {"nodeN:", "node3"},
-		"patterns":   {"pattern:nodeN", "@node3"},
-		"attributes": {"attr:rack=N", "rack=3"},
-	} {
-		t.Run(title, func(t *testing.T) {
-			level := func(n string) string { return " " + strings.ReplaceAll(form.shell, "N", n) + " a" }
-			c := outletCluster(t, sharedStrips+"fencing_topology"+level("3")+level("2"))
-			for _, n := range []string{"1", "2", "3"} {
-				c.run(1, "crm_attribute -N node"+n+" -n rack -v "+n)
-			}
-			levels := level("1") + level("3") + level("2")
-			if title == "control" {
-				levels = level("3") + level("2") + level("1")
-			}
-			c.write("levels.crm", 0o644, "fencing_topology"+levels+"\n")
-			c.write("script.crm", 0o644, "configure\nload update "+c.path("levels.crm")+"\ncommit --confirm 5s\n")
-			t.Log(c.run(1, "crm -f "+c.path("script.crm")))
-			c.run(2, "stonith_admin --register-level "+form.tool+" --index 1 --device b")
-			t.Log(c.run(1, "crm configure show fencing_topology"))
-			c.pause(8 * time.Second)
-			c.checkFencingCutsBothSupplies()
-		})
-	}
-}
-
 // addFirstLevel adds a fencing-level element with index 1, even if the target already has an element with that
 // index.
 func (c *cluster) addFirstLevel(id, target, device string) {

@@ -75,24 +75,6 @@ func (c *cluster) checkGroupStartsDAfterC() {
 	}
 }
 
-// This test checks that "cib undo" puts a removed member back at its former position in a
-// group. An administrator gives the group a meta-attribute, and then adds the member d after
-// c. Later, the administrator removes d from the group and changes the meta-attribute. Undoing
-// the removal must put d after c again, because no version of the configuration had d before
-// c.
-func TestUndoPutsRemovedGroupMemberBackInItsFormerPosition(t *testing.T) {
-	withControl(t, func(t *testing.T, faulty bool) {
-		c := chainCluster(t, "group g c")
-		c.run(1, "crm resource meta g set resource-stickiness 100")
-		c.run(1, "crm -F configure modgroup g add d")
-		c.run(1, "crm -F configure modgroup g remove d")
-		version := c.latestVersion()
-		c.loadConfig(1, "group g c meta resource-stickiness=200")
-		t.Log(c.run(1, undoCommand(faulty, version)))
-		c.checkGroupStartsDAfterC()
-	})
-}
-
 // This test checks that a member is appended at the right position even if ACLs hide the
 // group's own parameters from the user. The user may change everything else. The new member d
 // must start after c. In the control case, the group has no parameters of its own.

@@ -102,24 +102,6 @@ func TestNewRemoteAddressIsUsedAfterFencing(t *testing.T) {
 	})
 }
 
-// This test checks that a rollback keeps a fencing-level element that was added after the unconfirmed commit. The
-// commit deletes another element of the same fencing level.
-func TestRollbackKeepsLaterAdditionToFencingLevel(t *testing.T) {
-	t.Parallel()
-	for title, target := range map[string]string{"control": "node2", "shared index": "node3"} {
-		t.Run(title, func(t *testing.T) {
-			c := outletCluster(t, sharedStrips+"primitive c stonith:fence_outlets params unit=c pcmk_host_map=node3:3\nfencing_topology node3: a")
-			c.addFirstLevel("supply-c", target, "c")
-			c.write("levels.crm", 0o644, "fencing_topology node3: a\n")
-			c.write("script.crm", 0o644, "configure\nload update "+c.path("levels.crm")+"\ncommit --confirm 5s\n")
-			c.run(1, "crm -f "+c.path("script.crm"))
-			c.addFirstLevel("supply-b", "node3", "b")
-			c.pause(8 * time.Second)
-			c.checkFencingCutsBothSupplies()
-		})
-	}
-}
-
 // This test checks that many resources all restart when a new parameter is set on them. An upgrade of their agent adds
 // the parameter, and a single commit then sets it on every resource. The cluster must not merely reload any of the
 // resources.

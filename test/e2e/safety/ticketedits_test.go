@@ -63,26 +63,6 @@ func TestConcurrentEditsOfOrderConstraintKeepSequence(t *testing.T) {
 	})
 }
 
-// This test checks that a rollback does not produce an order that no administrator configured. An unconfirmed
-// commit removes x from an order constraint, and a later commit appends d. If the original constraint had one
-// resource set, the rollback keeps d at the end. If it had several sets, the two commits conflict, and the
-// rollback must restore the original constraint.
-func TestRollbackDoesNotCreateUnintendedOrder(t *testing.T) {
-	withControl(t, func(t *testing.T, faulty bool) {
-		c := chainCluster(t, "order o Mandatory: "+map[bool]string{false: "x a b c", true: "( a x ) b c"}[faulty])
-		c.write("order.crm", 0o644, "order o Mandatory: a b c\n")
-		c.write("script.crm", 0o644, "configure\nload update "+c.path("order.crm")+"\ncommit --confirm 5s\n")
-		c.run(1, "crm -f "+c.path("script.crm"))
-		c.loadConfig(2, "order o Mandatory: a b c d")
-		c.awaitOutput(1, "crm configure show o", " x ")
-		if faulty {
-			c.awaitOutput(1, "crm configure show o", "( a x ) b c\n")
-			return
-		}
-		c.checkDStartsAfterC()
-	})
-}
-
 // This test checks that a duplicate ID does not prevent the recovery of a service. Two constraints share a rule, and a
 // granted ticket has the same ID as that rule. The configuration also has a location constraint with two rules, which
 // makes the scheduler transform the CIB. The duplicate ID must not make that transformation fail.
@@ -154,34 +134,4 @@ func TestPeerShutdownDoesNotShortenAttributeDampening(t *testing.T) {
 		c.pause(2 * time.Second)
 		c.wantNoInstanceStopped()
 	})
-}
-
-// This test checks that a rollback keeps the order among the remaining resources of an order constraint. An
-// unconfirmed commit adds x to the constraint, and a later commit deletes or renames another resource in it. After
-// the first commit is rolled back, c must still start before d.
-func TestRollbackKeepsOrderOfResourcesThatRemainInAConstraint(t *testing.T) {
-	t.Parallel()
-	for title, later := range map[string]string{"control": "show", "deleted": "delete b", "renamed": "rename c e"} {
-		t.Run(title, func(t *testing.T) {
-			c := chainCluster(t, "order o Mandatory: ( a b ) c d")
-			c.write("order.crm", 0o644, "order o Mandatory: ( a b x ) c d\n")
-			c.write("script.crm", 0o644, "configure\nload update "+c.path("order.crm")+"\ncommit --confirm 6s\n")
-			c.run(1, "crm -f "+c.path("script.crm"))
-			c.run(2, "crm -F configure "+later)
-			t.Log(c.run(1, "crm configure show type:order"))
-			c.pause(10 * time.Second)
-			t.Log(c.run(1, "crm configure show type:order"))
-			if strings.Contains(c.run(1, "cibadmin -Q"), "unconfirmed-until") {
-				t.Error("the commit was not rolled back")
-			}
-			c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"),
-				"sleep 1;", `[ "$OCF_RESKEY_mark" != c ] || sleep 3;`, 1))
-			c.run(1, "crm_attribute -n stop-all-resources -v false")
-			c.awaitText("starts.log", "c")
-			c.awaitText("starts.log", "d")
-			if log := c.read("starts.log"); strings.Index(log, "d") < strings.Index(log, "c") {
-				t.Errorf("the start order is %v, want c before d", strings.Fields(log))
-			}
-		})
-	}
 }

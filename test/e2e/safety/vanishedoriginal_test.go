@@ -56,23 +56,3 @@ func TestConcurrentEditsCreateNoUnintendedOrdering(t *testing.T) {
 		}
 	})
 }
-
-// This test checks that a group can be renamed while an earlier commit is waiting for confirmation. The earlier commit
-// has changed the group's order constraint. The second commit renames the group, and also adds an unrelated order
-// constraint. The cluster must accept the second commit, and must not mistake the new constraint for a copy of the
-// changed constraint. The control case only renames the group.
-func TestGroupCanBeRenamedWhileOrderChangeIsUnconfirmed(t *testing.T) {
-	withControl(t, func(t *testing.T, addsOrder bool) {
-		c := editableChain(t, "group g a d\norder o Mandatory: c g")
-		c.write("trial.crm", 0o644, "configure\nfilter \"sed s/Mandatory/Optional/\" o\ncommit --confirm 5m\n")
-		c.run(1, "crm -f "+c.path("trial.crm"))
-		script := "configure\nrename g web\n"
-		if addsOrder {
-			script += "order p Mandatory: b x\n"
-		}
-		c.write("later.crm", 0o644, script+"commit\n")
-		if out, err := c.try(2, "crm -f "+c.path("later.crm")); err != nil {
-			t.Errorf("the commit was refused: %v\n%s", err, out)
-		}
-	})
-}
