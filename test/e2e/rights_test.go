@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/test/e2e/lab"
-	"github.com/quorate/quorate/test/release"
 )
 
 // This test checks that fencing survives a crash of the executors. It kills the executors on all surviving nodes
@@ -115,38 +114,5 @@ func TestHeuristicsRunAsRoot(t *testing.T) {
 		if out := c.run(n, "journalctl", "-q", "-u", "quorate-messagingd", "-p", "warning"); strings.Contains(out, "heuristic") {
 			t.Errorf("%s:\n%s", n.Name, out)
 		}
-	}
-}
-
-// This test checks that fencing works during a half-finished upgrade. The new release is installed while the old
-// daemons still run. The test then kills the controllers, which restart with the new release. The old executors
-// cannot run fence agents, so the new controllers must run the agents themselves, without root privileges.
-func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
-	requireSafetySuite(t)
-	old, present := installBuilds(t, release.First)
-	c := newCluster(t, 3)
-	for _, n := range c.members() {
-		c.install(n, old)
-	}
-	c.start(c.members()...)
-	c.awaitOnline(c.members()...)
-	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
-	for _, n := range c.members() {
-		// Make the lab's fence device accessible to all users. This is realistic, because a fence
-		// device on the network can be used without root privileges.
-		if err := n.WriteFile("/etc/systemd/system/quorate-crmd.service.d/lab.conf", 0o644, "[Service]\nReadWritePaths=/run/lab\n"); err != nil {
-			t.Fatal(err)
-		}
-		c.run(n, "chmod", "777", "/run/lab")
-		c.install(n, present)
-		n.Signal("crmd", syscall.SIGKILL)
-	}
-	c.awaitOnline(c.members()...)
-	c.awaitIdle()
-	active.Kill()
-	to := c.awaitMove(active, settleTimeout)
-	if out := to.Journal(t.Context(), "-u", "quorate-crmd") +
-		c.otherNode(active, to).Journal(t.Context(), "-u", "quorate-crmd"); !strings.Contains(out, "running the fence agent directly") {
-		t.Errorf("no controller ran the fence agent itself:\n%s", out)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 	"github.com/quorate/quorate/test/release"
 )
@@ -22,18 +21,10 @@ const moveLimit = 10 * time.Second
 // A build is one version of Quorate that is installed in a directory.
 type build struct{ name, image string }
 
-// upgradeSources returns the releases to upgrade from: every release in the full tier, and otherwise the latest one.
-func upgradeSources() []string {
-	if tier.IsFull() {
-		return release.All()
-	}
-	return []string{release.Latest}
-}
-
-// installBuilds installs an earlier release and the current source tree into temporary directories.
-func installBuilds(t *testing.T, commit string) (old, present build) {
+// installBuilds installs the latest release and the current source tree into temporary directories.
+func installBuilds(t *testing.T) (old, present build) {
 	t.Helper()
-	old = build{commit, t.TempDir()}
+	old = build{release.Latest, t.TempDir()}
 	err := release.Install(t.Context(), "../..", old.name, old.image)
 	if errors.Is(err, release.ErrHistory) {
 		t.Skip(err)
@@ -67,18 +58,12 @@ func (c *cluster) switchBuild(n *lab.Node, to build) {
 	c.awaitOnline(c.members()...)
 }
 
-// Nodes of two releases must work in one cluster. A service keeps running while the nodes
-// are upgraded one by one and then downgraded again. After each step, every node writes to
-// the CIB, and all nodes must end up with the same CIB.
+// Nodes of the latest release and of this build must work in one cluster. A service keeps running
+// while the nodes are upgraded one by one and then downgraded again. After each step,
+// every node writes to the CIB, and all nodes must end up with the same CIB.
 func TestUpgradeKeepsServiceRunning(t *testing.T) {
 	t.Parallel()
-	for _, commit := range upgradeSources() {
-		t.Run(commit, func(t *testing.T) { upgradeAndDowngrade(t, commit) })
-	}
-}
-
-func upgradeAndDowngrade(t *testing.T, commit string) {
-	old, present := installBuilds(t, commit)
+	old, present := installBuilds(t)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.install(n, old)

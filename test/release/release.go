@@ -15,11 +15,14 @@ import (
 // First is the commit of the first release that was deployed.
 const First = "8dd9f1e"
 
-// Latest is the commit of the most recent release.
-const Latest = "70c3bf3"
+// second is the commit of the second release.
+const second = "70c3bf3"
+
+// Latest is the commit of the most recent release. It is the only release from which a running cluster can be upgraded.
+const Latest = "ad9bb27"
 
 // All returns the commits of all releases, oldest first.
-func All() []string { return []string{First, Latest} }
+func All() []string { return []string{First, second, Latest} }
 
 // ErrHistory means that the Git history does not contain the release's commit, as in a shallow clone.
 var ErrHistory = errors.New("release: the commit is not in the Git history (is this a shallow clone?)")

@@ -6,7 +6,6 @@ package release
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"flag"
 	"fmt"
@@ -46,6 +45,9 @@ quorum {
 }
 `
 
+// ringKey is the node's key. It is not random, because the backup in testdata contains it.
+var ringKey = strings.Repeat("not a secret ...", 8)
+
 // These two resources put several kinds of record into the executor's journal: completed
 // operations, a recurring monitor, and a start that is still in progress.
 const (
@@ -78,11 +80,9 @@ func TestGenerateTestdataForARelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := &node{t: t, root: root, program: filepath.Join(image, "usr/sbin/quorate")}
-	key := make([]byte, 128)
-	_, _ = rand.Read(key) // rand.Read never fails.
 	n.write("etc/hostname", []byte("node1\n"))
 	n.write("etc/corosync/corosync.conf", []byte(conf))
-	n.write("etc/corosync/authkey", key)
+	n.write("etc/corosync/authkey", []byte(ringKey))
 	n.write("qdisk", make([]byte, disk.Blocks*disk.BlockSize))
 	stop := n.start()
 	n.awaitOutput("Quorate:          Yes", "corosync-quorumtool", "-s")
@@ -94,6 +94,10 @@ func TestGenerateTestdataForARelease(t *testing.T) {
 	n.tool("crm_attribute", "-N", "node1", "-n", "rack", "-v", "left")
 	n.tool("cibadmin", "-C", "-o", "resources", "-X", monitoredResource)
 	n.awaitOutput(`operation_key="monitored_monitor_60000"`, "cibadmin", "-Q", "-o", "status")
+	n.tool("backup", filepath.Join(root, backupFile))
+	backedUp := n.tool("cibadmin", "-Q", "-o", "configuration")
+	n.write("commit.crm", []byte("configure\nproperty "+unconfirmedProperty+"=5min\ncommit --confirm 24h\n"))
+	n.tool("crm", "-f", filepath.Join(root, "commit.crm"))
 	n.tool("cibadmin", "-C", "-o", "resources", "-X", slowResource)
 	n.awaitOutput(`operation_key="slow_start_0"`, "cibadmin", "-Q", "-o", "status")
 
@@ -102,6 +106,7 @@ func TestGenerateTestdataForARelease(t *testing.T) {
 	files["said/status.xml"] = []byte(n.tool("cibadmin", "-Q", "-o", "status"))
 	files["said/configuration.xml"] = []byte(n.tool("cibadmin", "-Q", "-o", "configuration"))
 	files["said/quorum"] = []byte(n.tool("corosync-quorumtool", "-s"))
+	files[backupFile], files["said/backed-up.xml"] = n.read(backupFile), []byte(backedUp)
 	stop()
 	files["ringid_1"] = n.read("var/lib/corosync/ringid_1")
 	// Trim the trailing zero bytes, which are the unused slots of other nodes.

@@ -17,7 +17,6 @@ import (
 	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 	"github.com/quorate/quorate/test/internal/nodescript"
-	"github.com/quorate/quorate/test/release"
 )
 
 var part = tier.PartFlag()
@@ -72,10 +71,8 @@ func TestScripts(t *testing.T) {
 			if script, _ := os.ReadFile(file); bytes.HasPrefix(script, []byte("[!debian] skip")) {
 				tier.RequireFull(t)
 			}
-			commands := nodescript.Commands(t, l)
-			commands["first-release"] = firstRelease(t, l)
 			testscript.Run(t, testscript.Params{
-				Files: []string{file}, Cmds: commands, ContinueOnError: os.Getenv("E2E_CONTINUE") != "",
+				Files: []string{file}, Cmds: nodescript.Commands(t, l), ContinueOnError: os.Getenv("E2E_CONTINUE") != "",
 				Condition: func(name string) (bool, error) {
 					if name != "debian" {
 						return false, fmt.Errorf("unknown condition %q", name)
@@ -84,15 +81,5 @@ func TestScripts(t *testing.T) {
 				},
 			})
 		})
-	}
-}
-
-// firstRelease returns a command that copies the first release's installed files to /root/first.
-func firstRelease(t *testing.T, l *lab.Lab) nodescript.Command {
-	t.Helper()
-	return func(ts *testscript.TestScript, _ bool, _ []string) {
-		dir := t.TempDir()
-		ts.Check(release.Install(t.Context(), "../../..", release.First, dir))
-		nodescript.Share(ts, l, dir, "root/first")
 	}
 }

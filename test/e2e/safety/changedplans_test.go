@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"fmt"
 	"testing"
 )
 
@@ -58,43 +57,6 @@ func TestChangeOfReplicasPerHostRespectsOrdering(t *testing.T) {
 	runNestedCases(t, map[string]string{
 		"refresh": bundleAndApp + beginMaintenance + "|load " + bundle("2") + refreshAll + endMaintenance + check,
 		"lowered": serviceAndApp + bundle("2") + "\norder o Mandatory: box app|sh echo 4 >slow.stop.app|load " + bundle("1") + check,
-	})
-}
-
-// This test checks that a CIB write in the majority partition survives a partition during a rolling upgrade. Of
-// five nodes, only node4 and node5 run the new release. The test isolates these two nodes, adds a resource in the
-// majority partition, and makes several writes on node4. It then stops all nodes and starts them with the new
-// release. Every node must still have the resource. In the control case, node5 is stopped before the partition.
-func TestCIBChangeIsNotLostIfTwoUpgradedNodesAreCutOff(t *testing.T) {
-	old := releasePrograms(t)
-	withControl(t, func(t *testing.T, faulty bool) {
-		c := newCluster(t, 5, "token: 3000")
-		c.startFrom(old, 1, 2, 3)
-		c.start(4, 5)
-		c.awaitOnline(1, 2, 3, 4, 5)
-		c.loadConfig(1, noFencing)
-		c.awaitIdle(1)
-		if !faulty {
-			c.stop(5)
-		}
-		c.dropPackets("ip saddr 127.0.0.14-127.0.0.15 ip daddr 127.0.0.11-127.0.0.13")
-		c.dropPackets("ip daddr 127.0.0.14-127.0.0.15 ip saddr 127.0.0.11-127.0.0.13")
-		c.awaitOnline(1, 2, 3)
-		c.awaitOutput(4, "crm_mon -1", "WITHOUT quorum")
-		c.loadConfig(1, "primitive kept ocf:test:service meta target-role=Stopped")
-		for i := range 5 {
-			// Retry the write, because it fails if it arrives while cibd is still handling the loss of quorum.
-			c.awaitOutput(4, fmt.Sprintf("crm_attribute -N node4 -n note -v %d", i), "")
-		}
-		if faulty {
-			c.stop(5)
-		}
-		c.stop(4, 3, 2, 1)
-		c.heal()
-		c.start(4, 1)
-		c.awaitOnline(1, 4)
-		c.start(2, 3, 5)
-		c.wantResources(1, 2, 3, 4, 5)
 	})
 }
 

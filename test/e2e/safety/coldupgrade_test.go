@@ -4,7 +4,6 @@
 package safety
 
 import (
-	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -55,38 +54,4 @@ func TestWriteSurvivesUpgradeIfOutdatedNodeStartsFirst(t *testing.T) {
 			}
 		})
 	}
-}
-
-// This test checks that a write in the quorate partition survives a merge with an upgraded node. Node3 runs this build,
-// and the other nodes run the latest release. While node3 is isolated, the majority adds a resource, and node3 accepts
-// several writes without quorum. Node3 rejoins only after all nodes have been upgraded.
-func TestCIBChangeIsNotLostIfOneUpgradedNodeIsCutOff(t *testing.T) {
-	old := releasePrograms(t)
-	withControl(t, func(t *testing.T, faulty bool) {
-		c := newCluster(t, 3, "token: 3000")
-		c.startFrom(old, 1, 2)
-		c.start(3)
-		c.awaitOnline(1, 2, 3)
-		c.loadConfig(1, noFencing)
-		c.awaitIdle(1)
-		c.isolateNode3()
-		c.awaitOnline(1, 2)
-		c.awaitOutput(3, "crm_mon -1", "WITHOUT quorum")
-		if !faulty {
-			c.stop(3)
-			c.start(3)
-			c.awaitOnline(3)
-		}
-		c.loadConfig(1, "primitive kept ocf:test:service meta target-role=Stopped")
-		for i := range 5 {
-			c.run(3, fmt.Sprintf("crm_attribute -N node3 -n note -v %d", i))
-		}
-		c.stop(3, 2, 1)
-		c.heal()
-		c.start(3, 1)
-		c.awaitOnline(1, 3)
-		c.start(2)
-		c.wantResources(1, 2, 3)
-		t.Log(c.try(1, "cib discarded"))
-	})
 }

@@ -5,7 +5,6 @@ package safety
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,13 +21,6 @@ func newHolderCluster(t *testing.T, totem ...string) *cluster {
 		"location holder node4 100: node2")
 	c.awaitIdle(1)
 	return c
-}
-
-// remoteDaemonIn returns a function that starts the remote daemon of the given directory on node4.
-func remoteDaemonIn(bin string) func(*cluster) {
-	return func(c *cluster) {
-		c.spawn(4, filepath.Join(bin, "remoted"), "-root", c.path("node4"), "-address", "127.0.0.14")
-	}
 }
 
 // startWithRemoteDaemon starts three cluster nodes with node1 as the DC, and a remote daemon that has no connection yet.

@@ -42,16 +42,3 @@ func TestServiceInUpgradedGuestRunsOnceWithoutFencing(t *testing.T) {
 	t.Run("upgraded holder", func(t *testing.T) { runReleaseSteps(t, "nnno", steps) })
 	t.Run("older holder", func(t *testing.T) { runReleaseSteps(t, "nono", steps) })
 }
-
-// This test checks that an upgraded DC does not restart a healthy guest after a node with an older release has stopped
-// the guest's connection cleanly.
-func TestGuestIsNotFencedAfterOlderHolderDisconnectsIt(t *testing.T) {
-	t.Parallel()
-	for title, steps := range map[string]string{
-		"migration":   stickyServiceInGuest + migrateGuestAndReplan + "never start vm node3",
-		"maintenance": stickyServiceInGuest + upgradeGuestInMaintenance + "never stop vm",
-	} {
-		t.Run(title+" control", func(t *testing.T) { runReleaseSteps(t, "nnno", steps) })
-		t.Run(title, func(t *testing.T) { runReleaseSteps(t, "nono", steps) })
-	}
-}

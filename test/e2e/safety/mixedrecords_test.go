@@ -6,8 +6,7 @@ package safety
 import "testing"
 
 // In the tests in this file, node1 runs this build and is the first node to connect to node4. Node1 therefore
-// records the address, kind and container of node4. Node2 then takes over the connection. If node2 runs an older
-// release, node2 does not update those records.
+// records the address, kind and container of node4. Node2 then takes over the connection.
 
 const (
 	prefersNode4      = " | primitive a AGENT | location l a 100: node4;"
@@ -31,22 +30,6 @@ func TestRemoteAddressCanBeChangedBackWithMixedReleases(t *testing.T) {
 func TestNewRemoteAddressIsUsedAfterUpgradeWithColdStart(t *testing.T) {
 	inLayouts(t, remoteOnNode1+readdressOnNode2+"crm resource stop node4; stop 3 &; stop 2 &; "+
 		"crm resource start node4 &; stop 1 &; new 1 &; new 2 &; new 3; runs a-node5; never FENCE", "nono", "nnnn")
-}
-
-func TestGuestContainerIsReplacedUnderOlderRelease(t *testing.T) {
-	inLayouts(t, "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1"+prefersNode4+
-		"crm resource stop vm;"+explicitOnNode2+"crm_mon -1r &; runs a-node4", "nono", "nnnn")
-}
-
-func TestRemoteNodeBecomesGuestUnderOlderRelease(t *testing.T) {
-	inLayouts(t, remoteOnNode1+"crm resource stop node4; crm configure delete c;"+explicitOnNode2+
-		"runs a-node4; crm resource stop vm2; runs a-node2", "nono", "nnnn")
-}
-
-func TestRefreshIsHarmlessAfterOlderReleaseReplacesGuestContainer(t *testing.T) {
-	inLayouts(t, "load primitive vm"+guestOfNode4Agent+" | location c vm 100: node1"+prefersNode4+
-		"crm resource stop vm; crm_resource -r vm --meta -d remote-node; load primitive vm2"+guestOfNode4Agent+
-		" | location c2 vm2 100: node2; runs a-node4; crm_resource --refresh -N node2; pause 4", "nono", "nnnn")
 }
 
 // This test checks that a guest node is not affected when its former container fails. An administrator changes the

@@ -5,9 +5,8 @@ package safety
 
 import "testing"
 
-// The tests in this file fail if all nodes run release 70c3bf3. Each test lists the combinations of releases with
-// which it passes. A combination has one letter for each node: "n" for a node that is upgraded, and "o" for a node
-// that is not.
+// Each test in this file lists the combinations of releases with which it passes. A combination has one letter for
+// each node: "n" for a node that is upgraded, and "o" for a node that is not.
 
 // This test checks that a refresh still finds a running service on a remote node after a parameter has changed in
 // maintenance mode. The agent uses that parameter to identify the service.

@@ -12,19 +12,6 @@ import "testing"
 const migratableOnNode4 = "load REMOTE op stop start-delay=6s timeout=20s | location c node4 100: node2" +
 	" | primitive a AGENT meta allow-migrate=true | location l a 100: node4 | location l3 a 50: node3; runs a-node4;"
 
-// This test checks that a resource does not migrate back to a remote node that is shutting
-// down. The risk arises if the node that runs the connection has release 70c3bf3, which erases
-// the remote node's shutdown request before the connection has stopped. In every layout, the
-// first DC, node1, runs this build. The layout "nnno" is the control case.
-func TestNoMigrationToDepartingRemoteNodeUnderOlderRelease(t *testing.T) {
-	t.Parallel()
-	for _, layout := range []string{"nnno", "nono", "nooo"} {
-		t.Run(layout, func(t *testing.T) {
-			runReleaseSteps(t, layout, migratableOnNode4+"stop 4; pause 20; runs a-node3; pause 1; never migrate_to")
-		})
-	}
-}
-
 // This test checks that a resource does not migrate to a remote node whose daemon has died. An
 // administrator disables the node's connection resource. While the connection is still
 // stopping, the remote daemon dies and the administrator enables the connection again. In the

@@ -3,8 +3,6 @@
 
 package safety
 
-import "testing"
-
 // primaryAgent is a promotable agent whose promoted instance holds the address in its "address" parameter. A change of
 // that parameter needs a restart. The agent logs "twice" if two nodes hold the same address.
 const primaryAgent = `#!/bin/sh
@@ -31,25 +29,4 @@ const (
 
 func promotionScore(node, score string) string {
 	return "crm_attribute -n master-db -l forever -N " + node + " -v " + score + ";"
-}
-
-// This test checks that a parameter change is applied to a clone instance. The instance is promoted under an older
-// release, and is demoted after an upgrade. The instance runs on a remote node. After the demotion, the test changes
-// the parameter "address". It then promotes the instance again and demotes it a second time. The second demotion must
-// release the new address. Otherwise, two nodes would hold that address.
-func TestRemoteInstanceGetsNewParametersAfterUpgrade(t *testing.T) {
-	t.Parallel()
-	const upgrade, maintenance = "new 1; new 2; new 3;", "crm_attribute -n maintenance-mode -v "
-	for title, tc := range map[string]struct{ layout, upgrade string }{
-		"only this build":         {"nnnn", upgrade},
-		"only the older release":  {"oooo", ""},
-		"remote upgraded first":   {"ooon", upgrade},
-		"remote not yet upgraded": {"oooo", upgrade},
-		"upgraded in maintenance": {"oooo", maintenance + "true;" + upgrade + "new 4;" + maintenance + "false;"},
-	} {
-		t.Run(title, func(t *testing.T) {
-			runReleaseSteps(t, tc.layout, "load REMOTE | "+primaryClone+promotionScore("node4", "10")+tc.upgrade+
-				promotionScore("node2", "20")+changeAddress+promotionScore("node4", "30")+promotionScore("node2", "40")+"pause 3")
-		})
-	}
 }
