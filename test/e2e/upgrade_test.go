@@ -67,6 +67,7 @@ func TestUpgradeKeepsServiceRunning(t *testing.T) {
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.install(n, old)
+		c.configureNode(n, lab.DefaultCorosyncConf(3)) // The default timers of the two builds can differ.
 	}
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
