@@ -21,7 +21,8 @@ type Engine interface {
 // Options holds the settings for executing one graph.
 type Options struct {
 	BatchLimit int // number of actions in flight at which resource actions wait; 0 means no limit
-	// NodeLimit is the maximum number of actions in flight on one node. Zero means no limit.
+	// NodeLimit is the maximum number of actions in flight on one node. Zero means no limit. The first runs of
+	// recurring operations wait for this limit, but make no other kind of action wait.
 	NodeLimit int
 	// NodeLimits overrides NodeLimit for individual nodes, by node name.
 	NodeLimits     map[string]int

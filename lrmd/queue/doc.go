@@ -10,7 +10,7 @@
 //   - Operations on one resource run one at a time, in the order submitted. A start
 //     delay does not change the order of one-shot operations.
 //   - One-shot and recurring operations have separate concurrency limits, so hung
-//     monitors cannot block a stop.
+//     monitors cannot block a stop. They delay other monitors by at most 4 seconds.
 //   - A recurring operation runs again one interval after its previous run ended, until
 //     it is canceled.
 //   - A recurring operation is reported when its result changes, and one last time when

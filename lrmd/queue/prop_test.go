@@ -51,13 +51,14 @@ func (m *model) started(s Start) {
 		if r.Op.Resource == s.Op.Resource {
 			m.t.Fatalf("%s starts concurrently with %s", name(s.Op), name(r.Op))
 		}
-		if r.Op.Interval > 0 {
-			recurring++
-		} else {
+		if r.Op.Interval == 0 {
 			once++
+		} else if !m.core.running[r.Run].overdraws {
+			recurring++
 		}
 	}
-	if s.Op.Interval > 0 && recurring >= m.cfg.MaxRecurring || s.Op.Interval == 0 && once >= m.cfg.MaxOnce {
+	if s.Op.Interval > 0 && recurring >= m.cfg.MaxRecurring && !m.core.running[s.Run].overdraws ||
+		s.Op.Interval == 0 && once >= m.cfg.MaxOnce {
 		m.t.Fatalf("run %d exceeds the concurrency limit", s.Run)
 	}
 	if s.Op.Interval == 0 {

@@ -65,6 +65,8 @@ type entry struct {
 	// The field named forgotten is set if [Core.Forget] was called while the agent of a recurring operation was
 	// running. The result of that run is then not added to the history.
 	forgotten bool
+	// overdraws is set while the operation runs without counting against its concurrency limit; see [Core.overdraw].
+	overdraws bool
 	// reported is set once the latest result has been sent to the watchers.
 	reported bool
 	last     verdict
@@ -91,7 +93,8 @@ type resource struct {
 // A lane is a category of operations that has its own concurrency limit.
 type lane struct {
 	max, running int
-	ready        []*resource // resources whose next operation belongs to this lane
+	ready        []*resource   // resources whose next operation belongs to this lane
+	answeredAt   time.Duration // when an operation within the limit last ended other than by a timeout
 }
 
 // New returns an empty queue.
@@ -269,10 +272,11 @@ func (c *Core) Tick(now time.Duration) []Output {
 
 // Next returns the time at which the caller should call [Core.Tick] again.
 func (c *Core) Next() (at time.Duration, ok bool) {
-	if len(c.timers) == 0 {
-		return 0, false
+	at, ok = c.stallsAt()
+	if len(c.timers) > 0 && (!ok || c.timers[0].due < at) {
+		return c.timers[0].due, true
 	}
-	return c.timers[0].due, true
+	return at, ok
 }
 
 // Finished handles the end of a run. It fills in the Op, CallID and Queued fields of res.
@@ -283,7 +287,7 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 		return nil
 	}
 	delete(c.running, run)
-	c.lane(e).running--
+	c.lane(e).free(now, e, res)
 	r := c.resources[e.op.Resource]
 	r.busy = nil
 	res.Op, res.CallID, res.Queued = c.opToRun(e), e.call, e.waited
@@ -375,8 +379,7 @@ func (c *Core) enqueue(now time.Duration, e *entry) {
 	r := c.resource(e.op.Resource)
 	at := len(r.queue)
 	// Let a one-shot operation overtake the queued monitors of its resource, if those monitors have already reported a
-	// result. Otherwise the operation could wait for a long time, because hung monitors of other resources can occupy
-	// all concurrency slots for monitors.
+	// result. Otherwise the operation would have to wait until a concurrency slot for monitors is free.
 	for !e.recurs() && at > 0 && r.queue[at-1].reported {
 		at--
 	}
@@ -425,6 +428,9 @@ func (c *Core) dispatch(now time.Duration) {
 			l.ready = l.ready[1:]
 			c.start(now, r)
 		}
+	}
+	if at, waits := c.stallsAt(); waits && at <= now {
+		c.overdraw(now)
 	}
 }
 

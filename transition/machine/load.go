@@ -13,13 +13,14 @@ type nodeLoad struct {
 	nodeLimit, migrationLimit int
 	limits                    map[string]int // per-node overrides of nodeLimit
 	jobs, migrations          map[string]int // by node name
+	recurring                 map[string]int // the jobs for which [isRecurring] is true, by node name
 	connecting                int            // number of remote connections that are starting
 }
 
 func newLoad(opts transition.Options) nodeLoad {
 	return nodeLoad{
 		nodeLimit: opts.NodeLimit, limits: opts.NodeLimits, migrationLimit: opts.MigrationLimit,
-		jobs: map[string]int{}, migrations: map[string]int{},
+		jobs: map[string]int{}, migrations: map[string]int{}, recurring: map[string]int{},
 	}
 }
 
@@ -36,7 +37,11 @@ func (l *nodeLoad) canStart(a *graph.Action) bool {
 		if !own {
 			limit = l.nodeLimit
 		}
-		if limit > 0 && l.jobs[n] >= limit {
+		jobs := l.jobs[n]
+		if !isRecurring(a) {
+			jobs -= l.recurring[n]
+		}
+		if limit > 0 && jobs >= limit {
 			return false
 		}
 		if migration && l.migrationLimit >= 0 && l.migrations[n] >= max(l.migrationLimit, 1) {
@@ -59,10 +64,20 @@ func (l *nodeLoad) count(a *graph.Action, by int) {
 	migration := isMigration(a)
 	for _, n := range nodesOf(a) {
 		l.jobs[n] += by
+		if isRecurring(a) {
+			l.recurring[n] += by
+		}
 		if migration {
 			l.migrations[n] += by
 		}
 	}
+}
+
+// isRecurring reports whether an action is the first run of a recurring operation. Such actions do not keep others from
+// starting, because monitors that hang would hold up a recovery.
+func isRecurring(a *graph.Action) bool {
+	interval := a.Attr("CRM_meta_interval")
+	return interval != "" && interval != "0" && a.Operation != "cancel"
 }
 
 func isMigration(a *graph.Action) bool {

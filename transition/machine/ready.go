@@ -17,6 +17,7 @@ type limitGroup struct {
 	kind     graph.Kind
 	node     string // the node whose limit applies
 	priority int
+	recurs   bool // see [isRecurring]
 	uniqueID int // nonzero and unique if the synapse is the only member of its group
 }
 
@@ -27,7 +28,7 @@ func limitGroupOf(s *graph.Synapse, order int) limitGroup {
 		case a.Kind != graph.RscOp || a.OfConnection():
 			return limitGroup{kind: a.Kind, priority: s.Priority}
 		case !isMigration(a):
-			return limitGroup{kind: a.Kind, node: a.OnNode, priority: s.Priority}
+			return limitGroup{kind: a.Kind, node: a.OnNode, priority: s.Priority, recurs: isRecurring(a)}
 		}
 	}
 	return limitGroup{uniqueID: order + 1}
