@@ -33,15 +33,8 @@ func (c *checker) checkIgnoredFailures() {
 		if onFail, _ := c.onFailIn(set); !isIgnore(onFail) {
 			continue
 		}
-		appliesToAll := true
 		for expression := range document.All(c.resolveRef(set), "op_expression") {
-			appliesToAll = false
 			c.checkIgnoredOperation(expression)
-		}
-		if appliesToAll {
-			c.addChosenHint(set, "on-fail=ignore in op_defaults also makes a failed stop or demotion count as a success, "+
-				"so a resource can become active on two nodes (probes and migrate_to are not affected): "+
-				"set on-fail=ignore only on the operations that need it")
 		}
 	}
 }
@@ -54,6 +47,9 @@ func (c *checker) checkIgnoredOperation(op *etree.Element) {
 		c.addChosenHint(op, "on-fail=ignore has no effect on migrate_to, because a failed migration cannot continue: remove it")
 	case name == "monitor" && isValid && interval == 0:
 		c.addChosenHint(op, "on-fail=ignore has no effect on a probe, because the resource might be running: remove it")
+	case (name == "stop" || name == "demote") && op.Tag == "op_expression":
+		c.addChosenHint(op, "on-fail=ignore in op_defaults has no effect on a %s operation, because the resource might still be active: "+
+			"remove it", name)
 	case name == "stop" || name == "demote":
 		c.addChosenHint(op, "on-fail=ignore makes a failed %s operation count as a success, so another node can take over "+
 			"while the resource is still active here: remove it, or use on-fail=block", name)

@@ -267,7 +267,8 @@ var operationAttributes = []Option{
 		keywords: []string{"nothing", "migrate"},
 		UsedBy:   usedByScheduler,
 		Text: "What to do when the operation fails; " +
-			"the default is restart, except that a failed stop defaults to fence, or to block if fencing is disabled",
+			"the default is restart, except that a failed stop defaults to fence, or to block if fencing is disabled; " +
+			"stops and demotions do not inherit ignore from op_defaults",
 	},
 	{
 		Name:    "enabled",

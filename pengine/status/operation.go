@@ -142,7 +142,7 @@ func (c *Cluster) OpMeta(r *Resource, n *Node, task string, intervalMS uint, op 
 			}
 		}
 	}
-	rule.Blocks(c.opDefaults, "meta_attributes", "", in, meta)
+	c.applyOpDefaults(task, in, meta)
 	delete(meta, "id")
 	if intervalMS > 0 {
 		meta["interval"] = strconv.FormatUint(uint64(intervalMS), 10)
@@ -163,6 +163,21 @@ func (c *Cluster) OpMeta(r *Resource, n *Node, task string, intervalMS uint, op 
 	c.checkOnFail(r, task, op, meta)
 	c.normalizeStartDelay(meta, intervalMS)
 	return meta
+}
+
+// applyOpDefaults adds the values of op_defaults to the meta-attributes of an operation. Unlike in Pacemaker, a stop or
+// demotion does not get on-fail=ignore from there, because the resource would then start or be promoted on a second node.
+func (c *Cluster) applyOpDefaults(task string, in *rule.Input, meta map[string]string) {
+	_, hasOwn := meta["on-fail"]
+	rule.Blocks(c.opDefaults, "meta_attributes", "", in, meta)
+	if !hasOwn && (task == "stop" || task == "demote") && meansIgnore(meta["on-fail"]) {
+		delete(meta, "on-fail")
+	}
+}
+
+// meansIgnore reports whether an on-fail value is "ignore" or its old alias "nothing".
+func meansIgnore(onFail string) bool {
+	return strings.EqualFold(onFail, "ignore") || strings.EqualFold(onFail, "nothing")
 }
 
 func timeoutMS(s string) string {
@@ -248,11 +263,7 @@ func (c *Cluster) checkOnFail(r *Resource, task string, op *etree.Element, meta 
 // from the promoted role's monitor. Unlike in Pacemaker, "ignore" is not inherited, because
 // the cluster could promote a second instance if it ignored a failed demotion.
 func isInheritedByDemote(onFail string) bool {
-	switch strings.ToLower(onFail) {
-	case "demote", "ignore", "nothing":
-		return false
-	}
-	return true
+	return !meansIgnore(onFail) && !strings.EqualFold(onFail, "demote")
 }
 
 func isPromotedMonitor(op *etree.Element) bool {

@@ -61,8 +61,10 @@ func TestServiceThatFailedToStopMovesOnceItsGuestIsDown(t *testing.T) {
 // stop has failed with on-fail=ignore.
 func TestContainerIsReplacedAfterIgnoredStopFailure(t *testing.T) {
 	const (
-		guest = "op_defaults on-fail=ignore\n" + tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"
-		swap  = "|crm -F configure delete vm|sleep 4" +
+		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 meta remote-node=g remote-addr=127.0.0.15 " +
+			"op monitor interval=2s op stop interval=0 on-fail=ignore\nlocation host vm 100: node3\n" +
+			ignoringService + "location inside svc 200: g|file up.svc.vm@node3|idle"
+		swap = "|crm -F configure delete vm|sleep 4" +
 			"|load primitive vm2 ocf:test:traced params guest=127.0.0.16 meta remote-node=g remote-addr=127.0.0.16\n" +
 			"location host2 vm2 100: node2\nlocation inside2 svc 200: g|sleep 8|sh ls up.svc.vm2@node2"
 	)
@@ -72,12 +74,9 @@ func TestContainerIsReplacedAfterIgnoredStopFailure(t *testing.T) {
 }
 
 // This test checks that an administrator can unblock the replacement of a container after a
-// failed stop. In most cases, a service fails to stop in a guest node, and the guest's
+// failed stop. A service fails to stop in a guest node, and the guest's
 // container then stops. The administrator assigns the guest's node name to a new container.
 // After a cleanup or "stonith_admin --confirm", the service must start in the new container.
-//
-// In the last case, the stop of a bundle's container fails with on-fail=ignore. After a
-// cleanup, the bundle must be able to switch from podman to docker.
 func TestContainerCanBeReplacedOnceFailedStopIsCleared(t *testing.T) {
 	const (
 		plain  = tracedGuest + tracedService + "location inside svc 200: g|file up.svc.vm@node3|idle"
@@ -87,8 +86,6 @@ func TestContainerCanBeReplacedOnceFailedStopIsCleared(t *testing.T) {
 		cleanup = "|try crm resource cleanup|sleep 1|try crm resource refresh|sleep 1|try crm_resource --refresh -N g"
 		confirm = "|try stonith_admin --confirm g"
 		started = "|sleep 6|sh ls up.svc.vm2@node2"
-		bundle  = "op_defaults on-fail=ignore\n" + tracedService + serviceBundle + "|file up.svc.box-podman-0@node3|idle"
-		runtime = "|sh cp ocf/heartbeat/podman ocf/heartbeat/docker|edit podman docker|sleep 4"
 	)
 	fails := failAfterStop("svc")
 	unfenced := "property stonith-enabled=false\n" + plain + fails + rename
@@ -98,7 +95,5 @@ func TestContainerCanBeReplacedOnceFailedStopIsCleared(t *testing.T) {
 		"confirmation":            ignoringGuest + fails + rename + confirm + started,
 		"cleanup without fencing": unfenced + cleanup + started,
 		"confirm without fencing": unfenced + confirm + started,
-		"bundle": bundle + failAfterStop("box-podman-0") + runtime +
-			"|crm resource cleanup|sleep 6|sh ls up.svc.box-docker-0@node3",
 	})
 }
