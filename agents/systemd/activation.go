@@ -25,11 +25,17 @@ type activation struct {
 	// killed process is assumed to have been the service's daemon. A kill during the stop does not set the field,
 	// because the killed process might have been a stop command.
 	RanOutOfMemory bool `json:"ran_out_of_memory,omitempty"`
+	// RanAtStop is set if the service belongs to a resource that is not cloned, and still had a process when the cluster
+	// began to stop it. Its ExecStop= commands must then succeed, because the process may be only a client of the real
+	// service, as "docker run" is. If the daemon has already died, those commands often fail for that reason alone.
+	RanAtStop bool `json:"ran_at_stop,omitempty"`
+	// ExecStopFailed is set if RanAtStop is, and an ExecStop= command was seen to fail.
+	ExecStopFailed bool `json:"exec_stop_failed,omitempty"`
 }
 
 // needsStopCommand reports whether the service counts as stopped only after its stop commands have run. That is the
-// case for a service that has stop commands but no daemon. In contrast, a service with a daemon has stopped as soon as
-// its processes are gone. If RanOutOfMemory is set, the method assumes that the killed process was a daemon, and
+// case for a service that has stop commands but no daemon. For a service with a daemon, see the field RanAtStop.
+// If RanOutOfMemory is set, the method assumes that the killed process was a daemon, and
 // returns false.
 func (a activation) needsStopCommand() bool {
 	return a.HasStopCommand && !a.RanOutOfMemory && (a.Oneshot || a.Exited && !a.HadDaemon)
@@ -56,11 +62,12 @@ func (a activation) updated(u unit) activation {
 	a.Exited = a.Exited || u.sub == "exited"
 	a.HadDaemon = a.HadDaemon || s.hasDaemon
 	a.RanOutOfMemory = a.RanOutOfMemory || s.ranOutOfMemory && !a.StopRequested
+	a.ExecStopFailed = a.ExecStopFailed || a.RanAtStop && s.execStopFailed
 	return a
 }
 
 // An activationStore keeps the activation record of each service until the service is known to be stopped. All
-// records are kept in memory. A record is also saved on disk if its HasStopCommand field is set.
+// records are kept in memory. A record is also saved on disk if its HasStopCommand or RanAtStop field is set.
 type activationStore struct {
 	dir     string // "" if the records are not saved
 	mu      sync.Mutex
@@ -70,12 +77,7 @@ type activationStore struct {
 // observe adds the unit state u to the activation record of the named unit, and returns the record. If stopping is
 // true, observe also records that a stop has been requested.
 func (s *activationStore) observe(name string, u unit, stopping bool) activation {
-	return s.update(name, u, func(a *activation) {
-		a.StopRequested = a.StopRequested || stopping
-		// During a stop, treat even a recently started process as the service's daemon, although the process might be
-		// only a short-lived helper. A wrong guess is safe, because the stop still fails if that process survives.
-		a.HadDaemon = a.HadDaemon || stopping && u.service.hasYoungProcess
-	})
+	return s.update(name, u, func(a *activation) { a.StopRequested = a.StopRequested || stopping })
 }
 
 // The update method adds the unit state u to the activation record of the named unit. It then lets the callback
@@ -93,7 +95,7 @@ func (s *activationStore) update(name string, u unit, change func(*activation)) 
 	a := old.updated(u)
 	change(&a)
 	s.records[name] = a
-	if a != old && (a.HasStopCommand || old.HasStopCommand) {
+	if a != old && (a.HasStopCommand || old.HasStopCommand || a.RanAtStop || old.RanAtStop) {
 		saveRecord(s.dir, name, a)
 	}
 	return a

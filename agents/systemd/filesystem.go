@@ -12,20 +12,23 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// TrackMount creates or removes the hold unit of a Filesystem resource after an action. The argument r is the action's
-// result. The hold unit keeps systemd from unmounting the file system during a shutdown. systemd treats every mount as
+// TrackMount creates or removes the hold unit of a Filesystem resource after an action. It returns the action's result r,
+// or a failure; see [Class.ensureHold].
+//
+// The hold unit keeps systemd from unmounting the file system during a shutdown. systemd treats every mount as
 // a unit, and would otherwise unmount a network file system while the cluster's services still use it.
-func (c *Class) TrackMount(ctx context.Context, req agents.Request, r agents.Result) {
+func (c *Class) TrackMount(ctx context.Context, req agents.Request, r agents.Result) agents.Result {
 	name := mountUnitName(req.Params["directory"])
 	switch {
 	case name == "" || !isSuccess(r):
 	case req.Action == "stop":
 		c.changeHold(ctx, name, c.mgr.unhold)
 	case req.Interval > 0:
-		go c.ensureHold(context.WithoutCancel(ctx), req, name, c.mgr.holdMount) // A busy systemd must not delay the monitor.
+		go c.ensureHold(context.WithoutCancel(ctx), req, name, r, c.mgr.holdMount) // A busy systemd must not delay the monitor.
 	case req.Action == "start" || req.Action == "monitor":
-		c.ensureHold(ctx, req, name, c.mgr.holdMount)
+		return c.ensureHold(ctx, req, name, r, c.mgr.holdMount)
 	}
+	return r
 }
 
 // mountUnitName returns the name of the unit for a mount point, or "" if the path is not absolute.

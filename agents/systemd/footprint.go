@@ -38,10 +38,13 @@ type footprint struct {
 	Parts []string `json:"parts,omitempty"`
 	// Oneshots has an entry for each of the resource's oneshot services (parts and workers) that might have run while
 	// the resource was active. The value is a cutoff time on the monotonic clock, in microseconds. If the service both
-	// started and stopped before the cutoff, it does not matter whether that stop failed.
+	// started and stopped before the cutoff, it does not matter whether that stop failed. A stop also adds the
+	// other parts whose stop commands must succeed; see [Class.requireStopCommands].
 	Oneshots map[string]uint64 `json:"oneshots,omitempty"`
 	// Processes holds the main processes of the unit and its parts.
 	Processes []knownProcess `json:"processes,omitempty"`
+	// IsCloned is set if the resource was a clone instance when it was last seen active; see [Class.isExclusive].
+	IsCloned bool `json:"cloned,omitempty"`
 	// IsStopping is set when the cluster begins to stop the unit. It stays set until a stop succeeds or the unit is
 	// seen active again.
 	IsStopping bool `json:"stopping,omitempty"`

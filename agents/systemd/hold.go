@@ -47,6 +47,8 @@ const (
 	lateHoldTimeout = 2 * time.Minute
 )
 
+var errHoldRefused = errors.New("systemd cannot create the unit that keeps it active during a shutdown; check that /run has free space")
+
 // holdName returns the name of the hold unit for the given unit. The result contains a hash of the given name
 // instead of the name itself, because unit names are limited in length.
 func holdName(name string) string {
@@ -56,32 +58,41 @@ func holdName(name string) string {
 
 // The track method updates the records of a unit after a successful action. After a stop, it removes the unit from
 // the set of active resources, and deletes the unit's activation record and footprint. After any other action, it
-// adds the unit to that set and creates the hold unit if necessary.
-func (c *Class) track(ctx context.Context, req agents.Request, name string, r agents.Result) {
+// adds the unit to that set and creates the hold unit if necessary. It returns the action's final result.
+func (c *Class) track(ctx context.Context, req agents.Request, name string, r agents.Result) agents.Result {
 	if !isSuccess(r) {
-		return
+		return r
 	}
 	if req.Action == "stop" {
 		c.resources.Delete(name)
 		c.activations.forget(name)
 		c.forgetFootprint(ctx, name)
-		return
+		return r
 	}
 	c.resources.Store(name, true)
-	c.ensureHold(ctx, req, name, c.mgr.hold)
+	return c.ensureHold(ctx, req, name, r, c.mgr.hold)
 }
 
 // ensureHold calls the given function to create the hold unit of an active resource. For a recurring monitor,
 // ensureHold first checks that the hold unit is missing. The hold unit can be missing if an earlier attempt to create
 // it has failed, or if someone has stopped it.
-func (c *Class) ensureHold(ctx context.Context, req agents.Request, name string, hold func(context.Context, string) error) {
+//
+// It returns r, the result of the successful action, unless that is a start and systemd refuses to create the hold unit.
+// The start then fails, because the next shutdown would stop the resource out of order.
+func (c *Class) ensureHold(
+	ctx context.Context, req agents.Request, name string, r agents.Result, hold func(context.Context, string) error,
+) agents.Result {
 	if req.Interval > 0 && !c.isHoldMissing(ctx, name) {
-		return
+		return r
 	}
-	ok := c.changeHold(ctx, name, hold)
-	if !ok && req.Interval == 0 {
+	err := c.changeHold(ctx, name, hold)
+	if errors.Is(err, errHoldRefused) && req.Action == "start" {
+		r.Exit = agents.GenericError
+		r.Reason = name + ": " + err.Error()
+	} else if err != nil && req.Interval == 0 {
 		go c.holdLate(context.WithoutCancel(ctx), name, hold) // There might be no recurring monitor that tries again.
 	}
+	return r
 }
 
 // isHoldMissing reports whether systemd says that a hold unit is not active. The result is false if systemd does not
@@ -101,9 +112,8 @@ func (c *Class) holdLate(ctx context.Context, name string, hold func(context.Con
 	_, _ = retry(ctx, c, func(ctx context.Context) (struct{}, error) { return struct{}{}, hold(ctx, name) })
 }
 
-// changeHold creates or removes a hold unit, and reports whether that succeeded. A failure is only logged, because
-// it does not mean that the resource has failed.
-func (c *Class) changeHold(ctx context.Context, name string, change func(context.Context, string) error) bool {
+// changeHold creates or removes a hold unit, and logs a failure.
+func (c *Class) changeHold(ctx context.Context, name string, change func(context.Context, string) error) error {
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
 	err := change(ctx, name)
@@ -111,7 +121,7 @@ func (c *Class) changeHold(ctx context.Context, name string, change func(context
 		c.cfg.Log.Warn("cannot update the systemd ordering that applies to this unit when the machine shuts down",
 			"unit", name, "error", err)
 	}
-	return err == nil
+	return err
 }
 
 func (b *bus) hold(ctx context.Context, name string) error {
@@ -166,6 +176,9 @@ func (c *connection) startHold(ctx context.Context, name string, units []string)
 	}, nil)
 	if isSystemdError(err, "UnitExists") {
 		return nil
+	}
+	if _, isAnswer := errors.AsType[dbus.Error](err); isAnswer && !errors.Is(c.wrapIfReplyLost(err), errReplyLost) {
+		return fmt.Errorf("%w: %w", errHoldRefused, err)
 	}
 	return err
 }

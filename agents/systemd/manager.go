@@ -11,7 +11,9 @@ import (
 	"slices"
 	"time"
 
+	sd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/godbus/dbus/v5"
+	"golang.org/x/sys/unix"
 )
 
 // A unit holds the unit properties that this package uses.
@@ -22,7 +24,10 @@ type unit struct {
 	sub          string
 	description  string
 	dropIns      []string
-	triggers     []string // the sockets, timers, services and similar units that can start this unit
+	triggers     []string // the socket, timer, path and automount units that can start this unit
+	triggered    []string // the units that this socket, timer, path or automount unit can start
+	wantedBy     []string // the services that start this unit when they start
+	isEnabled    bool     // systemd starts the unit at boot
 	stale        bool     // the unit's files have changed since systemd loaded them
 	lacksFile    bool     // the unit has no unit file (a mount unit can be loaded without one)
 	isResource   bool     // see [resourceSet.contains]
@@ -53,10 +58,17 @@ type unit struct {
 	// worker.
 	pidFiles     map[string]string
 	survivors    []uint32 // the PIDs of the processes that remain in the unit's control group
+	spared       []spared // the unit, parts and workers whose kill mode has left child processes running
 	stoppingPart string   // name of a related unit (not a client) that is still stopping or has leftover processes
 	// hasStoppingClient is set if a client (a dependent unit that is neither a part nor a worker) is still
 	// stopping.
 	hasStoppingClient bool
+}
+
+// A spared is a unit that has stopped, but whose kill mode has left child processes running.
+type spared struct {
+	name    string
+	mayKill bool // the unit has SendSIGKILL=yes
 }
 
 // addPIDFile adds an entry to u.pidFiles, unless the path is "".
@@ -81,6 +93,8 @@ type manager interface {
 	busy(ctx context.Context, name string) (bool, error)
 	reload(ctx context.Context) error
 	resetFailed(ctx context.Context, name string) error
+	// kill sends a signal to all processes in a unit's control group.
+	kill(ctx context.Context, name string, signal unix.Signal) error
 	files(ctx context.Context) ([]string, error)
 	// journal returns the last lines that a unit's own processes have logged, or "" if they cannot be read in time.
 	journal(ctx context.Context, name string, since time.Time) string
@@ -152,8 +166,8 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.sub, _ = p["SubState"].(string)
 	u.description, _ = p["Description"].(string)
 	u.dropIns, _ = p["DropInPaths"].([]string)
-	wantedBy := slices.DeleteFunc(namesIn(p, "WantedBy"), func(name string) bool { return filepath.Ext(name) != ".service" })
-	u.triggers = append(namesIn(p, "TriggeredBy"), wantedBy...)
+	u.wantedBy = slices.DeleteFunc(namesIn(p, "WantedBy"), func(name string) bool { return filepath.Ext(name) != ".service" })
+	u.triggers, u.triggered, u.isEnabled = namesIn(p, "TriggeredBy"), namesIn(p, "Triggers"), p["UnitFileState"] == "enabled"
 	u.lacksFile, u.isResource = p["FragmentPath"] == "", b.resources.contains(ctx, p)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
 	u.hasJob, u.forgetsFailure = isJob(p["Job"]), p["CollectMode"] == "inactive-or-failed"
@@ -219,6 +233,9 @@ func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) er
 	for _, q := range processes {
 		u.abandoned = u.abandoned || q.PID == main.pid || !sparesChildren(u.killMode)
 		u.survivors = append(u.survivors, q.PID)
+	}
+	if len(processes) > 0 && !u.abandoned {
+		u.spared = append(u.spared, spared{name: name, mayKill: p["SendSIGKILL"] != false})
 	}
 	return err
 }
@@ -319,6 +336,14 @@ func (b *bus) resetFailed(ctx context.Context, name string) error {
 		return err
 	}
 	return conn.wrapIfReplyLost(conn.ResetFailedUnitContext(ctx, name))
+}
+
+func (b *bus) kill(ctx context.Context, name string, signal unix.Signal) error {
+	conn, err := b.get(ctx)
+	if err != nil {
+		return err
+	}
+	return conn.wrapIfReplyLost(conn.KillUnitWithTarget(ctx, name, sd.All, int32(signal))) //nolint:gosec // Signal numbers are small.
 }
 
 func (b *bus) files(ctx context.Context) ([]string, error) {

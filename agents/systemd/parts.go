@@ -221,6 +221,9 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 		}
 		if slices.Contains(related.stoppedUnits(), s.Name) {
 			u.addPIDFile(s.Name, part.pidFiles[""])
+			if !related.hasRole(s.Name, otherResource) {
+				u.spared = append(u.spared, part.spared...)
+			}
 			if part.service.oneshot && part.service.remains {
 				// Follow systemd's signals to learn whether the part stops cleanly. Queries are not enough, because the
 				// part can start and stop again between two queries.

@@ -70,9 +70,9 @@ func TestStopAndMonitorFailIfDependentUnitHasProcesses(t *testing.T) {
 		processes []process
 		stopped   bool
 	}{
-		"processes survive":           {"control-group", []process{{PID: 201}}, false},
-		"no processes":                {"control-group", nil, true},
-		"processes are meant to stay": {"process", []process{{PID: 201}}, true},
+		"processes survive":            {"control-group", []process{{PID: 201}}, false},
+		"no processes":                 {"control-group", nil, true},
+		"a spared child does not exit": {"process", []process{{PID: 201}}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -57,6 +57,11 @@ func (n neighbors) rulesOut(names ...string) bool {
 	return known.IsComplete || slices.ContainsFunc(known.DisownedUnits, isUnit)
 }
 
+// lists reports whether a unit is configured as a resource, or may be active as one.
+func (n neighbors) lists(name string) bool {
+	return n.current != nil && slices.ContainsFunc(n.current().Units, func(typ string) bool { return UnitName(typ) == name })
+}
+
 // isFilesystem reports whether a unit is the mount of a Filesystem resource. The check is needed because systemd lists
 // every mounted file system as a unit, even without a unit file. The mount of a Filesystem resource could therefore be
 // mistaken for a part whose unit file has been lost.

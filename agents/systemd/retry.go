@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/quorate/quorate/agents"
 )
 
 // When systemd re-executes itself, for example during an upgrade, replies and job
@@ -50,7 +52,7 @@ const lastQueryTimeout = time.Second
 // hasSucceeded queries a unit after an action has timed out, and reports whether the action succeeded
 // anyway. That can happen if systemd replied in time, but this program was paused and did not read the
 // reply.
-func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
+func (c *Class) hasSucceeded(ctx context.Context, action, name string, isExclusive bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, lastQueryTimeout)
 	defer cancel()
 	u, err := c.queryUnit(ctx, name)
@@ -59,6 +61,9 @@ func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 	}
 	switch action {
 	case "stop":
+		if isExclusive && !isSuccess(c.checkNothingLeft(ctx, name, agents.Result{})) {
+			return false
+		}
 		// If the start of an init script has failed, only the script's status action can tell whether the daemon is
 		// running. The timeout has already expired, so the status action cannot be run.
 		mayBeHalfStarted := u.service.script != "" && u.service.isHalfStarted

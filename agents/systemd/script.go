@@ -25,7 +25,7 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	var r agents.Result
 	// Before a stop, remove the hold unit. If the removal fails, for example because systemd is absent or does not
 	// answer, run the script's stop action without waiting for systemd.
-	if req.Action == "stop" && c.changeHold(ctx, name, c.mgr.unhold) {
+	if req.Action == "stop" && c.changeHold(ctx, name, c.mgr.unhold) == nil {
 		r = c.stopScript(ctx, req, name, run)
 	} else {
 		r = run(req)
@@ -36,8 +36,7 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	if req.Action == "monitor" && r.Status == agents.StatusDone {
 		r = c.confirmStatus(ctx, req, name, r)
 	}
-	c.track(ctx, req, name, r)
-	return r
+	return c.track(ctx, req, name, r)
 }
 
 // scriptUnitName returns the name of the unit that systemd generates for an init script.

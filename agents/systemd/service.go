@@ -6,6 +6,7 @@ package systemd
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
@@ -21,9 +22,9 @@ type service struct {
 	// hasDaemon is set if the service has or had a daemon. The field is computed only for an active service that can
 	// stay active without a daemon.
 	hasDaemon bool
-	// hasYoungProcess is set if the service has processes but no main process, and became active less than
-	// maxSetupTime ago. Those processes might be short-lived helpers.
-	hasYoungProcess bool
+	// hasProcess is set if the service is active, and its main process is running. If systemd knows no main process, any
+	// process counts.
+	hasProcess bool
 	// hasExited is set if systemd reports the service as active although the service's daemon
 	// is known to have ended.
 	//
@@ -40,6 +41,8 @@ type service struct {
 	// the latest stop. That knowledge comes from systemd's signals. Unlike stopUnproven, the field stays set if a later
 	// start fails or the unit file is lost.
 	stopFailed bool
+	// execStopFailed is like stopFailed, but is not set if only the daemon has exited with an error while ExecStop= ran.
+	execStopFailed bool
 }
 
 // maxSetupTime is how long a process can run and still count as a setup command rather than a daemon.
@@ -70,11 +73,13 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		s.main, s.hasLostMain = currentMainProcess(p), hasLostMainProcess(p)
 	}
 	s.oneshot, s.hasStopCommand = p["Type"] == "oneshot", len(commands)+len(postCommands) > 0
+	s.hasProcess = isActive(*u) && s.main.isRunning()
 	switch {
 	case u.active == "failed":
 		id, _ := properties["Id"].(string)
 		proven := (len(commands) == 0 || c.stops.hasSucceeded(id, s.activated)) && haveSucceeded(postCommands)
 		s.stopUnproven, s.stopFailed = !proven && !s.isHalfStarted, c.stops.hasFailed(id, s.activated)
+		s.execStopFailed = anyHasFailed(commands) || s.stopFailed && c.stops.progressOf(id).blamesCommand
 		s.ranOutOfMemory = p["Result"] == "oom-kill"
 		// If the service is run by an init script, systemd does not know which process is the daemon and does not
 		// kill the daemon. Any remaining process might therefore be the daemon.
@@ -84,7 +89,8 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	case u.active == "active" && !s.oneshot && (s.remains || u.sub == "exited"):
 		processes, err := c.processes(ctx, name)
 		isYoung := len(processes) > 0 && p["MainPID"] == uint32(0) && timeSince(s.activated) < maxSetupTime
-		s.hasYoungProcess, s.hasDaemon = isYoung, showsDaemon(p, len(processes) > 0 && !isYoung)
+		s.hasDaemon = showsDaemon(p, len(processes) > 0 && !isYoung)
+		s.hasProcess = s.hasProcess || len(processes) > 0 && s.main.pid == 0
 		if pidFile, _ := p["PIDFile"].(string); pidFile != "" {
 			// The PID file of a service with Type=forking is reliable, because a wrong PID file makes the start
 			// fail. A service of another type can start despite a wrong PID file. For those types, also require
@@ -95,8 +101,20 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 			s.hidesExit = len(processes) > 0 && s.script == ""
 		}
 		return err
+	case u.sub == "running" && s.main.pid == 0:
+		s.hasProcess = true // systemd ends this state when the last process exits.
 	}
 	return nil
+}
+
+// These are positions in systemd's description of a command.
+const commandMayFail, commandCode, commandStatus = 2, 8, 9
+
+// anyHasFailed reports whether systemd has recorded the failure of one of the given commands; see [haveSucceeded].
+func anyHasFailed(commands [][]any) bool {
+	return slices.ContainsFunc(commands, func(c []any) bool {
+		return len(c) > commandStatus && c[commandCode] != int32(0) && !haveSucceeded([][]any{c})
+	})
 }
 
 // haveSucceeded reports whether all the given commands have succeeded. The commands come from a property such as
@@ -104,9 +122,8 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 // recorded exit status of 0. "systemctl daemon-reload" erases the recorded exit statuses, so the result can be
 // false after a reload.
 func haveSucceeded(commands [][]any) bool {
-	const mayFail, code, status = 2, 8, 9 // positions in systemd's description of a command
 	for _, c := range commands {
-		if len(c) <= status || c[mayFail] != true && (c[code] != exited || c[status] != int32(0)) {
+		if len(c) <= commandStatus || c[commandMayFail] != true && (c[commandCode] != exited || c[commandStatus] != int32(0)) {
 			return false
 		}
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func (c *Class) stop(ctx context.Context, name string) agents.Result {
+// The stop method stops a unit. See [Class.isExclusive] for the last argument.
+func (c *Class) stop(ctx context.Context, name string, isExclusive bool) agents.Result {
 	u, err := c.awaitReload(ctx, name)
 	if err != nil {
 		return errorResult("stop", err)
@@ -28,6 +29,11 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		f.observe(name, u)
 		f.IsStopping = true
 	})
+	if isExclusive {
+		if err := c.requireStopCommands(ctx, name, u); err != nil {
+			return errorResult("stop", err)
+		}
+	}
 	a := c.activations.observe(name, u, true)
 	for _, part := range u.oneshotParts {
 		c.activations.requestStop(part)
@@ -45,7 +51,7 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
 		return err == nil && leaving
 	})
-	if u.forgetsFailure && isActive(u) && a.needsStopCommand() {
+	if u.forgetsFailure && isActive(u) && (a.needsStopCommand() || a.RanAtStop) {
 		if err := c.installDropIn(ctx, name, stopDropInName, stopDropInText); err != nil {
 			c.cfg.Log.Warn("cannot install the drop-in file; a failure of the stop command will not be noticed", "unit", name, "error", err)
 		}
@@ -61,8 +67,17 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		// Do not wait for the reload, because it does not affect the result of the stop action.
 		defer func() { c.removeDropIn(ctx, name, dropInName) }()
 	}
-	var result string
 	c.changeHold(ctx, name, c.mgr.unhold)
+	if isExclusive {
+		return c.stopExclusive(ctx, name, u)
+	}
+	return c.stopUnit(ctx, name, u)
+}
+
+// stopUnit makes systemd stop a unit and its parts, and checks the result. The argument u is the unit's state before the stop.
+func (c *Class) stopUnit(ctx context.Context, name string, u unit) agents.Result {
+	var result string
+	var err error
 	waitErr := c.superviseStop(ctx, name, func() bool {
 		if refusesStopJob(u) {
 			err = c.stopParts(ctx, name, remainingPart)
@@ -78,6 +93,15 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		return errorResult("stop", err)
 	}
 	return c.checkStopped(ctx, name, result, u)
+}
+
+// stopRelative stops a unit that systemd does not stop together with the resource's unit.
+func (c *Class) stopRelative(ctx context.Context, name string) (err error) {
+	waitErr := c.superviseStop(ctx, name, func() bool {
+		_, err = c.runJob(ctx, "stop", name)
+		return err == nil
+	})
+	return cmp.Or(err, waitErr)
 }
 
 // refusesStopJob reports whether systemd would refuse to stop a unit. systemd refuses if the
@@ -108,11 +132,7 @@ func (c *Class) stopParts(ctx context.Context, name string, next func(unit) stri
 		c.cfg.Log.Warn("stopping a component unit directly, because a missing or invalid unit file keeps systemd from stopping "+
 			"it with its parent unit",
 			"unit", name, "part", part)
-		waitErr := c.superviseStop(ctx, part, func() bool {
-			_, err = c.runJob(ctx, "stop", part)
-			return err == nil
-		})
-		if err = cmp.Or(err, waitErr); err != nil {
+		if err := c.stopRelative(ctx, part); err != nil {
 			return err
 		}
 		stopped = append(stopped, part)
@@ -153,25 +173,7 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before un
 	if u.active == "failed" {
 		c.cfg.Log.Info("the unit has stopped, but systemd marks it as failed; see systemctl status", "unit", name)
 	}
-	if len(u.survivors) > 0 {
-		// Units such as sshd and libvirtd leave processes running on purpose, so only log a warning.
-		c.cfg.Log.Warn("the unit has stopped, but its kill mode has left processes running; the cluster does not wait for them",
-			"unit", name, "setting", "KillMode="+u.killMode, "pids", u.survivors)
-	}
-	c.warnOfTriggers(ctx, name, u.triggers)
 	return agents.Result{}
-}
-
-// warnOfTriggers logs a warning for each active trigger of a stopped unit. A trigger is a unit, such as a socket
-// or timer, that can start the stopped unit again. warnOfTriggers does not stop the triggers, because they might
-// be cluster resources or be required by other services.
-func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []string) {
-	for _, trigger := range triggers {
-		if u, err := c.mgr.unit(ctx, trigger); err == nil && isActive(u) {
-			c.cfg.Log.Warn("the unit has stopped, but another unit can start it again; have the cluster stop the triggering unit too",
-				"unit", name, "trigger", trigger)
-		}
-	}
 }
 
 // awaitReload waits until a service has finished reloading. The wait is needed because systemd skips ExecStop= if
@@ -200,16 +202,16 @@ func halfway(ctx context.Context) time.Time {
 }
 
 // hasFailedStop reports whether a service might still be running after an attempt to stop it. The result is true if the
-// stop commands are the only way to stop the service and nothing shows that they succeeded. The method might also
-// record that a stop has been requested.
+// stop commands are the only way to stop the service and nothing shows that they succeeded. It is also true if the
+// service's activation record has ExecStopFailed set. The method might also record that a stop has been requested.
 func (c *Class) hasFailedStop(name string, u unit) bool {
-	if !u.service.stopUnproven && !u.service.stopFailed {
+	if !u.service.stopUnproven && !u.service.stopFailed && !u.service.execStopFailed {
 		return false
 	}
 	// The flag stopFailed alone might refer to an old stop, which failed before the latest attempt to start the
 	// service. Report that failure only if the activation record shows that the cluster saw the service active.
 	a := c.activations.observe(name, u, true)
-	return a.needsStopCommand() && !a.StopSucceeded && (u.service.stopUnproven || a.Exited)
+	return a.ExecStopFailed || a.needsStopCommand() && !a.StopSucceeded && (u.service.stopUnproven || a.Exited)
 }
 
 func lostStopCommandResult(name, detail string) agents.Result {

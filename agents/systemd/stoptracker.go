@@ -8,6 +8,7 @@ import (
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/godbus/dbus/v5"
+	"golang.org/x/sys/unix"
 )
 
 // A stopTracker learns from systemd's signals whether the ExecStop= commands of a service have succeeded.
@@ -29,6 +30,10 @@ type stopProgress struct {
 	began     uint64 // the last activation whose ExecStop= commands have begun
 	succeeded uint64 // the last activation whose ExecStop= commands have succeeded
 	failed    uint64 // the last activation whose ExecStop= commands have failed; cleared in the state "dead"
+	// mainHasFailed is set if the latest signal showed a main process that has ended with an error. That sets Result too.
+	mainHasFailed bool
+	// blamesCommand is set if the main process had not failed when the field "failed" was last set.
+	blamesCommand bool
 }
 
 // unitPath returns the D-Bus object path that systemd uses in the signals for a unit. The argument id must be the
@@ -88,6 +93,9 @@ func (t *stopTracker) observe(m *dbus.Message) {
 	switch m.Body[0] {
 	case "org.freedesktop.systemd1.Service":
 		p.result, _ = changed["Result"].Value().(string)
+		code, _ := changed["ExecMainCode"].Value().(int32)
+		status, _ := changed["ExecMainStatus"].Value().(int32)
+		p.mainHasFailed = status != 0 && (code != killed || status != int32(unix.SIGTERM) && status != int32(unix.SIGINT))
 	case "org.freedesktop.systemd1.Unit":
 		activation, _ := changed["ActiveEnterTimestampMonotonic"].Value().(uint64)
 		state, _ := changed["SubState"].Value().(string)
@@ -108,7 +116,7 @@ func (p *stopProgress) enter(state string, activation uint64) {
 		case p.result == "success":
 			p.succeeded = activation
 		default:
-			p.failed = activation
+			p.failed, p.blamesCommand = activation, !p.mainHasFailed
 		}
 		// Judge the ExecStop= commands only once, at the first state that follows them. At a later state the result is
 		// unreliable, because "systemctl reset-failed" can reset it to "success".

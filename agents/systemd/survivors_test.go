@@ -66,15 +66,15 @@ func TestUnitWithSurvivingProcessesIsNotReportedAsStopped(t *testing.T) {
 		processes              []process
 		stopped                bool
 	}{
-		"processes survive":           {"failed", "control-group", group, child, false},
-		"mixed kill mode":             {"failed", "mixed", group, child, false},
-		"child survives a clean stop": {"inactive", "mixed", group, child, false},
-		"no processes":                {"failed", "control-group", group, nil, true},
-		"no control group":            {"failed", "control-group", "", nil, true},
-		"processes are meant to stay": {"failed", "process", group, child, true},
-		"main process survives":       {"failed", "process", group, main, false},
-		"nothing is killed":           {"inactive", "none", group, main, false},
-		"only the main process exits": {"inactive", "none", group, child, true},
+		"processes survive":            {"failed", "control-group", group, child, false},
+		"mixed kill mode":              {"failed", "mixed", group, child, false},
+		"child survives a clean stop":  {"inactive", "mixed", group, child, false},
+		"no processes":                 {"failed", "control-group", group, nil, true},
+		"no control group":             {"failed", "control-group", "", nil, true},
+		"a spared child does not exit": {"failed", "process", group, child, false},
+		"main process survives":        {"failed", "process", group, main, false},
+		"nothing is killed":            {"inactive", "none", group, main, false},
+		"only the main process exits":  {"inactive", "none", group, child, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -168,21 +168,28 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 
 // runAction runs an action once. The context ctx ends at the action's timeout, and parent is the context without that limit.
 func (c *Class) runAction(ctx, parent context.Context, req agents.Request, name string) (r agents.Result) {
+	isExclusive := c.isExclusive(req, name)
 	switch req.Action {
 	case "start", "restart", "reload":
-		r = c.start(ctx, req.Action, name)
+		r = c.start(ctx, req.Action, name, isExclusive)
 	case "stop":
-		r = c.stop(ctx, name)
+		r = c.stop(ctx, name, isExclusive)
 	case "monitor", "status":
-		r = c.monitor(ctx, name)
+		// If a monitor expects a running service, "not running" already leads to a stop.
+		expectsRunning := req.Interval > 0 && req.Params["CRM_meta_role"] != "Stopped"
+		if r = c.monitor(ctx, name); r.Exit == agents.NotRunning && isExclusive && !expectsRunning {
+			r = c.checkNothingLeft(ctx, name, r)
+		}
 	default:
 		r = agents.Failed(agents.Unimplemented, agents.StatusDone, "systemd units do not support the action %q", req.Action)
 	}
-	if isExecError(r) && errors.Is(ctx.Err(), context.DeadlineExceeded) && c.hasSucceeded(parent, req.Action, name) {
+	if isExecError(r) && errors.Is(ctx.Err(), context.DeadlineExceeded) && c.hasSucceeded(parent, req.Action, name, isExclusive) {
 		r = agents.Result{}
 	}
-	c.track(parent, req, name, r)
-	return r
+	if isSuccess(r) && req.Action != "stop" {
+		c.footprints.update(name, func(f *footprint) { f.IsCloned = !isExclusive })
+	}
+	return c.track(parent, req, name, r)
 }
 
 // timeoutOf returns the timeout of a request, or a default if it has none.
@@ -198,7 +205,7 @@ func causeOfTimeout(reason string) string {
 	if strings.HasPrefix(reason, errPartStopping.Error()) || strings.HasPrefix(reason, errPartStarting.Error()) {
 		return ": " + reason
 	}
-	for _, cause := range []error{errReplyLost, errAbandoned, errReloading} {
+	for _, cause := range []error{errReplyLost, errAbandoned, errReloading, errSpared} {
 		if strings.Contains(reason, cause.Error()) {
 			return ": " + cause.Error()
 		}
@@ -231,7 +238,7 @@ func missingUnitResult(name string, u unit) agents.Result {
 	return agents.Failed(agents.NotInstalled, agents.StatusNotInstalled, "systemd unit %s %s", name, why)
 }
 
-func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
+func (c *Class) start(ctx context.Context, verb, name string, isExclusive bool) agents.Result {
 	u, err := c.unitState(ctx, name)
 	if err != nil {
 		return errorResult(verb, err)
@@ -239,12 +246,13 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	if isMissing(u) {
 		return missingUnitResult(name, u)
 	}
-	if sparesChildren(u.killMode) {
-		c.cfg.Log.Warn("stopping this unit can leave child processes running; use KillMode=mixed unless that is intended",
-			"unit", name, "setting", "KillMode="+u.killMode)
-	}
 	if err := c.installDropIn(ctx, name, dropInName, dropInText(name)); err != nil {
-		c.cfg.Log.Warn("cannot install the drop-in file", "unit", name, "error", err)
+		return errorResult(verb, fmt.Errorf("cannot install the drop-in file of %s: %w", name, err))
+	}
+	if isExclusive {
+		if err := c.startSockets(ctx, u); err != nil {
+			return errorResult(verb, err)
+		}
 	}
 	c.recordStart(ctx, name, u)
 	result, err := c.runJob(ctx, verb, name)

@@ -16,6 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
 )
@@ -60,6 +62,7 @@ func (*fake) hold(context.Context, string) error                            { re
 func (*fake) unhold(context.Context, string) error                          { return nil }
 func (*fake) journal(context.Context, string, time.Time) string             { return "" }
 func (*fake) resetFailed(context.Context, string) error                     { return nil }
+func (*fake) kill(context.Context, string, unix.Signal) error               { return nil }
 func (*fake) expedite(context.Context, string) error                        { return nil }
 func (*fake) stopJobs(context.Context, string) (jobGraph, error)            { return jobGraph{}, nil }
 

@@ -60,7 +60,7 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 		c.connections.guests.onGuestStopped(req.Instance)
 	}
 	if req.Type == "Filesystem" && c.units != nil {
-		c.units.TrackMount(ctx, req, res)
+		res = c.units.TrackMount(ctx, req, res)
 	}
 	return res
 }

@@ -18,7 +18,7 @@ func daemonScript(stop string) string {
 // Each service in this test really does stop.
 func TestOrdinaryUnitsMoveWithoutFencing(t *testing.T) {
 	files := map[string]string{
-		"/etc/init.d/sloppy":  daemonScript("kill $(cat $pid); exit 1"),
+		"/etc/init.d/sloppy":  daemonScript("kill $(cat $pid); exit 0"),
 		"/etc/init.d/late":    redirectingScript,
 		"/etc/init.d/proxy":   redirectingScript,
 		"/etc/init.d/backend": redirectingScript,

@@ -5,7 +5,6 @@ package e2e
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -79,12 +78,9 @@ func TestSystemdStopFailsIfProcessesSurvive(t *testing.T) {
 	if out := c.run(n, "crm_mon", "-1"); !strings.Contains(out, "its processes are still running") {
 		t.Errorf("the status does not say why the stops failed:\n%s", out)
 	}
-	log := c.run(n, "journalctl", "-u", "quorate-lrmd", "-o", "cat", "--all")
-	for unit, mode := range map[string]string{"process-child": "process", "none-child": "none"} {
-		for _, warning := range []string{"can leave child processes", "has left processes running"} {
-			if !regexp.MustCompile(warning + ".*" + unit + ".service.*KillMode=" + mode).MatchString(log) {
-				t.Errorf("the log has no warning that %s %s:\n%s", unit, warning, log)
-			}
+	for _, u := range survivorUnits {
+		if status := c.try(n, "systemctl", "status", u.name).Stdout; !u.stopFails && strings.Contains(status, "CGroup:") {
+			t.Errorf("%s has stopped, but still has processes:\n%s", u.name, status)
 		}
 	}
 	// Once the processes are gone, a cleanup clears the failed stops and the resources count as
