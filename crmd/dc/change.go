@@ -132,6 +132,7 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 	if _, op, _, err := graph.ParseOpKey(opKey); err == nil {
 		ev.op = op
 	}
+	t.reprobes.noteResult(ev)
 	t.onEvent(ev)
 }
 

@@ -72,6 +72,7 @@ func (t *transitions) maybeRunScheduler() {
 	t.Log(step.Debug, "computing", "why", t.why, "version", t.Version.String())
 	t.ReadOptions()
 	t.warnings.checkDevices()
+	t.reprobes.update()
 	root := t.Root
 	t.concurrent = t.run
 	if t.concurrent != nil {
@@ -83,7 +84,7 @@ func (t *transitions) maybeRunScheduler() {
 	if members := t.joins.unstoredStandbys(); len(members) > 0 {
 		root = withStandby(root, members)
 	}
-	root = t.starts.show(t.withProbeArrivals(root))
+	root = t.reprobes.show(t.starts.show(t.withProbeArrivals(root)))
 	if t.DistrustsCIB() {
 		root = frozen(root)
 	}

@@ -54,6 +54,7 @@ func newController(c *view.Cluster) *Controller {
 	d.transitions.certifier = d.certifier
 	d.transitions.fencer = d.fencer
 	d.transitions.joins = d.joins
+	d.transitions.reprobes = &reprobes{Cluster: c, certifier: d.certifier, writer: d.writer}
 	d.transitions.states = d.states
 	d.transitions.warnings = d.warnings
 	d.transitions.writer = d.writer

@@ -16,6 +16,7 @@ import (
 // the configuration has changed.
 func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.writer.forgetVersion()
+	d.transitions.reprobes.load()
 	if configured {
 		d.configChanged()
 		d.transitions.invalidate("the configuration was replaced")
@@ -59,6 +60,7 @@ func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 // configChanged discards what was derived from the previous configuration.
 func (d *Controller) configChanged() {
 	d.transitions.forgetWatched()
+	d.transitions.reprobes.configChanged()
 	d.warnings.forgetDevices()
 	d.warnings.checkSettings()
 }

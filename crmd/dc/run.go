@@ -197,6 +197,7 @@ func (t *transitions) onTransitionDone(r *run, done transition.Done) {
 	t.Emit(step.RunEnded{Done: done, Took: t.Now.Mono - r.began})
 	t.run = nil
 	t.certifier.dropCache()
+	t.reprobes.store()
 	if done.Follow == transition.FollowRestart && t.deferred == 0 {
 		t.schedule(done.Why)
 	}

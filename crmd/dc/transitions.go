@@ -27,6 +27,7 @@ type transitions struct {
 	certifier transitionCertifier
 	fencer    transitionFencer
 	joins     transitionJoins
+	reprobes  *reprobes
 	states    transitionStates
 	warnings  transitionWarnings
 	writer    transitionWriter

@@ -104,14 +104,15 @@ func isSuccess(record *etree.Element) bool {
 // RSC_monitor_10000.
 //
 // EndMonitor marks the last_failure record as canceled if two conditions hold: the failure came from this operation,
-// and no one-shot operation has completed after the failure. It returns the marked record. It returns nil if it has
-// marked no record, or if r is nil.
+// and no one-shot operation other than a probe has completed after the failure. It returns the marked record. It returns
+// nil if it has marked no record, or if r is nil.
 func (r *Resource) EndMonitor(key string) *etree.Element {
 	if r == nil {
 		return nil
 	}
 	failure, own, last := r.Records[r.failureID()], r.Records[key], r.Last()
-	if document.Get(failure, "operation_key") != key || last != nil && !IsPending(last) && follows(last, failure) {
+	isSuperseded := last != nil && !IsPending(last) && document.Get(last, "operation") != "monitor" && follows(last, failure)
+	if document.Get(failure, "operation_key") != key || isSuperseded {
 		return nil
 	}
 	status.MarkCanceled(failure, (isSuccess(own) || status.IsDegraded(own)) && status.NewerOp(own, failure) > 0)

@@ -6,7 +6,6 @@ package local
 import (
 	"slices"
 
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -37,15 +36,8 @@ type unmanagedState struct {
 // this node is not notified when the rule begins to apply. Likewise, stop-orphan-resources=false is treated as such a
 // setting even if there is no orphan.
 func (l *Node) noteUnmanagedSettings() {
-	l.unmanaged.configured = l.Options.Bool("maintenance-mode") || !l.Options.Bool("stop-orphan-resources")
-	for pair := range document.All(document.Resolved(l.Root, document.Child(l.Root, "configuration")), "nvpair") {
-		switch v, hasValue := document.Lookup(pair, "value"); document.Get(pair, "name") {
-		case "maintenance":
-			l.unmanaged.configured = l.unmanaged.configured || value.True(v)
-		case "is-managed":
-			l.unmanaged.configured = l.unmanaged.configured || hasValue && status.MeansUnmanaged(v)
-		}
-	}
+	l.unmanaged.configured = l.Options.Bool("maintenance-mode") || !l.Options.Bool("stop-orphan-resources") ||
+		status.HasUnmanagingSetting(l.Root)
 	l.noteUnmanaged()
 }
 
@@ -65,8 +57,8 @@ func (l *Node) mayHaveUnmanaged() bool {
 }
 
 // DCIdle handles the announcement that the DC is idle. If no resource is unmanaged any longer, this node stops assuming
-// that an administrator might have started services by hand. That is safe, because the administrator may have requested
-// probes before ending the maintenance, and an idle DC has finished those probes. The announcement is ignored if this
+// that an administrator might have started services by hand. That is safe, because the DC probes the resources when
+// the maintenance ends, and an idle DC has finished those probes. The announcement is ignored if this
 // partition has no quorum, because the nodes in the other partition might still be in maintenance.
 func (l *Node) DCIdle() {
 	l.endFirstProbes()

@@ -100,7 +100,7 @@ func (p primitive) createProbe(n *node) bool {
 	if len(r.children) > 0 {
 		return probeAll(r.children, n)
 	}
-	if r.Probed.Has(n) || !r.isDiscoverable(n) || r.isExemptFromProbeOn(n) {
+	if r.Probed.Has(n) && !r.needsReprobe(n) || !r.isDiscoverable(n) || r.isExemptFromProbeOn(n) {
 		return false
 	}
 	top := r.top()
@@ -198,6 +198,9 @@ func (r *rsc) scheduleProbe(n *node, top *rsc) {
 	if r.s.canProbeAtOnce(n) {
 		a.set(beforeReconnect)
 	}
+	if r.needsReprobe(n) {
+		r.prepareReprobe(a, n)
+	}
 	r.orderProbeAndUnfencing(n, a)
 	if !r.activeOn(n) {
 		a.meta.set("op_target_rc", "7")
@@ -232,11 +235,11 @@ func (s *scheduler) orderProbesOf(r *rsc) {
 	}
 	for _, probe := range r.findTask(taskMonitor, nil, false) {
 		for _, after := range slices.Backward(probe.after) {
-
 			orderProbeBeforeStarts(probe, after)
 			s.walk++
 			orderProbeBeforeRestarts(probe, after.action, s.walk)
 		}
+		orderMonitorsAfterReprobe(probe)
 	}
 }
 

@@ -15,7 +15,7 @@ import "github.com/quorate/quorate/pengine/status"
 // Starts have to wait too. Otherwise, a prerequisite could start again while an unprobed
 // dependent was still running, and the dependent would never be restarted. To keep a cold
 // start of the cluster fast, starts wait only for the probes of resources that a node has
-// reported as possibly active.
+// reported as possibly active, or that have been unmanaged.
 //
 // Pacemaker does not wait for these probes. For compatibility, this step is skipped for a CIB
 // that comes from Pacemaker.
@@ -28,7 +28,7 @@ func (s *scheduler) awaitRelatedProbes() {
 		switch {
 		case a.isProbe():
 			probes = append(probes, a)
-			if a.node != nil && a.rsc.isReportedBy(a.node) {
+			if a.node != nil && (a.rsc.isReportedBy(a.node) || a.rsc.needsReprobe(a.node)) {
 				probesOfActive = append(probesOfActive, a)
 			}
 		case a.task == taskStart:

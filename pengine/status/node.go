@@ -62,6 +62,8 @@ type Node struct {
 	Unprobed []string
 	// UnprobedPromoted lists those resources of Unprobed that the node last knew to be promoted.
 	UnprobedPromoted []string
+	// reprobes holds the words of the node's [ReprobeAttr].
+	reprobes map[string]bool
 	// removedUnprobed lists the resources that may be active on the node, but have no history there and are no longer
 	// configured.
 	removedUnprobed []activelist.Entry

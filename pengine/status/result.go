@@ -341,7 +341,7 @@ func (h *entry) remapExit(onFail *OnFail, expired bool) {
 	probe := isProbeEntry(h.xml)
 	switch h.exit {
 	case ExitOK:
-		if probe && h.target == ExitNotRunning {
+		if probe && (h.target == ExitNotRunning || h.target == ExitPromoted && h.c.IsRunByQuorate()) {
 			h.status = ExecDone
 		}
 	case ExitNotRunning:

@@ -138,6 +138,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		}
 		return
 	}
+	n.unpackReprobes(e)
 	if n.Remote {
 		n.RemoteFenced = parseIntAtLeast(document.Get(e, "node_fenced"), 0, 0) != 0
 		n.RemoteAbsent = value.True(document.Get(e, "absent")) && !n.IsGuest()
