@@ -7,6 +7,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 // Each case is a resource of its own on one node. The command "before" runs while the resource is active. After the
@@ -67,8 +70,14 @@ func TestSuccessfulStopLeavesNothingOfAUnitThatIsNotCloned(t *testing.T) {
 	c := clusterWithUnits(t, files)
 	n := c.Node(1)
 	c.run(n, "crm_standby", "-N", "node2", "-v", "on")
+	// Each start and stop reloads systemd, so all of them together can outlast the usual limits.
+	settle := func() {
+		lab.Until(t, 2*time.Minute, "all actions have ended", func() error {
+			return n.Exec(t.Context(), "crm_resource", "--wait", "--timeout", "10s").Err()
+		})
+	}
 	c.crmConfigure(n, text)
-	c.run(n, "crm_resource", "--wait", "--timeout", "2min")
+	settle()
 	succeeded := func(resource, action string) bool {
 		path := fmt.Sprintf(`//node_state[@uname="node1"]//lrm_rsc_op[@id="%s_last_0" and @operation="%s"]`, resource, action)
 		return strings.Contains(c.run(n, "cibadmin", "-Q", "--xpath", path), `rc-code="0"`)
@@ -80,7 +89,7 @@ func TestSuccessfulStopLeavesNothingOfAUnitThatIsNotCloned(t *testing.T) {
 		c.run(n, "sh", "-ec", u.before)
 	}
 	c.run(n, "crm_attribute", "-n", "stop-all-resources", "-v", "true")
-	c.run(n, "crm_resource", "--wait", "--timeout", "2min")
+	settle()
 	for _, u := range exclusiveStops {
 		if ok := succeeded(u.name, "stop"); ok == u.fails {
 			t.Errorf("the stop of %s succeeded: %v, want %v", u.name, ok, !u.fails)
@@ -92,7 +101,7 @@ func TestSuccessfulStopLeavesNothingOfAUnitThatIsNotCloned(t *testing.T) {
 
 	// A probe must neither forget a failed stop nor overlook a socket that was started outside the cluster.
 	c.run(n, "sh", "-ec", "systemctl start engine.socket; systemctl reset-failed trapping; crm_resource --refresh")
-	c.run(n, "crm_resource", "--wait", "--timeout", "2min")
+	settle()
 	status := c.run(n, "crm_mon", "-1")
 	t.Log(status)
 	for text, want := range map[string]bool{"client.service may still be active": true, "engine.socket can start it": true, "trapping.service": false} {

@@ -25,11 +25,17 @@ func delayMonitor(root *etree.Element) {
 // off briefly, so the DC requests the monitor. A daemon on the monitor's node hangs until maintenance mode is on again,
 // which delays the history entry. In the control case, no daemon hangs.
 func TestMaintenanceCancelsMonitorThatIsRecordedLate(t *testing.T) {
+	// Turn probes off, because the DC would otherwise request the monitor only after the hanging node had answered one.
+	edit := func(root *etree.Element) {
+		delayMonitor(root)
+		document.Add(document.ByID(root, "cluster_property_set", "cib-bootstrap-options"), "nvpair",
+			"id", "no-probes", "name", "enable-startup-probes", "value", "false")
+	}
 	for _, daemon := range []string{"crmd", "cibd"} {
 		t.Run(daemon, func(t *testing.T) {
 			scenario := func(fault string) variant {
 				return variant{text: "cluster nodes=3\nresource name=web prefer=node3\nmaintenance for=5s after=20s\n" +
-					fault + " after=4800ms\nmaintenance for=1m after=1200ms\nwrite after=50s", edit: delayMonitor}
+					fault + " after=4800ms\nmaintenance for=1m after=1200ms\nwrite after=50s", edit: edit}
 			}
 			keepsGuarantees(t, scenario("write"), scenario("hang node=node3 daemon="+daemon+" for=2s"), func(trace string) string {
 				during := trace[strings.LastIndex(trace, "STEP maintenance"):strings.LastIndex(trace, "STEP write")]
