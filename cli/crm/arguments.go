@@ -10,16 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cli/crm/synopsis"
 )
-
-// isParsedElsewhere reports whether a command of the configure level has a parser of its own.
-func (sh *shell) isParsedElsewhere(c *command) bool {
-	return sh.currentLevel().name == "configure" && (slices.Contains([]string{"xml", "monitor", "modgroup", "load", "commit", "log"}, c.name) ||
-		slices.ContainsFunc(grammar.Kinds(), func(k *grammar.Kind) bool { return k.Usage == c.usage }))
-}
 
 // errAllWithNames refuses a command line that selects nodes in two ways. The word is the first one beside --all.
 func errAllWithNames(word string) error {

@@ -32,7 +32,6 @@ type command struct {
 	aliases   []string
 	usage     string // the syntax of the arguments, in the notation of package synopsis
 	short     string // a one-line description for the help
-	checkArgs bool   // has no effect
 	ownParser bool   // whether run validates the arguments; otherwise they must match usage before run is called
 	edits     bool   // whether the command changes the configuration of a configure session
 	run       handler
@@ -148,7 +147,7 @@ func (sh *shell) dispatch(ctx context.Context, list []string) error {
 }
 
 func (sh *shell) runCommand(ctx context.Context, c *command, args []string) (err error) {
-	if !c.ownParser && !sh.isParsedElsewhere(c) {
+	if !c.ownParser {
 		if args, err = sh.checkArguments(c, args); err != nil {
 			return err
 		}
