@@ -221,7 +221,12 @@ func commitShadow(ctx context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return err
 	}
-	changed, err := onCluster.submit(ctx, config.Between(trial.Without(now), trial.Without(root)), commitMode{force: true})
+	conf := config.New(trial.Without(now), nil)
+	conf.SetConfiguration(trial.Without(root))
+	for _, note := range conf.Notes() {
+		sh.info("%s", note)
+	}
+	changed, err := onCluster.submit(ctx, conf, commitMode{force: true})
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ package crmshadow
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/agentstate"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/schema"
@@ -210,15 +212,10 @@ func (c *invocation) commit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	req := cib.Request{Op: cib.OpReplace, Client: "crm_shadow"}
-	if !c.all {
-		req.Section = "configuration"
-		if data = document.Child(data, "configuration"); data == nil {
-			return exit.Errorf(exit.DataErr, "The shadow instance '%s' has no configuration", c.name)
-		}
+	if !c.all && document.Child(data, "configuration") == nil {
+		return exit.Errorf(exit.DataErr, "The shadow instance '%s' has no configuration", c.name)
 	}
-	req.Data = document.Compact(data)
-	if _, err := store.Do(ctx, req); err != nil {
+	if err := c.replace(ctx, store, data); err != nil {
 		return cibsource.Failed("Could not commit shadow instance '"+c.name+"' to the CIB", err)
 	}
 	if c.all && c.real.Env("CIB_file") == "" {
@@ -226,6 +223,31 @@ func (c *invocation) commit(ctx context.Context) error {
 			"use crm_ticket to change tickets\n")
 	}
 	return nil
+}
+
+// replace replaces the cluster's configuration, or its whole CIB, with that of a shadow copy. The state that agents have
+// stored stays as it is in the cluster. If the configuration changes meanwhile, replace reads that state again.
+func (c *invocation) replace(ctx context.Context, store cib.Store, shadow *etree.Element) (err error) {
+	const attempts = 5
+	for range attempts {
+		var live *etree.Element
+		if live, err = cibsource.ReadLatest(ctx, store, "crm_shadow"); err != nil {
+			return err
+		}
+		agentstate.Keep(shadow, live)
+		req := cib.Request{Op: cib.OpReplace, Client: "crm_shadow"}
+		if c.all {
+			req.Data = document.Compact(shadow) // The CIB refuses this request if its own version is newer.
+		} else {
+			req.Data = document.Compact(document.Child(shadow, "configuration"))
+			req.XPath = fmt.Sprintf("/cib[@admin_epoch='%s' and @epoch='%s']/configuration",
+				document.Get(live, "admin_epoch"), document.Get(live, "epoch"))
+		}
+		if _, err = store.Do(ctx, req); cibsource.Code(err) != exit.NoSuch {
+			break
+		}
+	}
+	return err
 }
 
 // delete removes the shadow copy. It is not an error if the copy does not exist.
