@@ -63,9 +63,11 @@ func (l *Node) GroupJoined() {
 // would delay recovery on the other nodes.
 //
 // If all absent nodes have shut down, there is no other partition. QuorumLost then leaves the stops to the DC, which
-// can also honor ordering constraints between resources on different nodes.
+// can also honor ordering constraints between resources on different nodes. That does not apply if the view still has
+// enough votes. The quorum lease has then expired, and the view's members may have formed a ring without this node.
 func (l *Node) QuorumLost() {
-	if l.leaving || l.alone || !l.stopsWithoutQuorum() || !l.anyActive() || l.isQuorumDown() {
+	isSuspended := l.Quorum.Quorum > 0 && l.Quorum.TotalVotes >= l.Quorum.Quorum
+	if l.leaving || l.alone || !l.stopsWithoutQuorum() || !l.anyActive() || l.isQuorumDown() && !isSuspended {
 		return
 	}
 	l.Log(step.Warn, "quorum is lost and fencing is disabled; stopping all resources before other nodes start them")

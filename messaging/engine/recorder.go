@@ -40,8 +40,17 @@ func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	}
 	actions := e.tape.Step(e.now, ev)
 	e.traffic.afterStep(e.now, before, lost, ev, e.core)
+	if slices.ContainsFunc(actions, leavesRing) {
+		// A node that is alone passes the tokens of its next ring in the same step. They must not renew the old lease.
+		e.arbitration.lease.Part()
+	}
 	e.renewLease()
 	return actions
+}
+
+func leavesRing(a totem.Action) bool {
+	n, ok := a.(*totem.Notice)
+	return ok && n.Name == "state_changed" && n.From == "operational"
 }
 
 // serializeRecording encodes the contents of the flight recorder as a recording file. If final

@@ -75,10 +75,25 @@ func forEachFault(t *testing.T, test func(*testing.T, *conformance.Lab, map[mess
 }
 
 func TestUnfencedNodeLosesQuorumBeforePeersTakeOver(t *testing.T) {
-	forEachFault(t, func(t *testing.T, _ *conformance.Lab, views map[messaging.NodeID]*viewLog) {
+	forEachFault(t, func(t *testing.T, l *conformance.Lab, views map[messaging.NodeID]*viewLog) {
 		cut := time.Now()
+		_, feed, err := l.Nodes[3].Bus.FeedViews(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer feed.Close()
 		time.Sleep(15 * time.Second)
 		lost, hasLost := views[3].findFirst(cut, isInquorate)
+		for {
+			// A feed shows even a view that lasts no time.
+			v, err := feed.Next(t.Context())
+			if err != nil || v.Quorate {
+				t.Errorf("node 3 regained quorum: %+v, %v", v, err)
+			}
+			if err != nil || v.TotalVotes == 1 {
+				break
+			}
+		}
 		for _, id := range []messaging.NodeID{1, 2} {
 			acted, hasActed := views[id].findFirst(cut, func(v viewChange) bool { return v.quorate && v.members == 2 })
 			if !hasLost || !hasActed || lost.at.After(acted.at) || acted.at.Sub(cut) > 4100*time.Millisecond {
