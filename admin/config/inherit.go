@@ -26,6 +26,7 @@ func (c *Config) inheritConstraints(from string, members []string) {
 		if !slices.Contains(named, from) || len(heirs) == 0 {
 			continue
 		}
+		c.stated[document.ID(con)] = true // the copies depend on it, even if later edits restore the original
 		for _, heir := range heirs[1:] {
 			dup := c.copyConstraint(con, document.ID(con)+"-"+heir)
 			renameReferences(dup, from, heir)

@@ -33,9 +33,12 @@ func TestRebaseRefusesEditsOfChangedObjects(t *testing.T) {
 		{base: "group g a b", ours: "rename c x", theirs: "rename c y", refused: "c"},
 		{base: "group g a b", ours: "modgroup g add c", theirs: "clone k g", refused: "g"},
 		{base: "group g a b", ours: "delete c", theirs: "location l c 5: alpha", refused: "l"},
-		{base: "group g a b", ours: "order o g c", theirs: "delete g", refused: "g"},
+		{base: "group g a b", ours: "order o g c", theirs: "delete g", refused: "a, b"},
 		{base: "group g a b", ours: "rename f f2", theirs: "fencing_topology alpha: f", refused: "fencing-topology"},
 		{base: "group g a b;order o c g", ours: "delete g", theirs: "delete o", refused: "o"},
+		{base: "group g a b;order o Optional: f g", ours: "delete o;order o Mandatory: f g", theirs: "delete g;group g a c", refused: "b"},
+		{base: "group g a b", ours: "location l c 5: alpha", theirs: "clone k c", refused: "c", oneWay: true},
+		{base: "group g a b", ours: "location l g 5: alpha", theirs: "modgroup g add c"},
 		{base: "order o a b c", ours: "delete o;order o a b c", theirs: "delete o;order o a c b", refused: "o", oneWay: true},
 		{base: "fencing_topology alpha: f", ours: "delete fencing_topology", theirs: "delete fencing_topology;fencing_topology alpha: f beta: h", refused: "fencing-topology"},
 	} {

@@ -29,7 +29,7 @@ func (m *merger) checkPlaces(now, before, after *etree.Element) {
 			m.conflicts = append(m.conflicts, newConflict(old, nil))
 		case here[id] == nil:
 		case hereIn[id] != wasIn[id] && (is[id] == nil || hereIn[id] != isIn[id]):
-			m.conflicts = append(m.conflicts, Conflict{Object: id, Difference: "moved to " + cmp.Or(hereIn[id], "the top level")})
+			m.conflicts = append(m.conflicts, movedTo(id, hereIn[id]))
 		case moves && !slices.Equal(membersOf(here[id]), membersOf(old)) && !slices.Equal(membersOf(here[id]), membersOf(is[id])):
 			m.conflicts = append(m.conflicts, Conflict{Object: id, Difference: "its members are now " + strings.Join(membersOf(here[id]), " ")})
 		}
@@ -39,6 +39,31 @@ func (m *merger) checkPlaces(now, before, after *etree.Element) {
 			m.conflicts = append(m.conflicts, newConflict(nil, here[id]))
 		}
 	}
+}
+
+// checkTargets finds the resources that a new or changed constraint names, and that have since changed their parent or
+// lost a member. The constraint would then cover other resources than its author saw.
+func (m *merger) checkTargets(now, before, after *etree.Element) {
+	was, here := resourcesOf(before), resourcesOf(now)
+	wasIn, isIn, hereIn := parentsOf(before), parentsOf(after), parentsOf(now)
+	isDisplaced := func(id string) bool { return here[id] != nil && hereIn[id] != wasIn[id] && hereIn[id] != isIn[id] }
+	old := childrenOf(document.Child(before, "constraints"))
+	for k, constraint := range childrenOf(document.Child(after, "constraints")).at {
+		if document.Equal(constraint, old.at[k]) {
+			continue
+		}
+		for _, r := range referencesIn(constraint) {
+			for _, id := range append(membersOf(was[r.target]), r.target) {
+				if was[id] != nil && isDisplaced(id) {
+					m.conflicts = append(m.conflicts, movedTo(id, hereIn[id]))
+				}
+			}
+		}
+	}
+}
+
+func movedTo(id, parent string) Conflict {
+	return Conflict{Object: id, Difference: "moved to " + cmp.Or(parent, "the top level")}
 }
 
 func membersOf(resource *etree.Element) (ids []string) {
@@ -101,7 +126,7 @@ type reference struct{ object, target string }
 
 // idsOf returns the IDs that a flat configuration defines.
 func idsOf(flat *etree.Element) map[string]bool {
-	ids := map[string]bool{"": true}
+	ids := map[string]bool{}
 	for e := range document.All(flat, "") {
 		if e.Tag != "node" && !slices.Contains(referenceAttrs[e.Tag], "id") {
 			ids[document.ID(e)] = true
@@ -110,18 +135,22 @@ func idsOf(flat *etree.Element) map[string]bool {
 	return ids
 }
 
-func danglingReferences(flat *etree.Element) (list []reference) {
-	ids := idsOf(flat)
-	for e := range document.All(flat, "") {
+func referencesIn(tree *etree.Element) (list []reference) {
+	for e := range document.All(tree, "") {
 		for _, attr := range append([]string{"id-ref"}, referenceAttrs[e.Tag]...) {
 			for target := range strings.SplitSeq(document.Get(e, attr), ",") {
-				if target = strings.TrimSpace(target); !ids[target] {
+				if target = strings.TrimSpace(target); target != "" {
 					list = append(list, reference{label(objectOf(e)), target})
 				}
 			}
 		}
 	}
 	return list
+}
+
+func danglingReferences(flat *etree.Element) []reference {
+	ids := idsOf(flat)
+	return slices.DeleteFunc(referencesIn(flat), func(r reference) bool { return ids[r.target] })
 }
 
 // checkReferences finds the references that lead nowhere in the merged configuration, although they did not on either

@@ -32,6 +32,7 @@ func (c Change) apply(root *etree.Element, keepsState bool) (*etree.Element, err
 	}
 	tolerated := danglingReferences(flat)
 	m.checkPlaces(flat, before, after)
+	m.checkTargets(flat, before, after)
 	m.mergeChildren(flat, before, after)
 	if m.changed || len(m.conflicts) > 0 {
 		m.conflicts = append(m.conflicts, m.deletedTwice...)
