@@ -18,8 +18,9 @@ var deliberateDifferences = []difference{
 	}},
 	{"a word that is not an option is not ignored", 0, 64, []string{
 		`crm_attribute -n batch-limit -v 5 operand`, `crm_diff -o cib.xml -n cib.xml operand`, `crm_ticket -t gold -s operand`,
-		`crm_rule -c -r cli-prefer-rule-idle operand`, `crm_mon -1 operand`, `crmadmin -N operand other`, `iso8601 -d 2026-03-01 operand`,
+		`crm_mon -1 operand`, `crmadmin -N operand other`, `iso8601 -d 2026-03-01 operand`,
 	}},
+	{"a word that is not an option is not ignored", 110, 64, []string{`crm_rule -c -r cli-prefer-rule-idle operand`}},
 	{"an unknown node has no fail count", 0, 105, []string{`crm_failcount -r web -N nosuch -G`}},
 	{"a missing file is an error", 0, 105, []string{`crm_mon -1 -x nosuch.xml`}},
 	{"an unknown section is not taken to mean the whole CIB", 0, 78, []string{`cibadmin -Q -o bogus`}},

@@ -446,7 +446,6 @@ func TestUsageErrorsMatchPacemaker(t *testing.T) {
 		{"-x", good, "-N", "x"},
 		{"-x"},
 		{"-P"},
-		{"-x", good, "more", "words"},
 		{"-x", good, "-i", "a"},
 		{"-x", good, "-i", "a@"},
 		{"-x", good, "-i", "@n1=1"},
