@@ -35,6 +35,7 @@ func TestLoneNodeCanUseSBDIfQuorumIsIgnored(t *testing.T) {
 	c := newSBDCluster(t, fakeWatchdogPrograms(t), 3, []string{"a"})
 	c.run(1, "crm_attribute -n no-quorum-policy -v ignore")
 	c.run(1, "crm_resource --wait")
+	c.pause(2 * time.Second) // Node1 relies on the policy only after a quorum has heard it again.
 	c.powerOff(2)
 	c.powerOff(3)
 	c.awaitService(1)
