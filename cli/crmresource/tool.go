@@ -260,6 +260,9 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	if o.expired && o.verb != "clear" {
 		return exit.Errorf(exit.Usage, "crm_resource: --expired requires --clear or -U")
 	}
+	if o.file != "" && (verbs[o.verb].edits || slices.Contains([]string{"cleanup", "refresh", "fail", "wait"}, o.verb)) {
+		return exit.Errorf(exit.Usage, "crm_resource: --%s cannot be used with --xml-file; set CIB_file to change a file", o.verb)
+	}
 	if err := o.checkAgent(); err != nil {
 		return err
 	}
@@ -327,7 +330,7 @@ func (k *invocation) do(v verb) error {
 	}
 	var err error
 	k.io.Force = k.io.Force || k.o.force
-	if k.store, err = cibsource.Open(k.source(v)); err != nil {
+	if k.store, err = cibsource.Open(k.source()); err != nil {
 		return cibError(err)
 	}
 	defer func() { _ = k.store.Close() }()
@@ -354,14 +357,9 @@ func (k *invocation) do(v verb) error {
 	return k.runAndConfirm(v)
 }
 
-// source returns the environment that selects the CIB for a command. The option --xml-file replaces the CIB only for
-// commands that change nothing, because a change that is computed from another file might not fit the cluster.
-func (k *invocation) source(v verb) *cli.IO {
+// source returns the environment that selects the CIB, which --xml-file may replace.
+func (k *invocation) source() *cli.IO {
 	if k.o.file == "" {
-		return k.io
-	}
-	if v.edits || slices.Contains([]string{"cleanup", "refresh", "fail", "wait"}, k.o.verb) {
-		k.io.Errorf("crm_resource: warning: --%s ignores --xml-file; set CIB_file to work on a file\n", k.o.verb)
 		return k.io
 	}
 	sys := cibsource.Real(k.io)

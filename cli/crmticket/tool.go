@@ -95,6 +95,9 @@ var verbs = map[string]struct {
 
 func (c *invocation) run(ctx context.Context, io *cli.IO) error {
 	v := verbs[c.verb]
+	if c.file != "" && (c.verb == "" || c.verb == "cleanup") {
+		return exit.Errorf(exit.Usage, "crm_ticket: --xml-file works only with queries; set CIB_file to change a file")
+	}
 	if c.verb == "" {
 		if err := c.state.check(); err != nil {
 			return err
