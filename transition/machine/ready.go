@@ -18,7 +18,7 @@ type limitGroup struct {
 	node     string // the node whose limit applies
 	priority int
 	recurs   bool // see [isRecurring]
-	uniqueID int // nonzero and unique if the synapse is the only member of its group
+	uniqueID int  // nonzero and unique if the synapse is the only member of its group
 }
 
 func limitGroupOf(s *graph.Synapse, order int) limitGroup {
