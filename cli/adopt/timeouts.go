@@ -18,9 +18,9 @@ const (
 	corosyncCoefficient = 650
 )
 
-// keepTimeouts writes the timeouts that corosync uses on a node into that node's corosync.conf. Quorate's defaults are
-// shorter, so a pause that the cluster has always survived would otherwise get a node fenced. The keys mean the same to
-// corosync, so they stay if the user goes back.
+// keepTimeouts writes the timeouts that corosync uses on a node into that node's corosync.conf. Quorate waits for the
+// consensus timeout only if the file sets it, so a pause that the cluster has always survived would otherwise get a
+// node fenced. The keys mean the same to corosync, so they stay if the user goes back.
 func (j *job) keepTimeouts(ctx context.Context, node string) error {
 	text, err := j.fleet.ReadFile(ctx, node, ringconf.Path)
 	if err != nil {
