@@ -205,3 +205,10 @@ func TestFormAppliesOnlyToWhatItShowed(t *testing.T) {
 		c.as("writer").expect("POST /plan", resource+"p:port=82", http.StatusOK, "Keep or undo that change first")
 	})
 }
+
+func TestPlanListsStoppedServicesIfTextOmitsTheNodes(t *testing.T) {
+	withExampleCluster(t, func(c client) {
+		q := view.Query("do", "form", "form", "text", "text", "primitive x ocf:x:y\nprimitive power stonith:fence_x params pcmk_host_check=none")
+		c.as("hacluster").expect("POST /plan", q, http.StatusOK, "stops on node2", "stops on node3", "the node node1 is kept")
+	})
+}
