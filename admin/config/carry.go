@@ -4,6 +4,9 @@
 package config
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/agentstate"
@@ -70,16 +73,46 @@ func (c *Config) SetConfiguration(from *etree.Element) {
 }
 
 // Restore is [Config.SetConfiguration] for a configuration that was saved earlier. It also keeps the facts that the DC has
-// detected and, unless withModes is set, the current standby and maintenance settings.
+// detected and, unless withModes is set, the current standby and maintenance settings, moves and bans.
 func (c *Config) Restore(saved *etree.Element, withModes bool) {
 	saved = document.Clone(saved)
 	agentstate.Selector(isDetected).Keep(saved, c.root)
 	if !withModes {
-		for _, name := range agentstate.Selector(agentstate.Modes).Keep(saved, c.root) {
+		for _, name := range append(agentstate.Selector(agentstate.Modes).Keep(saved, c.root), c.keepMoves(saved)...) {
 			c.note("%s is left as it is; to restore such settings too, use --modes", name)
 		}
 	}
 	c.SetConfiguration(saved)
+}
+
+// keepMoves gives a saved CIB the current constraints of moves and bans, for the resources that exist in both. It returns
+// the IDs of the constraints that differed.
+func (c *Config) keepMoves(saved *etree.Element) (ids []string) {
+	section, other := document.Section(saved, "constraints"), View(saved)
+	if section == nil {
+		return nil
+	}
+	moves := func(constraints *etree.Element) []*etree.Element {
+		return slices.DeleteFunc(constraints.SelectElements("rsc_location"), func(e *etree.Element) bool {
+			_, exists := c.Find(document.Get(e, "rsc"))
+			_, stays := other.Find(document.Get(e, "rsc"))
+			return !exists || !stays || !strings.HasPrefix(document.ID(e), "cli-ban-") && !strings.HasPrefix(document.ID(e), "cli-prefer-")
+		})
+	}
+	old, current := moves(section), moves(c.section("constraints", false))
+	for _, e := range slices.Concat(old, current) {
+		isSame := func(x *etree.Element) bool { return document.Equal(x, e) }
+		if (!slices.ContainsFunc(old, isSame) || !slices.ContainsFunc(current, isSame)) && !slices.Contains(ids, document.ID(e)) {
+			ids = append(ids, document.ID(e))
+		}
+	}
+	for _, e := range old {
+		section.RemoveChild(e)
+	}
+	for _, e := range current {
+		section.InsertChildAt(min(e.Index(), len(section.Child)), document.Clone(e))
+	}
+	return ids
 }
 
 // isDetected selects the properties in which the DC records facts about the running cluster. An outdated have-watchdog

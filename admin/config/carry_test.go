@@ -89,6 +89,23 @@ func TestRestoreKeepsModesUnlessAsked(t *testing.T) {
 	checkText(t, c, "standby=on", "lsb:a meta;maintenance-mode;standby=true;maintenance=on")
 }
 
+func TestRestoreKeepsMovesAndBansUnlessAsked(t *testing.T) {
+	saved := edited(t, begin(t), "primitive a lsb:a;primitive gone lsb:b;location cli-ban-a-on-beta a -inf: beta;"+
+		"location cli-prefer-a a inf: alpha;location cli-prefer-gone gone inf: alpha;location home a 5: alpha")
+	live := edited(t, begin(t), "primitive a lsb:a;primitive new lsb:c;location cli-prefer-a a inf: beta;"+
+		"location cli-ban-a-on-alpha a -inf: alpha;location cli-prefer-new new inf: beta")
+	c := New(live.root, nil)
+	c.Restore(saved.root, false)
+	checkText(t, c, "cli-prefer-a a inf: beta;cli-ban-a-on-alpha;cli-prefer-gone;home", "on-beta;new")
+	again := New(c.root, nil)
+	if again.Restore(saved.root, false); !document.Equal(again.root, c.root) {
+		t.Errorf("the second restore gives\n%s", textOf(again))
+	}
+	c = New(live.root, nil)
+	c.Restore(saved.root, true)
+	checkText(t, c, "cli-prefer-a a inf: alpha;on-beta", "on-alpha")
+}
+
 func TestLeavingGroupOrCloneStartsNothing(t *testing.T) {
 	const members = "primitive a lsb:a;primitive b lsb:b;"
 	for _, tc := range []struct{ base, command, has, lacks string }{

@@ -69,7 +69,7 @@ func runRestore(ctx context.Context, io *cli.IO, args []string) int {
 	flags.BoolVarP(&r.dryRun, "dry-run", "n", false, "Check the backup and show what would change, without changing anything")
 	flags.BoolVarP(&r.yes, "yes", "y", false, "Do not ask before replacing files or the configuration")
 	flags.BoolVarP(&r.force, "force", "f", false, "Restore the backup even if it comes from another cluster or lacks some nodes, or without quorum")
-	flags.BoolVar(&r.modes, "modes", false, "Also restore the saved standby and maintenance settings, instead of keeping the current ones")
+	flags.BoolVar(&r.modes, "modes", false, "Also restore the saved standby and maintenance settings, moves and bans, instead of keeping the current ones")
 	flags.StringSliceVar(&r.only, "only", nil, "Restore only these `parts`, separated by commas: ring, settings, secrets, cib")
 	return cli.Execute(ctx, io, cmd, args)
 }

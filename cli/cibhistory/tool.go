@@ -64,7 +64,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	fs.StringVar(&c.as, "output-as", asText, "Output format of the log command: text, json")
 	fs.BoolVar(&c.dry, "dry-run", false, "Show what the undo or restore command would do, without changing anything")
 	fs.BoolVarP(&io.Force, "force", "f", io.Force, "Undo or restore even without quorum, although a later merge could discard the change")
-	fs.BoolVar(&c.modes, "modes", false, "Make the restore command also restore the saved standby and maintenance settings")
+	fs.BoolVar(&c.modes, "modes", false, "Make the restore command also restore the saved standby and maintenance settings, moves and bans")
 	return cli.Execute(ctx, io, cmd, args)
 }
 
