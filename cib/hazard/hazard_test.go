@@ -5,6 +5,7 @@ package hazard
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -206,5 +207,21 @@ func TestProtectionsThatAreOffAreListed(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, ProtectionsOff(root, time.Time{})); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestManualListsEveryRule(t *testing.T) {
+	page, err := os.ReadFile("../../docs/operations/refusals.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	fencing, err := os.ReadFile("../../docs/operations/fencing.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range Names() {
+		if !strings.Contains(string(page)+string(fencing), "| `"+name+"` |") {
+			t.Errorf("the manual has no row for the rule %s", name)
+		}
 	}
 }
