@@ -23,7 +23,7 @@ func TestUnconfirmedCommitOfEachReleaseCanBeRolledBack(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		diff, _, err := trial.TakeBack(root)
+		diff, err := trial.TakeBack(root)
 		if err != nil {
 			t.Fatal(err)
 		}
