@@ -22,7 +22,7 @@ func (c *Class) TrackMount(ctx context.Context, req agents.Request, r agents.Res
 	switch {
 	case name == "" || !isSuccess(r):
 	case req.Action == "stop":
-		c.changeHold(ctx, name, c.mgr.unhold)
+		_ = c.changeHold(ctx, name, c.mgr.unhold) // The failure is logged, and a leftover hold only orders the shutdown.
 	case req.Interval > 0:
 		go c.ensureHold(context.WithoutCancel(ctx), req, name, r, c.mgr.holdMount) // A busy systemd must not delay the monitor.
 	case req.Action == "start" || req.Action == "monitor":

@@ -22,7 +22,7 @@ func (c *Class) stop(ctx context.Context, name string, isExclusive bool) agents.
 	}
 	if refusesStopJob(u) && isStopped(u) && remainingPart(u) == "" && u.unstoppedPart == "" {
 		c.removeDropIn(ctx, name, dropInName)
-		c.changeHold(ctx, name, c.mgr.unhold)
+		_ = c.changeHold(ctx, name, c.mgr.unhold) // The failure is logged, and a leftover hold only orders the shutdown.
 		return agents.Result{}
 	}
 	c.footprints.update(name, func(f *footprint) {
@@ -67,7 +67,7 @@ func (c *Class) stop(ctx context.Context, name string, isExclusive bool) agents.
 		// Do not wait for the reload, because it does not affect the result of the stop action.
 		defer func() { c.removeDropIn(ctx, name, dropInName) }()
 	}
-	c.changeHold(ctx, name, c.mgr.unhold)
+	_ = c.changeHold(ctx, name, c.mgr.unhold) // The failure is logged, and a leftover hold only orders the shutdown.
 	if isExclusive {
 		return c.stopExclusive(ctx, name, u)
 	}

@@ -4,6 +4,7 @@
 package hazard
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -68,7 +69,7 @@ func (c *config) readPrimitives() []*primitive {
 		for child := range document.Children(e, "") {
 			switch child.Tag {
 			case "group", "clone", "master", "bundle":
-				visit(child, append(parents[:len(parents):len(parents)], child))
+				visit(child, append(slices.Clip(parents), child))
 			case "primitive":
 				p := &primitive{id: document.ID(child), element: child, parents: parents, now: c.now}
 				named := child

@@ -19,12 +19,13 @@ import (
 func (f *fencing) ignoredLevels() (bars []Bar) {
 	for _, t := range f.targets {
 		for _, l := range t.ignored {
-			b := Bar{Node: t.name, Hazard: Hazard{
+			b := Bar{
+				Node:   t.name,
 				Object: t.name,
 				Problem: fmt.Sprintf("%s matches several patterns or attributes of fencing levels, so the level with %s would be ignored",
 					t.name, strings.Join(l.Devices, ",")),
 				Remedy: "define levels that name " + t.name,
-			}}
+			}
 			for _, used := range t.configured {
 				if used.Index == l.Index && slices.ContainsFunc(l.Devices, func(id string) bool { return !slices.Contains(used.Devices, id) }) {
 					b.Device, b.Level = used.Devices[0], used.Devices
@@ -50,12 +51,13 @@ func (f *fencing) missingLevels() (bars []Bar) {
 		}
 		for _, group := range slices.DeleteFunc(groups, func(g []*device) bool { return len(g) < 2 }) {
 			for _, d := range group {
-				bars = append(bars, Bar{Device: d.id, Node: t.name, Hazard: Hazard{
+				bars = append(bars, Bar{
+					Device: d.id, Node: t.name,
 					Object: t.name,
 					Problem: fmt.Sprintf("%s and %s cannot be used for %s without a fencing level, because one success would count although both may be needed",
 						group[0].id, group[1].id, t.name),
 					Remedy: fmt.Sprintf("add a level for %s with the devices %s", t.name, strings.Join(idsOf(group), ",")),
-				}})
+				})
 			}
 		}
 	}
@@ -82,11 +84,12 @@ func (f *fencing) remainingDisks() (bars []Bar) {
 	for _, t := range f.targets {
 		for _, level := range t.levels {
 			if other := deviceOfOtherDisk(level, t.devices()); other != nil {
-				bars = append(bars, Bar{Device: level[0].id, Node: t.name, Level: idsOf(level), Hazard: Hazard{
+				bars = append(bars, Bar{
+					Device: level[0].id, Node: t.name, Level: idsOf(level),
 					Object:  level[0].id,
 					Problem: fmt.Sprintf("%s cannot be used alone, because a fenced node could still write to the disks of %s", level[0].id, other.id),
 					Remedy:  "list all disks in one device, or put the devices in one fencing level",
-				}})
+				})
 			}
 		}
 	}

@@ -170,11 +170,12 @@ func (f *fencing) wrongActions() (bars []Bar) {
 	for _, d := range f.devices {
 		for _, action := range []string{"reboot", "off"} {
 			if slices.Contains([]string{"on", "status", "monitor", "list", "metadata"}, d.verb(action)) && !fenceparam.IsHeuristic(d.agent) {
-				bars = append(bars, Bar{Device: d.id, Hazard: Hazard{
+				bars = append(bars, Bar{
+					Device:  d.id,
 					Object:  d.id,
 					Problem: fmt.Sprintf("%s cannot be used with pcmk_%s_action=%s, which fences nothing", d.id, action, d.verb(action)),
 					Remedy:  "remove that parameter",
-				}})
+				})
 			}
 		}
 	}
@@ -183,12 +184,13 @@ func (f *fencing) wrongActions() (bars []Bar) {
 			switches := slices.DeleteFunc(slices.Clone(level), func(d *device) bool { return d.unfences || !d.serves(t.name) })
 			for _, d := range switches {
 				if len(switches) > 1 && d.verb("off") == "reboot" {
-					bars = append(bars, Bar{Device: d.id, Level: idsOf(level), Hazard: Hazard{
+					bars = append(bars, Bar{
+						Device: d.id, Level: idsOf(level),
 						Object: d.id,
 						Problem: d.id + " cannot be used with pcmk_off_action=reboot in a level of several switches, " +
 							"because it could restore a node's power before the others have cut theirs",
 						Remedy: "remove that parameter",
-					}})
+					})
 				}
 			}
 		}
@@ -207,11 +209,12 @@ func (f *fencing) oldPills() (bars []Bar) {
 		switchesOff := func(action string) bool {
 			return d.verb(action) != "reboot" || strings.EqualFold(d.params["method"], "onoff")
 		}
-		b := Bar{Device: d.id, Hazard: Hazard{
+		b := Bar{
+			Device:  d.id,
 			Object:  d.id,
 			Problem: d.id + " cannot be used to switch a node off, because fence_sbd takes an old poison pill for a success",
 			Remedy:  "use the agent fence_quorate_sbd",
-		}}
+		}
 		b.OnlyOff = !switchesOff("reboot") && !switchesOff(f.options.Text("stonith-action"))
 		if b.OnlyOff && !switchesOff("off") {
 			continue
@@ -233,11 +236,12 @@ func (f *fencing) oldPills() (bars []Bar) {
 func (f *fencing) missingUnfencing() (bars []Bar) {
 	for _, d := range f.devices {
 		if fenceparam.ReservedDisks(d.agent, d.params) != nil && !d.unfences && !f.usesUnfencing() {
-			bars = append(bars, Bar{Device: d.id, Hazard: Hazard{
+			bars = append(bars, Bar{
+				Device:  d.id,
 				Object:  d.id,
 				Problem: d.id + " cannot be used without unfencing, because it would never reserve its disks",
 				Remedy:  "add the meta-attribute provides=unfencing",
-			}})
+			})
 		}
 	}
 	return bars

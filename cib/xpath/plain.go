@@ -6,6 +6,7 @@ package xpath
 import (
 	"regexp"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/beevik/etree"
@@ -25,7 +26,7 @@ func IsPlain(expr string) bool { return plain().MatchString(expr) }
 // PathTo returns an expression that selects only the element at the end of a trail. Every version of the library
 // gives the same result for it. A step has a position only if the tag and the ID are ambiguous.
 func PathTo(t document.Trail) string {
-	path := "/" + t[0].Tag
+	steps := []string{"", t[0].Tag}
 	for i, e := range t[1:] {
 		position, twins := 0, 0
 		id, hasID := document.Lookup(e, "id")
@@ -37,9 +38,9 @@ func PathTo(t document.Trail) string {
 				twins++
 			}
 		}
-		path += "/" + stepTo(e, twins > 1, position)
+		steps = append(steps, stepTo(e, twins > 1, position))
 	}
-	return path
+	return strings.Join(steps, "/")
 }
 
 func stepTo(e *etree.Element, isAmbiguous bool, position int) string {

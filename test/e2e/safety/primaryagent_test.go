@@ -21,12 +21,6 @@ monitor) [ -e state-$address-$node ] && exit 8; [ -e state-db-$node ] || exit 7 
 esac
 `
 
-const (
-	primaryClone = "primitive db ocf:test:primary params address=A op monitor interval=2s op monitor interval=3s role=Promoted" +
-		" | clone dbs db meta promotable=true;"
-	changeAddress = "crm_resource -r db -p address -v B;"
-)
-
 func promotionScore(node, score string) string {
 	return "crm_attribute -n master-db -l forever -N " + node + " -v " + score + ";"
 }
