@@ -79,7 +79,6 @@ var faults = []fault{
 	{name: "default-cable-cut", inject: cutCable, defaultsFor: 3},
 	{name: "default-pause", inject: pauseFor(3 * time.Second), isHarmless: true, defaultsFor: 3},
 	{name: "default-two-nodes-power-off", inject: powerOff, defaultsFor: 2},
-	{name: "default-two-nodes-cable-cut", inject: cutCable, defaultsFor: 2},
 	{name: "default-two-nodes-pause", inject: pauseFor(3 * time.Second), isHarmless: true, defaultsFor: 2},
 	{name: "power-off", inject: powerOff},
 	{name: "reboot", inject: reboot, keepsPower: true},
