@@ -85,7 +85,7 @@ type change struct {
 	before, after *config
 }
 
-// Check returns the hazards that a write introduces and that its result does not waive.
+// Check returns the hazards that a write introduces and that are not waived.
 func Check(w Write) []Hazard {
 	if document.Equal(document.Child(w.Before, "configuration"), document.Child(w.After, "configuration")) {
 		return nil
@@ -95,7 +95,8 @@ func Check(w Write) []Hazard {
 	for _, r := range table() {
 		switch {
 		case r.change != nil:
-			all = append(all, c.after.unwaived(r, r.change(c))...)
+			// A waiver that is in force also covers a write that replaces the whole configuration, and so removes the waiver.
+			all = append(all, c.before.unwaived(r, c.after.unwaived(r, r.change(c)))...)
 		case !r.atUse:
 			all = append(all, c.introduced(r)...)
 		}

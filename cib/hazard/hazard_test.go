@@ -126,6 +126,13 @@ func TestActiveResourceKeepsItsIdentity(t *testing.T) {
 	}
 }
 
+func TestWaiverCoversTheWriteThatRemovesIt(t *testing.T) {
+	w := Write{Before: sample{options: "waived-rules=quorum"}.cib(t), After: sample{}.cib(t), Isolated: "no quorum"}
+	if got := Check(w); len(got) > 0 {
+		t.Errorf("refused: %v", got)
+	}
+}
+
 func TestTwoResourcesCannotShareAService(t *testing.T) {
 	mounts := func(dir, metaA, metaB string) string {
 		return ocfResource("a", "Filesystem", "directory=/srv", metaA) + ocfResource("b", "Filesystem", "directory="+dir, metaB)

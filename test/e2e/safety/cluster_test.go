@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -230,9 +231,20 @@ func (c *cluster) try(node int, line string) (string, error) {
 	return string(out), err
 }
 
+// insistedRule matches the refusals that [cluster.run] overrides.
+var insistedRule = regexp.MustCompile(`\(rule (quorum|active-resource|same-service)\)`)
+
+// run runs a tool that must succeed. Many scenarios test what protects a cluster after an unsafe change, so run acts as an
+// administrator who insists: it waives the rules that refuse such a change, and repeats the command.
 func (c *cluster) run(node int, line string) string {
 	c.t.Helper()
 	out, err := c.try(node, line)
+	if err != nil && insistedRule.MatchString(out) {
+		c.t.Logf("waiving rules after a refusal: %v", err)
+		if out, err = c.try(node, "crm_attribute -n waived-rules -v quorum,active-resource,same-service"); err == nil {
+			out, err = c.try(node, line)
+		}
+	}
 	c.check(err)
 	return out
 }

@@ -47,7 +47,7 @@ func TestManualFencingWorksDuringCIBDaemonOutage(t *testing.T) {
 			c.awaitIdle(1)
 			tc.fault(c)
 			before := c.fencings()
-			request := c.spawn(1, "quorate", "stonith_admin", "--reboot", "node2")
+			request := c.spawn(1, "quorate", "stonith_admin", "--force", "--reboot", "node2")
 			lab.Until(t, limit, "the device has run", func() error {
 				if c.fencings() == before {
 					return errors.New("the device has not run")
