@@ -50,7 +50,7 @@ func TestRemovalOfNodeSurvivesBlackout(t *testing.T) {
 		c.powerOff(1, 2, 3)
 
 		c.start(3)
-		c.awaitOutput(3, "crm_attribute --name cluster-delay --update 5min", "")
+		c.awaitOutput(3, "crm_attribute --force --name cluster-delay --update 5min", "")
 		c.run(3, "crm_attribute --name batch-limit --update 10")
 		c.start(1, 2)
 		c.awaitOnline(1, 2, 3)
