@@ -16,5 +16,6 @@
 // neither refused nor listed, and [ProtectionsOff] reports the waiver.
 //
 // To add a rule, add a [rule] to the list of its subject, and a row to docs/operations/refusals.md. A rule must tolerate
-// a document that is not valid, because it runs before the schema is checked.
+// a document that is not valid, because it runs before the schema is checked. If it reads all resources, say which
+// elements it depends on, so that other writes skip it.
 package hazard

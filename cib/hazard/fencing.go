@@ -72,6 +72,7 @@ func fencingTable() []fencingRule {
 
 func fencingRules() (rules []rule) {
 	for _, r := range fencingTable() {
+		r.reads = configuresFencing
 		r.state = func(c *config) (found []Hazard) {
 			for _, b := range r.find(c.readFencing()) {
 				if !b.OnlyOff && !slices.ContainsFunc(found, func(h Hazard) bool { return h.Object == b.Object }) {
@@ -256,4 +257,12 @@ func (f *fencing) usesUnfencing() bool {
 		}
 	}
 	return false
+}
+
+// configuresFencing reports whether the rules for fencing depend on an element. Node attributes are left out, because agents
+// write them often. A level that becomes unsafe through an attribute is still not used.
+func configuresFencing(e *etree.Element) bool {
+	name := document.Get(e, "name")
+	return e.Tag == "fencing-level" || document.Get(e, "class") == "stonith" ||
+		strings.HasPrefix(name, "stonith") || strings.HasPrefix(name, "fencing")
 }

@@ -48,6 +48,9 @@ type rule struct {
 	// The atUse flag marks a state that is harmless as an intermediate step, such as a device that still lacks its
 	// fencing level. Such a state is never refused. [Find] lists it, so that it is not used.
 	atUse bool
+	// The reads function reports whether the rule depends on an element. [Check] skips the rule for a write that touches no
+	// such element, so that the write's cost does not grow with the configuration. If it is nil, the rule always runs.
+	reads func(e *etree.Element) bool
 }
 
 // table returns all rules.
@@ -83,6 +86,8 @@ type Write struct {
 type change struct {
 	Write
 	before, after *config
+	// These are the results of [touchedBy].
+	oldElements, newElements []*etree.Element
 }
 
 // Check returns the hazards that a write introduces and that are not waived.
@@ -91,9 +96,11 @@ func Check(w Write) []Hazard {
 		return nil
 	}
 	c := &change{Write: w, before: newConfig(w.Before, w.Now), after: newConfig(w.After, w.Now)}
+	c.oldElements, c.newElements = touchedBy(w)
 	var all []Hazard
 	for _, r := range table() {
 		switch {
+		case !c.concerns(r):
 		case r.change != nil:
 			// A waiver that is in force also covers a write that replaces the whole configuration, and so removes the waiver.
 			all = append(all, c.before.unwaived(r, c.after.unwaived(r, r.change(c)))...)

@@ -8,7 +8,9 @@ import (
 	"github.com/quorate/quorate/internal/sensitive"
 )
 
-func maskRules() []rule { return []rule{{name: "masked-secret", state: maskedSecrets}} }
+func maskRules() []rule {
+	return []rule{{name: "masked-secret", state: maskedSecrets, reads: hasValue(sensitive.Mask)}}
+}
 
 // maskedSecrets finds the secrets whose value is the mask that the tools print in their place. Such a value has been
 // copied from their output. A fence device with it would fail only when it is needed.

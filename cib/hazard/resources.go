@@ -21,14 +21,14 @@ import (
 func resourceRules() []rule {
 	return []rule{
 		{name: "active-resource", change: activeResources},
-		{name: "same-service", state: sameServices},
+		{name: "same-service", state: sameServices, reads: identifiesService},
 	}
 }
 
 // activeResources finds the active resources that a change takes away without stopping them first. The cluster knows a
 // service only by its resource's ID and agent.
 func activeResources(c *change) []Hazard {
-	if document.Equal(document.Section(c.Before, "resources"), document.Section(c.After, "resources")) {
+	if !c.removesAgent() {
 		return nil
 	}
 	gone, added := differences(c.before.primitives(), c.after.primitives())
@@ -173,6 +173,12 @@ func sameServices(c *config) []Hazard {
 		})
 	}
 	return found
+}
+
+// identifiesService reports whether [sameServices] depends on an element.
+func identifiesService(e *etree.Element) bool {
+	return slices.Contains([]string{"Filesystem", "IPaddr", "IPaddr2"}, document.Get(e, "type")) ||
+		e.Tag == "tag" || document.Get(e, "resource-discovery") != ""
 }
 
 func (p *primitive) isDisabled() bool { return strings.EqualFold(p.meta()["target-role"], "Stopped") }

@@ -12,7 +12,9 @@ import (
 	"github.com/quorate/quorate/internal/sensitive"
 )
 
-func secretRules() []rule { return []rule{{name: "stashed-secret", change: unstashedSecrets}} }
+func secretRules() []rule {
+	return []rule{{name: "stashed-secret", change: unstashedSecrets, reads: hasValue(sensitive.Placeholder)}}
+}
 
 // unstashedSecrets finds the parameters that were stashed secrets, and for which a write adds a value in clear text. It makes
 // no difference whether the new value replaces the placeholder or takes precedence over it.
