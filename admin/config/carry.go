@@ -85,7 +85,7 @@ func (c *Config) Restore(saved *etree.Element, withModes bool) {
 	c.SetConfiguration(saved)
 }
 
-// keepMoves gives a saved CIB the current constraints of moves and bans, for the resources that exist in both. It returns
+// keepMoves copies the current constraints of moves and bans into a saved CIB, for the resources that exist in both. It returns
 // the IDs of the constraints that differed.
 func (c *Config) keepMoves(saved *etree.Element) (ids []string) {
 	section, other := document.Section(saved, "constraints"), View(saved)

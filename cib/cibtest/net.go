@@ -15,7 +15,7 @@ import (
 
 // A Net simulates the cluster's messaging layer in memory. It is safe for concurrent use.
 type Net struct {
-	// TwoNode gives quorum to a single node, as two_node does without wait_for_all. Set it before the first call.
+	// If TwoNode is set, a single node has quorum, as with two_node and no wait_for_all. Set it before the first call.
 	TwoNode bool
 
 	mu     sync.Mutex

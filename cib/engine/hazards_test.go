@@ -33,7 +33,7 @@ func TestChangeWithoutQuorumNeedsForce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newBlackoutCluster(t)
 		c.net.Split([]messaging.NodeID{1, 2}, []messaging.NodeID{3})
-		time.Sleep(isolationGrace)
+		time.Sleep(isolationGrace) // on the fake clock
 		alone, begin := c.engines[2], time.Now()
 		wantRefusal(t, alone, create(t.Context(), alone, "unforced"), cib.CodeQuorum, "unforced")
 		wantRefusal(t, alone, alone.SetAttr(t.Context(), cib.AttrUpdate{Name: "standby", Value: "on", Permanent: true}), cib.CodeQuorum, "standby")

@@ -43,7 +43,7 @@ var completeLines = map[string][]string{
 
 var usageComplaint = regexp.MustCompile(unknownWord + `|^usage: |^accepts `)
 
-// TestNoToolIgnoresAWord gives an unknown word to every tool: by itself, after each option of the original tool, or after
+// TestNoToolIgnoresAWord passes an unknown word to every tool: by itself, after each option of the original tool, or after
 // a complete list of operands. The tool must fail because of that word.
 func TestNoToolIgnoresAWord(t *testing.T) {
 	options := originalOptions(t)

@@ -105,7 +105,7 @@ func (l *Node) yieldToFencing() {
 }
 
 // useOfDevices reports whether a fence agent may be running on any node. It also returns the targets of this node's
-// successful runs whose results the ring has not delivered. A run that is waiting on this node does not count, because
+// successful runs whose results the ring has not delivered. A run that is waiting on this node is ignored, because
 // the answer to a query could end its delay.
 func (l *Node) useOfDevices() (isBusy bool, fenced []string) {
 	own := l.Fences.OwnRuns(l.Now.Mono)

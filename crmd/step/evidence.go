@@ -38,7 +38,7 @@ type EvidenceAnswer struct {
 // ReportGone asks the messaging daemon to remove a silent member from the ring at once.
 type ReportGone struct{ Evidence messaging.Evidence }
 
-// AnnounceFencing tells the messaging daemon whether recoveries wait for fencing. Value is one of the values of
+// AnnounceFencing reports to the messaging daemon whether recoveries wait for fencing. Value is one of the values of
 // [messaging.FencingKey]. The shell repeats it whenever that daemon has restarted.
 type AnnounceFencing struct{ Value string }
 
