@@ -117,8 +117,8 @@ var purePackages = []string{
 	"messaging/quorum", "messaging/qnet", "messaging/qnetd", "messaging/qdevice", "messaging/qdevice/disk",
 	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs",
 	"cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/hazard", "cib/merge", "cib/trial",
-	"admin/config", "cli/crm/forecast", "admin/grammar", "cli/crm/prefs", "cli/crm/synopsis", "admin/words",
-	"transition/graph", "transition/machine", "transition/throttle",
+	"admin/config", "admin/grammar", "cli/crm/prefs", "cli/crm/synopsis", "admin/words",
+	"transition/graph", "transition/machine",
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls",
 	"crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing", "crmd/survival",
@@ -127,7 +127,7 @@ var purePackages = []string{
 	"admin/health", "admin/check", "admin/preview", "admin/resource", "admin/node", "internal/sensitive", "pengine/decisions", "internal/release",
 	"console/view", "console/form", "console/plan",
 	"cli/crm/boothconf", "cli/crm/health", "admin/recipe", "cli/crm/ringconf", "cli/crm/timeline",
-	"cli/adopt/handover", "cli/adopt/internal/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
+	"cli/adopt/internal/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
 }
 
 // ioPackages lists the packages that a pure state machine may not import. math/rand/v2 is not
