@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/client"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/internal/cibsource"
 )
 
 // objectNames returns the names of the nodes or resources in the CIB, for shell completion. It uses a

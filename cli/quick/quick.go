@@ -11,19 +11,20 @@ import (
 	"syscall"
 
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/cibhistory"
-	"github.com/quorate/quorate/cli/cibsecret"
-	"github.com/quorate/quorate/cli/cibtool"
-	"github.com/quorate/quorate/cli/crmerror"
-	"github.com/quorate/quorate/cli/crmnode"
-	"github.com/quorate/quorate/cli/crmresource"
-	"github.com/quorate/quorate/cli/crmrule"
-	"github.com/quorate/quorate/cli/crmshadow"
-	"github.com/quorate/quorate/cli/crmticket"
-	"github.com/quorate/quorate/cli/dates"
-	"github.com/quorate/quorate/cli/legacy"
-	"github.com/quorate/quorate/cli/simulate"
-	"github.com/quorate/quorate/cli/stonith"
+	"github.com/quorate/quorate/cli/internal/cibsource"
+	"github.com/quorate/quorate/cli/pacemaker/cibsecret"
+	"github.com/quorate/quorate/cli/pacemaker/cibtool"
+	"github.com/quorate/quorate/cli/pacemaker/crmerror"
+	"github.com/quorate/quorate/cli/pacemaker/crmnode"
+	"github.com/quorate/quorate/cli/pacemaker/crmresource"
+	"github.com/quorate/quorate/cli/pacemaker/crmrule"
+	"github.com/quorate/quorate/cli/pacemaker/crmshadow"
+	"github.com/quorate/quorate/cli/pacemaker/crmticket"
+	"github.com/quorate/quorate/cli/pacemaker/iso8601"
+	"github.com/quorate/quorate/cli/pacemaker/pacemakerd"
+	"github.com/quorate/quorate/cli/pacemaker/simulate"
+	"github.com/quorate/quorate/cli/pacemaker/stonith"
+	"github.com/quorate/quorate/cli/quorate/cibhistory"
 )
 
 // Tools returns the tools that scripts and agents call frequently.
@@ -34,10 +35,10 @@ func Tools() []cli.Tool {
 		cibhistory.Tools(),
 		crmresource.Tools(),
 		stonith.Tools(),
-		legacy.Tools(),
+		pacemakerd.Tools(),
 		crmnode.Tools(),
 		crmerror.Tools(),
-		dates.Tools(),
+		iso8601.Tools(),
 		crmrule.Tools(),
 		crmticket.Tools(),
 		crmshadow.Tools(),
@@ -59,4 +60,9 @@ func CarryOut(ctx context.Context, tool cli.Tool, stdio *cli.IO, args []string) 
 	}
 	stdio.Objects = func(kind string) []string { return objectNames(ctx, stdio, kind) }
 	return tool.Run(ctx, stdio, args)
+}
+
+// EndsSoon reports whether a tool normally exits within a few milliseconds and has no file to leave intact.
+func EndsSoon(tool cli.Tool, stdio *cli.IO) bool {
+	return tool.Brief && cibsource.File(stdio) == ""
 }

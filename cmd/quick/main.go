@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/quick"
 	"github.com/quorate/quorate/cmd/internal/early"
 )
@@ -31,7 +30,7 @@ func main() {
 			}
 			stdio := cli.OS(name)
 			stdio.Program = os.Args[0]
-			os.Exit(quick.CarryOut(signalContext(t.Brief && cibsource.File(stdio) == ""), t, stdio, os.Args[1:]))
+			os.Exit(quick.CarryOut(signalContext(quick.EndsSoon(t, stdio)), t, stdio, os.Args[1:]))
 		}
 	}
 	for _, t := range tools {

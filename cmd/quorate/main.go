@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/quick"
+	"github.com/quorate/quorate/cli/quorate/man"
 )
 
 func main() {
@@ -63,7 +64,7 @@ func dispatch(ctx context.Context, argv []string) int {
 		printLinks(os.Stdout)
 		return int(exit.OK)
 	case "man":
-		return generateManual(ctx, args[1:])
+		return man.Generate(ctx, tools(), args[1:])
 	}
 	tool, ok := find(args[0])
 	if !ok {

@@ -12,6 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/quorate/man"
 )
 
 // TestMain registers each tool as a testscript command that re-executes the test binary.
@@ -78,7 +79,7 @@ func TestGeneratedManPagesAreUpToDate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if code := generateManual(t.Context(), []string{filepath.Join(docs, "man/src"), filepath.Join(tmp, "man"), filepath.Join(tmp, "operations")}); code != 0 {
+	if code := man.Generate(t.Context(), tools(), []string{filepath.Join(docs, "man/src"), filepath.Join(tmp, "man"), filepath.Join(tmp, "operations")}); code != 0 {
 		t.Fatal("exit status", code)
 	}
 	pages, err := filepath.Glob(filepath.Join(tmp, "*/*"))

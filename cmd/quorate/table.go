@@ -11,26 +11,27 @@ import (
 
 	"github.com/quorate/quorate"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/adopt"
-	"github.com/quorate/quorate/cli/agenttest"
-	"github.com/quorate/quorate/cli/agenttool"
-	"github.com/quorate/quorate/cli/alerttool"
-	"github.com/quorate/quorate/cli/backup"
-	"github.com/quorate/quorate/cli/check"
-	"github.com/quorate/quorate/cli/classic"
-	"github.com/quorate/quorate/cli/convert"
 	"github.com/quorate/quorate/cli/corosync"
-	"github.com/quorate/quorate/cli/crm"
-	"github.com/quorate/quorate/cli/crmmon"
-	"github.com/quorate/quorate/cli/firstrun"
-	"github.com/quorate/quorate/cli/install"
+	"github.com/quorate/quorate/cli/heartbeat"
+	"github.com/quorate/quorate/cli/pacemaker/crmmon"
+	"github.com/quorate/quorate/cli/pacemaker/report"
+	"github.com/quorate/quorate/cli/pacemaker/simulate"
 	"github.com/quorate/quorate/cli/quick"
-	"github.com/quorate/quorate/cli/remotekey"
-	"github.com/quorate/quorate/cli/report"
-	"github.com/quorate/quorate/cli/run"
-	"github.com/quorate/quorate/cli/sbdtool"
-	"github.com/quorate/quorate/cli/simulate"
-	"github.com/quorate/quorate/cli/survives"
+	"github.com/quorate/quorate/cli/quorate/adopt"
+	"github.com/quorate/quorate/cli/quorate/agenttest"
+	"github.com/quorate/quorate/cli/quorate/agenttool"
+	"github.com/quorate/quorate/cli/quorate/alerttool"
+	"github.com/quorate/quorate/cli/quorate/backup"
+	"github.com/quorate/quorate/cli/quorate/check"
+	"github.com/quorate/quorate/cli/quorate/convert"
+	"github.com/quorate/quorate/cli/quorate/initcluster"
+	"github.com/quorate/quorate/cli/quorate/install"
+	"github.com/quorate/quorate/cli/quorate/remotekey"
+	"github.com/quorate/quorate/cli/quorate/run"
+	"github.com/quorate/quorate/cli/quorate/sbdtool"
+	"github.com/quorate/quorate/cli/quorate/survives"
+	"github.com/quorate/quorate/cli/rgmanager"
+	"github.com/quorate/quorate/cli/shell"
 	"github.com/quorate/quorate/internal/nearest"
 )
 
@@ -50,15 +51,16 @@ func tools() []cli.Tool {
 		check.Tools(),
 		survives.Tools(),
 		sbdtool.Tools(),
-		firstrun.Tools(find),
+		initcluster.Tools(find),
 		remotekey.Tools(),
 		backup.Tools(),
 		alerttool.Tools(),
 		install.Tools(quorate.Files, slices.Collect(maps.Keys(daemons()))),
 		adopt.Tools(),
 		convert.Tools(),
-		classic.Tools(),
-		crm.Tools(crm.Options{Find: find}),
+		heartbeat.Tools(),
+		rgmanager.Tools(),
+		shell.Tools(shell.Options{Find: find}),
 	)
 }
 

@@ -6,6 +6,7 @@ package arch
 import (
 	"go/ast"
 	"go/types"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -17,7 +18,7 @@ import (
 func TestShellBuildsNoCommandLines(t *testing.T) {
 	checked := 0
 	for _, s := range tree(t) {
-		if s.isTest() || !isWithin(s.dir, "cli/crm") {
+		if s.isTest() || !isWithin(s.dir, "cli/shell") {
 			continue
 		}
 		checked++
@@ -50,7 +51,9 @@ func passesCommandLine(s *source, call *ast.CallExpr) bool {
 		if f.Sel.Name == "find" && (receiver == "sh" || strings.HasSuffix(receiver, ".sh")) {
 			return true
 		}
-		isToolPackage := slices.Contains(s.imports, module+"/cli/"+receiver) || receiver == "cli"
+		isToolPackage := slices.ContainsFunc(s.imports, func(i string) bool {
+			return isWithin(i, module+"/cli") && path.Base(i) == receiver
+		})
 		return isToolPackage && slices.Contains([]string{"Tools", "Run", "RunNode", "RunAdmin", "Execute", "CarryOut"}, f.Sel.Name)
 	}
 	return false

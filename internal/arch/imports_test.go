@@ -117,7 +117,7 @@ var purePackages = []string{
 	"messaging/quorum", "messaging/qnet", "messaging/qnetd", "messaging/qdevice", "messaging/qdevice/disk",
 	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs",
 	"cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/hazard", "cib/merge", "cib/trial",
-	"admin/config", "admin/grammar", "cli/crm/prefs", "cli/crm/synopsis", "admin/words",
+	"admin/config", "admin/grammar", "cli/shell/prefs", "cli/shell/synopsis", "admin/words",
 	"transition/graph", "transition/machine",
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
 	"crmd/core", "crmd/view", "crmd/step", "crmd/local", "crmd/dc", "crmd/calls",
@@ -126,8 +126,8 @@ var purePackages = []string{
 	"agents/sbd", "lrmd/queue", "lrmd/certificate",
 	"admin/health", "admin/check", "admin/preview", "admin/resource", "admin/node", "internal/sensitive", "pengine/decisions", "internal/release",
 	"console/view", "console/form", "console/plan",
-	"cli/crm/boothconf", "cli/crm/health", "admin/recipe", "cli/crm/ringconf", "cli/crm/timeline",
-	"cli/adopt/internal/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
+	"admin/boothconf", "cli/shell/health", "admin/recipe", "admin/ringconf", "cli/shell/timeline",
+	"cli/quorate/adopt/internal/handover", "cli/quorate/convert/plan", "cli/quorate/convert/heartbeat", "cli/quorate/convert/cman",
 }
 
 // ioPackages lists the packages that a pure state machine may not import. math/rand/v2 is not

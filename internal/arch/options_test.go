@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib/options"
-	"github.com/quorate/quorate/cli/settings"
+	"github.com/quorate/quorate/cli/quorate/man"
 )
 
 // optionUserDirs lists the directories whose code implements options. Code elsewhere only displays
@@ -81,8 +81,8 @@ func TestOptionPagesAreUpToDate(t *testing.T) {
 		return string(text)
 	}
 	for name, want := range map[string]string{
-		"man/quorate-options.7": settings.Manual(read("man/src/quorate-options.man")),
-		"operations/options.md": settings.Page(read("man/src/options.md")),
+		"man/quorate-options.7": man.Manual(read("man/src/quorate-options.man")),
+		"operations/options.md": man.Page(read("man/src/options.md")),
 	} {
 		if !strings.HasSuffix(read(name), want) {
 			t.Errorf("docs/%s is out of date with cib/options: run make generate, or go run ./cmd/quorate man docs/man/src docs/man docs/operations", name)

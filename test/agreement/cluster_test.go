@@ -24,9 +24,9 @@ import (
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/crm"
+	"github.com/quorate/quorate/cli/pacemaker/simulate"
 	"github.com/quorate/quorate/cli/quick"
-	"github.com/quorate/quorate/cli/simulate"
+	"github.com/quorate/quorate/cli/shell"
 	"github.com/quorate/quorate/console/consoletest"
 	"github.com/quorate/quorate/console/feed"
 	"github.com/quorate/quorate/console/web"
@@ -101,7 +101,7 @@ func (c cluster) file(content []byte) string {
 
 // run runs a tool on a copy of a CIB.
 func (c cluster) run(root *etree.Element, stdin, name string, args ...string) (stdout, stderr string, code int) {
-	tools := slices.Concat(quick.Tools(), simulate.Tools(), crm.Tools(crm.Options{}))
+	tools := slices.Concat(quick.Tools(), simulate.Tools(), shell.Tools(shell.Options{}))
 	tool := tools[slices.IndexFunc(tools, func(t cli.Tool) bool { return t.Name == name })]
 	var out, errs strings.Builder
 	env := map[string]string{"CIB_file": c.file(document.Format(root))}

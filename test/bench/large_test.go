@@ -13,7 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/crmmon"
+	"github.com/quorate/quorate/cli/pacemaker/crmmon"
 	"github.com/quorate/quorate/internal/paths"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/status"

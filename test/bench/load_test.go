@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/crm"
+	"github.com/quorate/quorate/cli/shell"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/simulate"
 )
@@ -76,7 +76,7 @@ func BenchmarkLoad(b *testing.B) {
 				file, input := filepath.Join(dir, "cluster.xml"), filepath.Join(dir, "input.crm")
 				load := func(before []byte) {
 					writeFile(b, file, before)
-					runTool(b, crm.Tools(crm.Options{})[0].Run, file, "configure", "load", method, input)
+					runTool(b, shell.Tools(shell.Options{})[0].Run, file, "configure", "load", method, input)
 				}
 				before := document.Format(newBuilder(loadNodes).root)
 				if into == "Full" {

@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/crmmon"
+	"github.com/quorate/quorate/cli/pacemaker/crmmon"
+	"github.com/quorate/quorate/cli/pacemaker/simulate"
 	"github.com/quorate/quorate/cli/quick"
-	"github.com/quorate/quorate/cli/simulate"
 )
 
 // A messageDifference is a message of our tools that intentionally differs from Pacemaker's.

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/backup"
+	"github.com/quorate/quorate/cli/quorate/backup"
 	"github.com/quorate/quorate/internal/paths"
 )
 

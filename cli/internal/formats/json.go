@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/jsonout"
-	"github.com/quorate/quorate/cli/output"
+	"github.com/quorate/quorate/cli/internal/output"
 )
 
 // JSON is the value of --output-as that selects JSON.

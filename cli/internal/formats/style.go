@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/output"
+	"github.com/quorate/quorate/cli/internal/output"
 )
 
 // A Style holds the style options of a command line.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/output"
+	"github.com/quorate/quorate/cli/internal/output"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cib/acl"
 	cibserver "github.com/quorate/quorate/cib/server"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/cibsource"
+	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/crmd"
 	crmdserver "github.com/quorate/quorate/crmd/server"
 	"github.com/quorate/quorate/internal/ipc"

@@ -21,7 +21,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/simulate"
+	"github.com/quorate/quorate/cli/pacemaker/simulate"
 	"github.com/quorate/quorate/test/conformance/mutate"
 	"github.com/quorate/quorate/test/conformance/view"
 )
