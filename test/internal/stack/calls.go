@@ -4,7 +4,6 @@
 package stack
 
 import (
-	"bytes"
 	"errors"
 	"strconv"
 	"time"
@@ -36,12 +35,6 @@ type writer struct {
 }
 
 func (w *writer) add(a step.Action) {
-	if write, ok := a.(step.Write); ok && w.c.m.oldRelease && bytes.Contains(write.Req.Data, []byte("watchdog-note")) {
-		// Drop the write, because this node imitates Quorate's first release. That release does not support
-		// watchdogs, so it never writes the watchdog's state to the CIB.
-		w.c.deliver(answerStream, step.WriteDone{Token: write.Token})
-		return
-	}
 	w.waiting = append(w.waiting, a)
 	if !w.busy {
 		w.busy = true
@@ -62,7 +55,7 @@ func (w *writer) next() {
 	case step.Write:
 		tokens := w.batch(&a)
 		a.Req.ID, a.Req.HeldOnly = id, !a.Durable
-		if w.c.w.trace != nil {
+		if w.c.w.isTraced() {
 			w.c.w.logf(w.c.m, "write: %s %s %s", a.Req.Op, a.Req.XPath, a.Req.Data)
 		}
 		w.send(tokens, a.Durable, 0, func(s *cibServer, done func(cib.Result, error)) { s.write(a.Req, done) })

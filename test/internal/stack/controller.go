@@ -68,9 +68,7 @@ func startController(p *process) *controller {
 	c.connect(messagingDaemon, 0, func() {
 		cfg := view.DefaultConfig(c.m.id, c.m.name, c.w.newID)
 		cfg.Cluster, cfg.NodeLimit = "stack", 2*c.m.cpus
-		if !c.m.oldRelease {
-			cfg.BootID, cfg.BootAge, cfg.Lease = c.m.bootID(), c.w.now-c.m.bootedAt, c.m.lease
-		}
+		cfg.BootID, cfg.BootAge, cfg.Lease = c.m.bootID(), c.w.now-c.m.bootedAt, c.m.lease
 		if c.m.name == c.w.cfg.line.text("start-standby", "") && c.m.startStateDoneAt != c.m.bootID() {
 			cfg.StartStandby = "on"
 		}
@@ -238,7 +236,7 @@ func (c *controller) act(a step.Action) {
 		c.leave(a, c.w.now+flushTimeout)
 	case step.Send:
 		if c.member != nil {
-			body, err := wire.Encode(c.asSentByRelease(a.Msg))
+			body, err := wire.Encode(a.Msg)
 			must(err)
 			c.member.multicast(body)
 		}
@@ -255,15 +253,16 @@ func (c *controller) act(a step.Action) {
 		}
 	case step.Log:
 		c.noteLog(a)
-		if c.w.trace != nil {
+		if c.w.isTraced() {
 			c.w.logf(c.m, "crmd: %s %v", a.Msg, a.Attrs)
 		}
 	case step.StateChanged:
-		if c.w.trace != nil {
+		if c.w.isTraced() {
 			c.w.logf(c.m, "crmd: %s -> %s (%s)", a.From, a.To, a.Cause)
 		}
 	case step.Panic:
 		c.w.checkReset(c.m)
+		c.w.record.noteFenced(c.m)
 		c.m.reset("its controller reset it")
 	case step.Exit:
 		c.w.noteFencingCause(c.m, "its controller gave up")
@@ -274,30 +273,6 @@ func (c *controller) act(a step.Action) {
 	default:
 		c.delegateAction(a)
 	}
-}
-
-// asSentByRelease adapts a message if the node imitates Quorate's first release. That release announces only
-// version 1 of the protocol.
-func (c *controller) asSentByRelease(m *wire.Message) *wire.Message {
-	if !c.m.oldRelease {
-		return m
-	}
-	old, first := *m, wire.Speaks{Min: 1, Max: 1}
-	switch {
-	case m.Vote != nil:
-		old.Vote = new(*m.Vote)
-		old.Vote.Speaks = first
-	case m.Offer != nil:
-		old.Offer = new(*m.Offer)
-		old.Offer.Speaks = first
-	case m.JoinRequest != nil:
-		old.JoinRequest = new(*m.JoinRequest)
-		old.JoinRequest.Speaks = first
-	case m.JoinAck != nil:
-		old.JoinAck = new(*m.JoinAck)
-		old.JoinAck.Speaks = first
-	}
-	return &old
 }
 
 // delegateAction executes those actions of the controller that involve another daemon or a fence device.
@@ -370,7 +345,7 @@ func (c *controller) setTimer(a step.SetTimer) {
 
 func (c *controller) feed(a step.Feed) {
 	switch b := c.m.bus; {
-	case c.leaving || c.m.oldRelease:
+	case c.leaving:
 	case a.IfQuorate && (!b.running() || !b.quorate()):
 	case !c.m.procs[executorDaemon].running():
 		if st := &c.m.fencingStatus; !st.armed {

@@ -91,33 +91,3 @@ crash-service resource=web after=5s`)
 		})
 	}
 }
-
-// This test checks that the DC does not ask node3 to promote "db" while "db" is still promoted on node2, which is
-// slow to rejoin. Node3 imitates an older release. A real node of that release does not check safety certificates,
-// and would run the promotion. The simulated node3 does check the certificates and would refuse, so the test looks
-// for the DC's request rather than for the promotion itself.
-func TestDCDoesNotRequestSecondPromotionOnOlderNode(t *testing.T) {
-	for _, c := range []struct{ name, pause string }{
-		{"control with a join in time", "4s"},
-		{"late join", "10s"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			trace := playDCScenario(t, `cluster nodes=3
-resource name=db kind=promotable
-move resource=db to=node1
-shutdown node=node3 for=5s release=first
-move resource=db to=node2 healed=1
-ban resource=db node=node1
-hang node=node2 daemon=crmd for=`+c.pause+`
-kill node=dc daemon=cibd after=100ms`)
-			before, after, _ := strings.Cut(trace, "STEP hang")
-			if !strings.Contains(before, "node2 agent: promote of db begins") {
-				t.Fatal("db was not promoted on node2")
-			}
-			until, _, ordered := strings.Cut(after, "Initiating promote operation db_promote_0 on node3")
-			if ordered && !strings.Contains(until, "node2 result of db demote") {
-				t.Error("G1: the DC ordered a promotion on node3 while db was promoted on node2")
-			}
-		})
-	}
-}

@@ -247,6 +247,7 @@ func (c *controller) actOnDevice(run agentStart) (result error) {
 	m.limits.isAnswerLate = m.bootedAt > run.at && w.cfg.fenceLag > maxAnswerDelay
 	if w.switchOff(run) {
 		w.script.fenced = m
+		w.record.noteFenced(m)
 		w.onFenced(m)
 	}
 	w.whenAgentEnds(run, func() {

@@ -20,9 +20,7 @@
 // clocks, disks, resource agents, the link to remote nodes, watchdogs and fence devices.
 //
 // The simulation does not cover the Totem protocol itself, quorum devices, SBD, utilization, access control or
-// torn writes. Scenarios cannot describe bundles, but a few tests edit the CIB to add a bundle. A simulated node
-// can imitate an older release, but the node still runs the current code. The only differences are that the node
-// announces an older protocol version, and that it has neither a watchdog nor a boot ID.
+// torn writes. Scenarios cannot describe bundles, but a few tests edit the CIB to add a bundle.
 //
 // # Scenarios
 //
@@ -84,7 +82,7 @@
 //
 //	kill, hang, crash-loop  node daemon for lives down
 //	freeze                  node for
-//	power-off, shutdown     node for disk=empty release=first
+//	power-off, shutdown     node for disk=empty
 //	cold-start              first gap orderly empty=COUNT
 //	partition               node for one-way
 //	step-clock              node by

@@ -47,8 +47,10 @@ func (w *world) runScheduler(req pengine.Request) step.Computed {
 	w.transitions++
 	res, err := sched.Schedule(sched.Input{CIB: root, Now: req.Now, TransitionID: w.transitions})
 	must(err)
-	if w.trace != nil {
-		w.logf(nil, "scheduler input %d: %s", w.transitions, req.CIB)
+	if w.trace != nil { // The record omits the input, in which nearly every expected text would occur.
+		fmt.Fprintf(w.trace, traceFormat, w.now.Seconds(), "-", fmt.Sprintf("scheduler input %d: %s", w.transitions, req.CIB))
+	}
+	if w.isTraced() {
 		for _, c := range res.Changes {
 			w.logf(nil, "plan %d: %s %s %s %s>%s %s", w.transitions, c.Verb, c.Resource, c.Node, c.From, c.To, c.Reason)
 		}

@@ -186,7 +186,7 @@ func (e *executor) apply(out []queue.Output) {
 }
 
 func (e *executor) report(res lrmd.Result) {
-	if e.w.trace != nil {
+	if e.w.isTraced() {
 		op := res.Op
 		e.w.logf(e.m, "result of %s %s/%v: %s", op.Resource, op.Action, op.Interval,
 			fmt.Sprint("exit ", int(res.ExitCode), " ", res.Status, " ", res.ExitReason))

@@ -8,47 +8,6 @@ import (
 	"time"
 )
 
-// stepTable maps each step verb to the function that implements it. The package comment lists the
-// verbs.
-func stepTable() map[string]func(*world, Line) {
-	return map[string]func(*world, Line){
-		"kill":          (*world).killDaemon,
-		"hang":          (*world).hangDaemon,
-		"crash-loop":    (*world).loopDaemon,
-		"freeze":        (*world).freezeMachine,
-		"power-off":     (*world).cutPower,
-		"shutdown":      (*world).shutDown,
-		"cold-start":    (*world).coldStart,
-		"partition":     (*world).partition,
-		"step-clock":    (*world).stepClock,
-		"fill-disk":     (*world).fillDisk,
-		"crash-service": (*world).breakService,
-		"fail-action":   (*world).failAction,
-		"break-device":  (*world).breakDevice,
-
-		"unfence":       (*world).unfenceByHand,
-		"restart-lrmd":  (*world).restartExecutor,
-		"write":         (*world).writeNotes,
-		"refresh":       (*world).refresh,
-		"cleanup":       (*world).cleanUp,
-		"clear-history": (*world).clearHistory,
-		"fence":         (*world).fenceByHand,
-		"terminate":     (*world).setTerminate,
-		"maintenance":   (*world).maintenance,
-		"unmanage":      (*world).unmanage,
-		"standby":       (*world).standby,
-		"move":          (*world).move,
-		"ban":           (*world).ban,
-		"delete":        (*world).deleteResource,
-		"disable":       (*world).disable,
-		"set":           (*world).setParameter,
-		"ticket":        (*world).setTicket,
-		"connection":    (*world).changeConnection,
-		"add-node":      (*world).joinNewNode,
-		"remove-node":   (*world).removeNode,
-	}
-}
-
 // defaultLength is how long a fault lasts if its step does not say.
 const defaultLength = 10 * time.Minute
 
@@ -150,10 +109,6 @@ func (w *world) restartLater(m *machine, after time.Duration, l Line) {
 		}
 		if l.text("disk", "") == "empty" && !m.enabled {
 			w.replaceDisk(m)
-		}
-		if !m.enabled && m.remote == nil {
-			m.oldRelease = l.text("release", "") == "first"
-			m.fencingStatus.lacksWatchdog = m.fencingStatus.lacksWatchdog || m.oldRelease
 		}
 		m.restorePower()
 	})

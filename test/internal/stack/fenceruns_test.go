@@ -34,7 +34,7 @@ func TestFencingScenariosStaySafeWithVariedTiming(t *testing.T) {
 		"new-dc-is-elected-while-a-fence-agent-runs",
 		"isolated-target-fails-its-own-fencing",
 	} {
-		text := strings.Replace(readScenario(t, "testdata/"+name+".txt").String(), " timing=695", "", 1)
+		text := strings.Replace(loadScenario(t, name).String(), " timing=695", "", 1)
 		for timing := 1; timing <= 4; timing++ {
 			t.Run(fmt.Sprint(name, "/", timing), func(t *testing.T) {
 				if _, failure := (variant{text: text}).play(t, timing); failure != nil {

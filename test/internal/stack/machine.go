@@ -313,6 +313,7 @@ func (m *machine) feedWatchdog(timeout time.Duration) {
 	m.w.after(timeout, m.untilPowerLoss(func() {
 		if m.watchdog == fed {
 			m.w.checkReset(m)
+			m.w.record.noteFenced(m)
 			m.reset("its watchdog expired")
 		}
 	}))

@@ -203,7 +203,7 @@ func (o *orderWorld) step(l Line) {
 	case "delete-units":
 		o.deleteUnits(l)
 	default:
-		stepTable()[l.Verb](o.world, l)
+		stepTable()[l.Verb].run(o.world, l)
 	}
 }
 

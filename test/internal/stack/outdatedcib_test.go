@@ -75,7 +75,7 @@ kill node=node2 daemon=cibd after=1ms`}.play(t, 0)
 // This test checks that the guarantees hold with watchdog fencing if a node joins with an empty CIB. The node's
 // controller dies before it has armed the watchdog.
 func TestWatchdogFencingIsSafeIfNodeJoinsWithEmptyCIB(t *testing.T) {
-	v := variant{text: readScenario(t, "testdata/controller-dies-before-it-arms-the-watchdog.txt").String()}
+	v := variant{text: loadScenario(t, "controller-dies-before-it-arms-the-watchdog").String()}
 	for timing := 1; timing <= 12; timing++ {
 		if _, failure := v.play(t, timing); failure != nil {
 			t.Errorf("timing %d: %v", timing, failure)

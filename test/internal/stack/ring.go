@@ -237,7 +237,7 @@ func (n *network) install(members []*bus) {
 	r.unused = map[messaging.NodeID]bool{}
 	for _, b := range members {
 		previous[b] = b.ring
-		r.unused[b.m.id] = !b.m.oldRelease && b.m.controllerBoot != b.m.bootID()
+		r.unused[b.m.id] = b.m.controllerBoot != b.m.bootID()
 	}
 	n.w.onRingFormed(r, previous)
 	for _, b := range members {

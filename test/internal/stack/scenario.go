@@ -4,7 +4,9 @@
 package stack
 
 import (
+	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,32 +27,45 @@ type Line struct {
 // An Arg is one argument of a [Line].
 type Arg struct{ Name, Value string }
 
-// configVerbs are the verbs that describe the cluster. All other verbs are steps.
-var configVerbs = []string{"cluster", "device", "resource", "remote"}
+var errEmptyValue = errors.New("the value is empty")
 
-// Parse reads a scenario in the form that [Scenario.String] writes. It skips empty lines
-// and lines that begin with "#".
+// argumentPattern matches the first argument of a text. A value with spaces stands in single or double quotes. There
+// are no escapes, so that regular expressions and XML can be written as they are.
+var argumentPattern = regexp.MustCompile(`^([\w-]+)=(?:'([^']*)'|"([^"]*)"|([^\s'"]\S*))(?:\s+|$)`)
+
+// Parse reads a scenario in the form that [Scenario.String] writes. It skips empty lines and lines that begin with "#".
+// A line that ends with a backslash continues on the next line.
 func Parse(text string) (Scenario, error) {
 	var s Scenario
-	for i, row := range strings.Split(text, "\n") {
-		words := strings.Fields(row)
-		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
+	begun := ""
+	for i, row := range strings.Split(text+"\n", "\n") {
+		row, continues := strings.CutSuffix(begun+strings.TrimSpace(row), `\`)
+		if begun = ""; continues {
+			begun = row
 			continue
 		}
-		l := Line{Verb: words[0]}
-		if l.isStep() && stepTable()[l.Verb] == nil {
-			return nil, fmt.Errorf("line %d: %q is not a known verb; the package comment lists them", i+1, l.Verb)
+		if row == "" || row[0] == '#' {
+			continue
 		}
-		for _, word := range words[1:] {
-			name, value, ok := strings.Cut(word, "=")
-			if !ok {
-				return nil, fmt.Errorf("line %d: write the argument %q as NAME=VALUE", i+1, word)
-			}
-			l.Args = append(l.Args, Arg{name, value})
+		l, err := parseLine(row)
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", i+1, err)
 		}
 		s = append(s, l)
 	}
 	return s, nil
+}
+
+func parseLine(row string) (Line, error) {
+	l := Line{Verb: strings.Fields(row)[0]}
+	for rest := strings.TrimSpace(row[len(l.Verb):]); rest != ""; {
+		m := argumentPattern.FindStringSubmatch(rest)
+		if m == nil {
+			return l, fmt.Errorf("write the argument at %q as NAME=VALUE or NAME='VALUE'", rest)
+		}
+		l.Args, rest = append(l.Args, Arg{m[1], m[2] + m[3] + m[4]}), rest[len(m[0]):]
+	}
+	return l, l.validate()
 }
 
 // String returns the scenario as text, with one line for each [Line].
@@ -66,12 +81,20 @@ func (s Scenario) String() string {
 func (l Line) String() string {
 	words := []string{l.Verb}
 	for _, a := range l.Args {
-		words = append(words, a.Name+"="+a.Value)
+		quote := ""
+		switch {
+		case !strings.ContainsAny(a.Value, " \t") && strings.IndexAny(a.Value, `'"`) != 0:
+		case strings.Contains(a.Value, "'"):
+			quote = `"`
+		default:
+			quote = "'"
+		}
+		words = append(words, a.Name+"="+quote+a.Value+quote)
 	}
 	return strings.Join(words, " ")
 }
 
-func (l Line) isStep() bool { return !slices.Contains(configVerbs, l.Verb) }
+func (l Line) isStep() bool { return configSyntax[l.Verb] == "" }
 
 // withArg returns the line with the given argument appended. If the value is empty, it returns the line unchanged.
 func (l Line) withArg(name string, value any) Line {

@@ -5,66 +5,12 @@ package stack
 
 import (
 	"bytes"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 )
-
-// Each file in testdata is a scenario that once exposed a violation of a guarantee.
-func TestGuaranteesHoldInStoredScenarios(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txt")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no scenarios in testdata: %v", err)
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			t.Parallel()
-			if f := Run(readScenario(t, file), nil); f != nil {
-				t.Error(f)
-			}
-		})
-	}
-}
-
-// withEachTiming returns the given scenario, followed by copies that use other seeds for their random delays. Many
-// seeds are needed because only some of them trigger a given race. The seeds that trigger the race also change
-// whenever the product sends an additional message.
-func withEachTiming(s Scenario) []Scenario {
-	const timings = 40
-	list := []Scenario{s}
-	at := slices.IndexFunc(s, func(l Line) bool { return l.Verb == "cluster" })
-	for timing := 0; at >= 0 && timing < timings; timing++ {
-		other := slices.Clone(s)
-		other[at].Args = slices.DeleteFunc(slices.Clone(s[at].Args), func(a Arg) bool { return a.Name == "timing" })
-		other[at] = other[at].withArg("timing", timing)
-		list = append(list, other)
-	}
-	return list
-}
-
-// Each file in testdata/unfixed reproduces a known limitation from docs/operations/limits.md. This test checks
-// that those scenarios still fail, so that the document does not list a limitation that has been fixed.
-func TestUnfixedScenariosStillFail(t *testing.T) {
-	files, err := filepath.Glob("testdata/unfixed/*.txt")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no scenarios in testdata/unfixed: %v", err)
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			t.Parallel()
-			for _, s := range withEachTiming(readScenario(t, file)) {
-				if f := Run(s, nil); f != nil {
-					t.Log(s[0], f)
-					return
-				}
-			}
-			t.Error("the scenario passes with every timing: move it to testdata, and remove its known limit from limits.md")
-		})
-	}
-}
 
 func TestScenarioTextRoundTrip(t *testing.T) {
 	for seed := range uint64(500) {
@@ -80,7 +26,11 @@ func TestScenarioTextRoundTrip(t *testing.T) {
 }
 
 func TestParseReportsInvalidLine(t *testing.T) {
-	for _, text := range []string{"cluster\nexplode", "cluster\nkill crmd"} {
+	for _, text := range []string{
+		"explode", "kill crmd", "kill deamon=crmd", "kill daemon=crm", "kill for=3", "write on=strat", "resource copies=x",
+		"expect", "expect runs=node1", "expect trace='(a'", "expect trace='a b", "expect trace=''", "expect up=all times=1",
+	} {
+		text = "cluster\n" + text
 		if _, err := Parse(text); err == nil || !strings.HasPrefix(err.Error(), "line 2: ") {
 			t.Errorf("Parse(%q) = %v, want an error about line 2", text, err)
 		}
@@ -113,5 +63,49 @@ func TestShrinkRemovesIrrelevantSteps(t *testing.T) {
 	got := shrink(s, func(s Scenario) bool { return strings.Contains(s.String(), "for=3s") })
 	if want := "cluster\nfreeze node=dc for=3s\n"; got.String() != want {
 		t.Errorf("got\n%vwant\n%s", got, want)
+	}
+}
+
+func TestQuotedValuesRoundTrip(t *testing.T) {
+	s, err := Parse(`expect trace='a\d "b"' \` + "\n" + `  cib="//a[@b='c d']" no-cib=//a[@b='c']`)
+	want := Scenario{{"expect", []Arg{{"trace", `a\d "b"`}, {"cib", "//a[@b='c d']"}, {"no-cib", "//a[@b='c']"}}}}
+	again, _ := Parse(s.String())
+	if err != nil || !cmp.Equal(s, want) || !cmp.Equal(again, want) {
+		t.Errorf("got %v and then %v, error %v", s, again, err)
+	}
+}
+
+func TestExpectations(t *testing.T) {
+	const text = "cluster nodes=3\nresource name=web prefer=node2\nresource name=db kind=promotable\n" +
+		"move resource=web to=node3\nmove resource=db to=node1\npower-off node=host:web as=old for=1m\n"
+	for steps, want := range map[string]string{
+		`expect resource=web runs=node2 not-on=old count=1 fenced=old down=old up=node1,node2 quorate=node1,node2
+		expect resource=db runs=node1,node2 promoted=node1 cib=//primitive[@id='web'] no-cib=//group
+		expect trace='node2 agent: start of web' times=1 no-trace='agent: stop' since=step
+		expect resource=web runs=node2 for=5s
+		expect up=all within=2m`: "",
+		"expect resource=web runs=node3":           unmetExpectation,
+		"expect resource=db runs=node1":            unmetExpectation,
+		"expect resource=db promoted=none":         unmetExpectation,
+		"expect resource=web not-on=node2":         unmetExpectation,
+		"expect fenced=none":                       unmetExpectation,
+		"expect up=all within=5s":                  unmetExpectation,
+		"expect down=old for=2m":                   unmetExpectation,
+		"expect trace='node3 agent: start of web'": unmetExpectation,
+		"expect trace='start of web' times=2":      unmetExpectation,
+		"expect no-trace='agent: stop of web'":     unmetExpectation,
+		"expect cib=//group":                       unmetExpectation,
+		"expect no-cib=//group[":                   unmetExpectation,
+		"expect resource=wbe runs=none":            faultyScenario,
+		"kill node=node9\nexpect fenced=old":       faultyScenario,
+		"write on=migrate_to\nexpect fenced=old":   faultyScenario,
+	} {
+		s, err := Parse(text + steps)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f := Run(s, nil); f == nil && want != "" || f != nil && f.Checker != want {
+			t.Errorf("%s: got %v, want a failure of the kind %q", steps, f, want)
+		}
 	}
 }

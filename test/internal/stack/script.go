@@ -4,6 +4,8 @@
 package stack
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -21,9 +23,10 @@ const (
 type script struct {
 	steps   []Line
 	next    int
-	awaited string   // the kind of event that the next step waits for
-	moment  moment   // the most recent event that a step waited for
-	fenced  *machine // the machine that was fenced last
+	awaited string              // the kind of event that the next step waits for
+	moment  moment              // the most recent event that a step waited for
+	fenced  *machine            // the machine that was fenced last
+	labels  map[string]*machine // the machines that steps have named with the argument "as"
 }
 
 // A moment is an event that a step can wait for, so that a fault hits at a critical time. Examples are the start
@@ -39,7 +42,8 @@ func (s *script) done() bool { return s.next == len(s.steps) }
 // nextStep schedules the next step. The step's arguments determine when the step runs. With the argument "on", the
 // step waits for the named kind of [moment]. With the argument "after", the step waits for the given duration.
 // With the argument "healed", the step waits until all faults have ended and the cluster is idle. Without any of
-// these arguments, the step only waits until the cluster is idle.
+// these arguments, the step only waits until the cluster is idle. An "expect" step does not wait for that
+// if it follows another one, or if it has a period of its own.
 func (w *world) nextStep() {
 	s := &w.script
 	if s.done() {
@@ -51,6 +55,9 @@ func (w *world) nextStep() {
 		s.awaited = l.text("on", "")
 		w.after(max(w.busyUntil-w.now, 0)+maxMomentWait+2*w.cfg.token, func() {
 			if s.next == index && s.awaited != "" {
+				if w.record != nil {
+					w.fail(faultyScenario, "a step's moment never came", "%q", l)
+				}
 				w.trigger(moment{kind: s.awaited})
 			}
 		})
@@ -59,6 +66,8 @@ func (w *world) nextStep() {
 		w.awaitHealing(w.now + maxSettleTime)
 	case l.has("after"):
 		w.after(l.duration("after", 0), w.runStep)
+	case l.Verb == "expect" && (l.has("within") || l.has("for") || index > 0 && s.steps[index-1].Verb == "expect"):
+		w.runStep()
 	default:
 		w.activeAt = w.now
 		w.awaitRest(w.now + maxRestWait)
@@ -92,16 +101,33 @@ func (w *world) trigger(m moment) {
 func (w *world) runStep() {
 	s := &w.script
 	l := s.steps[s.next]
+	if w.checkTargets(l); w.failure != nil {
+		return
+	}
+	if l.has("as") {
+		s.labels[l.text("as", "")] = w.pick(l.text("node", "dc"))
+	}
+	if l.Verb == "expect" {
+		if w.trace != nil { // The record omits the line, which would match itself.
+			fmt.Fprintf(w.trace, traceFormat, w.now.Seconds(), "-", l)
+		}
+		w.expect(l)
+		return
+	}
 	s.next++
 	w.logf(nil, "STEP %v", l)
+	w.record.markStep(l.Verb)
 	w.beforeStep(l)
-	stepTable()[l.Verb](w, l)
+	stepTable()[l.Verb].run(w, l)
 	w.nextStep()
 }
 
 // pick returns the machine that a selector, such as "dc" or "host:RESOURCE", refers to. If no
 // machine matches at this time, it returns the first node.
-func (w *world) pick(selector string) *machine {
+func (w *world) pick(selector string) *machine { return cmp.Or(w.find(selector), w.nodes[0]) }
+
+// find returns the machine that a selector refers to, or nil.
+func (w *world) find(selector string) *machine {
 	var m *machine
 	switch kind, name, _ := strings.Cut(selector, ":"); kind {
 	case "dc":
@@ -117,10 +143,7 @@ func (w *world) pick(selector string) *machine {
 	case "spare":
 		m = w.spareFor(name)
 	default:
-		m = w.machine(selector)
-	}
-	if m == nil {
-		return w.nodes[0]
+		m = cmp.Or(w.machine(selector), w.script.labels[selector])
 	}
 	return m
 }

@@ -23,7 +23,8 @@ const (
 
 // A Failure describes the violation of a guarantee.
 type Failure struct {
-	// Checker is "G1" to "G5", or "panic" if the product or the model panicked.
+	// Checker is "G1" to "G5", "panic" if the product or the model panicked, "expect" if an expectation
+	// is not met, or "scenario" if a step has missed its moment or its target.
 	Checker string
 	// Kind describes what went wrong. The text is the same for every seed that fails in this way.
 	Kind string
@@ -75,6 +76,7 @@ type world struct {
 	ids         int
 	transitions int
 	trace       io.Writer
+	record      *record // nil unless the scenario has expectations
 	failure     *Failure
 	finished    bool
 }
@@ -103,10 +105,13 @@ func newWorld(s Scenario, trace io.Writer) *world {
 	w := &world{cfg: readConfig(s), trace: trace, seenBoots: sightings{}}
 	w.rng = rand.New(rand.NewPCG(uint64(w.cfg.line.number("timing", 0)), 1)) //nolint:gosec // a run must be repeatable
 	w.now = time.Second                                                      // the state machines use time 0 for "never"
-	w.network.w = w
+	w.network.w, w.script.labels = w, map[string]*machine{}
 	for _, l := range s {
 		if l.isStep() {
 			w.script.steps = append(w.script.steps, l)
+		}
+		if l.Verb == "expect" {
+			w.record = &record{marks: map[string]mark{"start": {}, "step": {}}}
 		}
 	}
 	root, err := document.Parse([]byte(w.cfg.document()))
@@ -211,15 +216,26 @@ func (w *world) failWithin(limit, checker, kind, format string, args ...any) {
 	}
 }
 
+// traceFormat is the format of a line of the trace: the time, the machine and the text.
+const traceFormat = "%9.3f %-5s %s\n"
+
+func (w *world) isTraced() bool { return w.trace != nil || w.record != nil }
+
 func (w *world) logf(m *machine, format string, args ...any) {
-	if w.trace == nil {
+	if !w.isTraced() {
 		return
 	}
 	name := "-"
 	if m != nil {
 		name = m.name
 	}
-	fmt.Fprintf(w.trace, "%9.3f %-5s %s\n", w.now.Seconds(), name, fmt.Sprintf(format, args...))
+	text := fmt.Sprintf(format, args...)
+	if w.trace != nil {
+		fmt.Fprintf(w.trace, traceFormat, w.now.Seconds(), name, text)
+	}
+	if w.record != nil {
+		fmt.Fprintf(&w.record.trace, traceFormat, w.now.Seconds(), name, text)
+	}
 }
 
 // must panics if err is not nil. It is for errors that no simulated fault can cause.

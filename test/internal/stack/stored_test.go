@@ -1,0 +1,129 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+)
+
+var show = flag.Bool("show", false, "print the trace of each stored scenario that runs")
+
+// A storedScenario is one section of an archive in testdata or testdata/unfixed.
+type storedScenario struct {
+	subject, name, text string
+	isUnfixed           bool
+}
+
+var storedScenarios = sync.OnceValues(func() ([]storedScenario, error) {
+	var list []storedScenario
+	fixed, _ := filepath.Glob("testdata/*.txtar")
+	unfixed, _ := filepath.Glob("testdata/unfixed/*.txtar")
+	for i, file := range slices.Concat(fixed, unfixed) {
+		archive, err := txtar.ParseFile(file)
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range archive.Files {
+			if slices.ContainsFunc(list, func(s storedScenario) bool { return s.name == f.Name }) {
+				return nil, fmt.Errorf("%s: another scenario is already called %s", file, f.Name)
+			}
+			list = append(list, storedScenario{strings.TrimSuffix(filepath.Base(file), ".txtar"), f.Name, string(f.Data), i >= len(fixed)})
+		}
+	}
+	return list, nil
+})
+
+// loadScenario returns the stored scenario with the given name. If there is none, it reads the file with that name.
+func loadScenario(t *testing.T, name string) Scenario {
+	t.Helper()
+	list, err := storedScenarios()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if i := slices.IndexFunc(list, func(s storedScenario) bool { return s.name == name }); i >= 0 {
+		return parse(t, list[i].text)
+	}
+	text, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatalf("no stored scenario has this name: %v", err)
+	}
+	return parse(t, string(text))
+}
+
+func parse(t *testing.T, text string) Scenario {
+	t.Helper()
+	s, err := Parse(text)
+	if err != nil {
+		t.Fatalf("%v, in:\n%s", err, text)
+	}
+	return s
+}
+
+// forStored runs a subtest called SUBJECT/NAME for each fixed or for each unfixed scenario.
+func forStored(t *testing.T, isUnfixed bool, test func(t *testing.T, s Scenario, trace io.Writer)) {
+	t.Helper()
+	list, err := storedScenarios()
+	if err != nil || len(list) == 0 {
+		t.Fatalf("no scenarios in testdata: %v", err)
+	}
+	for _, s := range list {
+		if s.isUnfixed != isUnfixed {
+			continue
+		}
+		t.Run(s.subject+"/"+s.name, func(t *testing.T) {
+			if *show {
+				test(t, parse(t, s.text), os.Stdout)
+				return
+			}
+			t.Parallel()
+			test(t, parse(t, s.text), nil)
+		})
+	}
+}
+
+func TestGuaranteesHoldInStoredScenarios(t *testing.T) {
+	forStored(t, false, func(t *testing.T, s Scenario, trace io.Writer) {
+		if f := Run(s, trace); f != nil {
+			t.Error(f)
+		}
+	})
+}
+
+// The scenarios in testdata/unfixed break a guarantee. This test checks that they still do, so that a fix is noticed.
+func TestUnfixedScenariosStillFail(t *testing.T) {
+	forStored(t, true, func(t *testing.T, s Scenario, trace io.Writer) {
+		for _, s := range withEachTiming(s) {
+			if f := Run(s, trace); f != nil && f.Checker != faultyScenario && f.Checker != "panic" {
+				t.Log(s[0], f)
+				return
+			}
+		}
+		t.Error("the scenario breaks no guarantee with any timing: move it out of testdata/unfixed")
+	})
+}
+
+// withEachTiming returns the given scenario, followed by copies that use other seeds for their random delays. Many
+// seeds are needed because only some of them trigger a given race. The seeds that trigger the race also change
+// whenever the product sends an additional message.
+func withEachTiming(s Scenario) []Scenario {
+	const timings = 40
+	list := []Scenario{s}
+	at := slices.IndexFunc(s, func(l Line) bool { return l.Verb == "cluster" })
+	for timing := 0; at >= 0 && timing < timings; timing++ {
+		other := slices.Clone(s)
+		other[at] = s[at].without("timing").withArg("timing", timing)
+		list = append(list, other)
+	}
+	return list
+}
