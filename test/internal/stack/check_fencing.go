@@ -48,10 +48,6 @@ type fencingStatus struct {
 	// machine since it booted.
 	needsTicket bool
 	resets      int // how often a device has reported fencing the machine, truthfully or not
-	// lacksWatchdog is set when the machine starts an old release that has no watchdog support. After an upgrade, the
-	// flag stays set until the machine is a healthy member again. Only then can the partition with quorum learn that
-	// the machine has been upgraded.
-	lacksWatchdog bool
 	// armedWithQuorum is set once the machine has fed its watchdog while in a working ring with
 	// quorum. Until then, the cluster cannot have recorded that the machine has a watchdog.
 	armedWithQuorum bool
@@ -378,9 +374,6 @@ func (w *world) updateFencingStatus() {
 			// Forget that the machine was down. Check the controllers' process group rather than the ring, because a
 			// controller can leave and rejoin that group while its node stays in the ring.
 			st.knownDownBy = nil
-		}
-		if m.isHealthy() && !m.oldRelease {
-			st.lacksWatchdog = false
 		}
 		switch {
 		case !m.isHealthy() || m.remote == nil && w.isSplit():

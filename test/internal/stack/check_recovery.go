@@ -246,7 +246,7 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 		case w.cfg.fencing == "none" && m.fencingStatus.lastingCause == "" && gone:
 			// Without fencing, the cluster assumes that a lost node has stopped its
 			// resources.
-		case !w.canFence(able, m), w.cfg.fencing == "watchdog" && (m.fencingStatus.lacksWatchdog || m.remote != nil || detached),
+		case !w.canFence(able, m), w.cfg.fencing == "watchdog" && (m.remote != nil || detached),
 			w.showsMissingWatchdogRecord(m, able), showsUnarmedWatchdog(m, able),
 			hasGivenUpFencing(able, m):
 			w.recovery.settled = false

@@ -81,7 +81,7 @@ func (g *generator) drawBurst(isFaultless bool) {
 
 func (g *generator) drawBriefFault() Line {
 	g.daemon = "crmd"
-	l := g.drawStep(g.word("kill kill kill fail-action fail-action power-off partition fence"), false).without("for", "disk", "release")
+	l := g.drawStep(g.word("kill kill kill fail-action fail-action power-off partition fence"), false).without("for", "disk")
 	if l.Verb == "power-off" || l.Verb == "partition" {
 		return l.withArg("for", g.upTo(20*time.Second))
 	}

@@ -217,8 +217,7 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 	case "freeze":
 		return l.withArg("node", g.pickTarget(atMoment)).withArg("for", g.pickDuration())
 	case "power-off", "shutdown":
-		l = l.withArg("node", g.pickTargets(atMoment)).withArg("for", g.pickDuration()).withArg("disk", g.maybeOneOf(4, "empty"))
-		return l.withArg("release", g.oneOfIfFeature("watchdog", "", "", "first"))
+		return l.withArg("node", g.pickTargets(atMoment)).withArg("for", g.pickDuration()).withArg("disk", g.maybeOneOf(4, "empty"))
 	case "cold-start":
 		return l.withArg("first", oneOf(g, g.machine, g.node())).withArg("gap", g.maybeOneOf(80, "1s", "5s", "30s")).
 			withArg("orderly", g.maybeOneOf(50, "yes")).withArg("empty", g.maybeOneOf(25, "1", "2"))

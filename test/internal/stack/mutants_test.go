@@ -126,9 +126,6 @@ var mutants = map[string][]edit{
 			"if MUTANT && c.hasRebooted(m, o) { c.finish(m, o, \"\"); return }\n$0",
 		},
 	},
-	"node-returns-without-a-watchdog": {
-		{"crmd/local/evidence.go", "checkSelfFencing(m method, n *peer.Node) error {", "$0\nif MUTANT { return nil }"},
-	},
 	"migration-is-interrupted": {
 		{"pengine/status/migrationorder.go", "if belongs, known := BelongsToMigration(", "if MUTANT { return from }\n$0"},
 		overlookArrivals,

@@ -4,9 +4,7 @@
 package stack
 
 import (
-	"cmp"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"go/parser"
 	"go/token"
@@ -21,9 +19,6 @@ import (
 
 	"github.com/quorate/quorate/internal/testkit/tier"
 )
-
-var keepMutants = flag.String("keep-mutants", "",
-	"keep the program with the mutants in this `file`; QUORATE_MUTANT selects one")
 
 // mutantSwitch is a source file that is added to each edited package. All mutants are compiled into
 // one program, and the variable in this file selects the active one.
@@ -73,7 +68,7 @@ func mutatedSources(t *testing.T) map[string]string {
 func TestMutantsMatchCurrentSource(t *testing.T) {
 	mutatedSources(t)
 	for name := range mutants {
-		readScenario(t, filepath.Join("testdata", name+".txt"))
+		loadScenario(t, name)
 	}
 }
 
@@ -95,7 +90,7 @@ func buildMutants(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program := cmp.Or(*keepMutants, filepath.Join(dir, "mutants.test"))
+	program := filepath.Join(dir, "mutants.test")
 	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-s",
 		"-overlay", write("overlay.json", overlay), "-o", program)
 	if out, err := build.CombinedOutput(); err != nil {
@@ -128,7 +123,7 @@ func TestMutantsAreCaught(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(mutants)) {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "scenario.txt")
-			for _, s := range withEachTiming(readScenario(t, "testdata/"+name+".txt")) {
+			for _, s := range withEachTiming(loadScenario(t, name)) {
 				if err := os.WriteFile(file, []byte(s.String()), 0o600); err != nil {
 					t.Fatal(err)
 				}

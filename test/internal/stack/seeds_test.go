@@ -216,23 +216,10 @@ func TestReplayScenarioFromCommandLine(t *testing.T) {
 	if seed, err := strconv.ParseUint((*replay)[len(prefix):], 10, 64); err == nil && generators[prefix] != nil {
 		s = generators[prefix](seed)
 	} else {
-		s = readScenario(t, *replay)
+		s = loadScenario(t, *replay)
 	}
 	fmt.Print(s)
 	if f := Run(s, os.Stdout); f != nil {
 		t.Fatal(f)
 	}
-}
-
-func readScenario(t *testing.T, file string) Scenario {
-	t.Helper()
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := Parse(string(text))
-	if err != nil {
-		t.Fatalf("%s: %v", file, err)
-	}
-	return s
 }
