@@ -88,7 +88,9 @@ func (w *world) cleanUp(l Line) { w.eraseHistory(l, true) }
 func (w *world) eraseHistory(l Line, failuresOnly bool) {
 	req := crmd.CleanupRequest{FailuresOnly: failuresOnly}
 	if r := w.pickResource(l); r != nil && r.kind != "unique" {
-		req.Resource = r.name
+		req.Resource = r.id()
+	} else if far := w.machine(l.text("resource", "")); far != nil {
+		req.Resource = far.name
 	}
 	if l.has("node") {
 		req.Node = w.pick(l.text("node", "")).name
@@ -120,6 +122,16 @@ func (w *world) unfenceByHand(l Line) {
 		return
 	}
 	w.command(l, func(t step.Token) step.Event { return step.Fence{Token: t, Node: target.name, Action: "on"} }, nil)
+}
+
+// confirmFencing runs stonith_admin --confirm. Like a careful administrator, it confirms only a machine that is off.
+func (w *world) confirmFencing(l Line) {
+	target := w.pick(l.text("node", "node1"))
+	if target.on {
+		return
+	}
+	target.fencingStatus.lostServices = nil
+	w.command(l, func(t step.Token) step.Event { return step.ConfirmFenced{Token: t, Node: target.name} }, nil)
 }
 
 // setTerminate sets the transient attribute "terminate", which asks the cluster to fence a node.
@@ -154,11 +166,7 @@ func (w *world) unmanage(l Line) {
 		if r != nil {
 			return "", r.attribute("meta_attributes", "meta", "is-managed", fmt.Sprint(!on))
 		}
-		var x xmlText
-		x.add(`<nodes><node id="%d" uname="%s"><instance_attributes id="%[2]s-attrs">`, m.id, m.name)
-		x.pair(m.name, "maintenance", fmt.Sprint(on))
-		x.add(`</instance_attributes></node></nodes>`)
-		return "", x.String()
+		return "", m.attribute("maintenance", fmt.Sprint(on))
 	})
 }
 
@@ -170,11 +178,7 @@ func (w *world) standby(l Line) {
 			// to the CIB. The real tools skip such a node too.
 			return "", ""
 		}
-		var x xmlText
-		x.add(`<nodes><node id="%d" uname="%s"><instance_attributes id="%[2]s-attrs">`, m.id, m.name)
-		x.pair(m.name, "standby", fmt.Sprint(on))
-		x.add(`</instance_attributes></node></nodes>`)
-		return "", x.String()
+		return "", m.attribute("standby", fmt.Sprint(on))
 	})
 }
 
@@ -242,13 +246,18 @@ func (w *world) deleteResource(l Line) {
 }
 
 // setParameter changes the resource parameter "size", which forces a restart. If the step has the
-// argument "reload", setParameter changes the reloadable parameter "tune" instead.
+// argument "reload", setParameter changes the reloadable parameter "tune" instead. If the step has the
+// argument "agent", setParameter changes the type of the resource's agent.
 func (w *world) setParameter(l Line) {
 	name := "size"
 	if l.has("reload") {
 		name = "tune"
 	}
-	if r := w.pickResource(l); r != nil {
+	switch r := w.pickResource(l); {
+	case r == nil:
+	case l.has("agent"):
+		w.configure(l, "", r.inSection(fmt.Sprintf(`<primitive id="%s" type="%s"/>`, r.id(), l.text("agent", ""))))
+	default:
 		w.configure(l, "", r.attribute("instance_attributes", "params", name, fmt.Sprint(w.script.next)))
 	}
 }
@@ -256,11 +265,23 @@ func (w *world) setParameter(l Line) {
 // attribute returns a resources section that sets one attribute of the resource.
 func (r *resource) attribute(tag, set, name, value string) string {
 	var x xmlText
-	x.add(`<primitive id="%s"><%s id="%[1]s-%[3]s">`, r.name, tag, set)
+	if r.isContainer {
+		x.add(`<%s id="%s-%s">`, tag, r.bundle, set)
+		x.pair(r.bundle, name, value)
+		x.add(`</%s>`, tag)
+		return r.inSection(x.String())
+	}
+	x.add(`<primitive id="%s"><%s id="%s-%s">`, r.id(), tag, r.name, set)
 	x.pair(r.name, name, value)
 	x.add(`</%s></primitive>`, tag)
-	text := x.String()
-	if r.cloned() {
+	return r.inSection(x.String())
+}
+
+// inSection wraps a primitive element in the resource's parents, up to the resources section.
+func (r *resource) inSection(text string) string {
+	if r.bundle != "" {
+		text = fmt.Sprintf(`<bundle id="%s">%s</bundle>`, r.bundle, text)
+	} else if r.cloned() {
 		text = fmt.Sprintf(`<clone id="%s">%s</clone>`, r.topLevelID(), text)
 	}
 	if r.group != "" {

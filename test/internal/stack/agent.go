@@ -32,6 +32,7 @@ type service struct {
 	name     string // the name of the instance
 	spec     *resource
 	size     string // the value of "size" that the service was started with
+	agent    string // the type of the agent that started the service; no other agent can see it
 	started  bool   // the start has completed
 	promoted bool   // set from the beginning of a promotion to the end of a demotion
 	sick     bool   // the service runs, but its monitor fails
@@ -58,6 +59,7 @@ func (s *service) healthy() bool { return s.active() && s.started && !s.sick && 
 // An agentFault is an injected fault that affects the next run of one action of a resource.
 type agentFault struct {
 	resource, action string
+	on               *machine      // nil if the fault applies to any machine
 	how              string        // "error", "timeout", "unkillable", or "degraded" for a monitor
 	lasts            time.Duration // how long an unkillable agent keeps running after its timeout
 }
@@ -90,6 +92,10 @@ func (r *agentRun) begin() {
 		return
 	}
 	r.spec = w.cfg.resource(op.Resource)
+	if r.spec != nil {
+		r.op.Resource = r.spec.serviceName(op.Resource)
+		op = r.op
+	}
 	takes := w.randomBetween(5*time.Millisecond, 50*time.Millisecond)
 	if r.spec != nil && op.Interval == 0 {
 		w.logf(r.m, "agent: %s of %s begins", op.Action, op.Resource)
@@ -206,7 +212,7 @@ func (r *agentRun) exit() {
 func (r *agentRun) takeFault() agentFault {
 	faults := r.w.agentFaults
 	i := slices.IndexFunc(faults, func(f agentFault) bool {
-		return r.spec != nil && f.resource == r.spec.name && f.action == actionName(r.op)
+		return r.spec != nil && f.resource == r.spec.name && f.action == actionName(r.op) && (f.on == nil || f.on == r.m)
 	})
 	if i < 0 {
 		return agentFault{}
@@ -233,8 +239,13 @@ func (r *agentRun) applyEarlyEffects() {
 	case "start":
 		w.checkStart(r.m, r.spec, op.Resource)
 		r.m.fencingStatus.needsTicket = r.m.fencingStatus.needsTicket || r.spec.line.text("ticket", "") == "fence"
+		if s.active() && s.agent != op.Agent.Type {
+			w.fail("G1", "started beside the service of its former agent", "%s on %s", s.name, r.m.name)
+		}
 		if !s.active() {
-			r.m.services[op.Resource] = &service{name: op.Resource, spec: r.spec, size: op.Params["size"], startedAt: w.now}
+			r.m.services[op.Resource] = &service{
+				name: op.Resource, spec: r.spec, size: op.Params["size"], agent: op.Agent.Type, startedAt: w.now,
+			}
 		}
 	case "promote":
 		if s.active() {
@@ -349,7 +360,8 @@ func (r *agentRun) stop(s *service) {
 		return
 	}
 	params := r.op.Params
-	if s.active() && (params["name"] != r.spec.name || params["size"] != s.size && !s.forgotten && !s.arriving) {
+	isOther := params["name"] != r.spec.name && !r.spec.isContainer || r.op.Agent.Type != s.agent
+	if s.active() && (isOther || params["size"] != s.size && !s.forgotten && !s.arriving) {
 		r.w.logf(r.m, "agent: the stop of %s has the wrong parameters and stops nothing", s.name)
 		s.leaked, s.waived = true, false
 		r.w.checkLeak(r.m, s)
@@ -365,7 +377,7 @@ func (r *agentRun) monitor(s *service) lrmd.ExitCode {
 		delete(r.m.services, s.name)
 	}
 	switch {
-	case !s.active():
+	case !s.active() || s.agent != r.op.Agent.Type:
 		return outcome.NotRunning
 	case s.sick && s.promoted:
 		return outcome.FailedPromoted
@@ -420,7 +432,7 @@ func (r *agentRun) setScore(s *service) {
 		return
 	}
 	server := via.cib
-	up := cib.AttrUpdate{Node: r.m.name, Name: "master-" + r.spec.name, Value: "5"}
+	up := cib.AttrUpdate{Node: r.m.name, Name: "master-" + r.spec.id(), Value: "5"}
 	if s.promoted {
 		up.Value = "10"
 	}

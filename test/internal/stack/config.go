@@ -35,9 +35,13 @@ type resource struct {
 	name   string
 	kind   string // "primitive", "vm", "clone", "unique" or "promotable"
 	group  string
+	bundle string
 	guest  string    // the guest node that runs inside the resource
 	first  *resource // the resource that must be started or promoted before this one
 	beside bool      // this resource is also colocated with its prerequisite
+
+	isContainer bool     // the resource is a container of a bundle
+	renamedTo   []string // the IDs that "rename" steps have given the resource
 
 	// endedWithoutStop is set when an instance has crashed or lost power. The cluster cannot notice
 	// that at once, so dependent resources may keep running for a while.
@@ -56,6 +60,8 @@ func readConfig(s Scenario) *config {
 			c.addCircuit(l)
 		case "remote":
 			c.remotes = append(c.remotes, l)
+		case "bundle":
+			c.addBundle(l)
 		case "resource":
 			c.addResource(l, l.text("name", "r"))
 			for i := 2; i <= l.number("copies", 1); i++ {
@@ -85,6 +91,9 @@ func (c *config) addResource(l Line, name string) {
 	if r.kind == "primitive" {
 		r.group = l.text("group", "")
 	}
+	if l.has("bundle") {
+		c.putInBundle(r, l.text("bundle", ""))
+	}
 	if !r.cloned() {
 		r.guest = l.text("guest", "")
 	}
@@ -103,11 +112,17 @@ func (c *config) addResource(l Line, name string) {
 func (c *config) resource(instance string) *resource {
 	name, _, _ := strings.Cut(instance, ":")
 	for _, r := range c.resources {
-		if r.name == name {
+		if r.name == name || slices.Contains(r.renamedTo, name) {
 			return r
 		}
 	}
 	return nil
+}
+
+// checks reports whether a guarantee is checked. A scenario with edits that the checkers cannot follow switches G3 or G4
+// off, and states its outcome in "expect" steps instead.
+func (c *config) checks(guarantee string) bool {
+	return !strings.Contains(c.line.text("unchecked", ""), guarantee)
 }
 
 func (c *config) twoNode() bool { return c.nodes == 2 }
@@ -116,8 +131,19 @@ func (r *resource) cloned() bool { return r.kind != "primitive" && r.kind != "vm
 
 // topLevelID returns the ID that constraints use for the resource.
 func (r *resource) topLevelID() string {
-	if r.cloned() {
+	switch {
+	case r.bundle != "":
+		return r.bundle
+	case r.cloned():
 		return r.name + "-clone"
+	}
+	return r.id()
+}
+
+// id returns the current ID of the resource's primitive.
+func (r *resource) id() string {
+	if n := len(r.renamedTo); n > 0 {
+		return r.renamedTo[n-1]
 	}
 	return r.name
 }
@@ -146,6 +172,14 @@ func (x *xmlText) pair(owner, name, value string) {
 	}
 }
 
+// pairsIn adds an nvpair element for each word of a list such as "clone-min=2 ordered=true".
+func (x *xmlText) pairsIn(owner, list string) {
+	for word := range strings.FieldsSeq(list) {
+		name, value, _ := strings.Cut(word, "=")
+		x.pair(owner, name, value)
+	}
+}
+
 // document returns the CIB that the cluster starts with.
 func (c *config) document() string {
 	var x xmlText
@@ -169,6 +203,9 @@ func (c *config) document() string {
 	x.add(`</resources><constraints>`)
 	for _, r := range c.resources {
 		c.writeConstraints(&x, r)
+	}
+	for _, l := range c.remotes {
+		c.writeConstraints(&x, &resource{line: l, name: l.text("name", "far"), kind: "primitive", first: c.resource(l.text("after", ""))})
 	}
 	x.add(`</constraints>`)
 	c.writeTopology(&x)
@@ -194,6 +231,7 @@ func (c *config) writeOptions(x *xmlText) {
 		x.pair("option", name, c.line.text(name, ""))
 	}
 	x.pairsOf("option", c.line, extraClusterOptions)
+	x.pairsIn("option", c.line.text("options", ""))
 	x.add(`</cluster_property_set></crm_config>`)
 }
 
@@ -206,12 +244,22 @@ func (c *config) writeResources(x *xmlText) {
 		x.add(`<primitive id="%s" class="ocf" provider="pacemaker" type="remote">`, name)
 		x.add(`<instance_attributes id="%s-params">`, name)
 		x.pair(name, "reconnect_interval", l.text("reconnect", ""))
-		x.add(`</instance_attributes><operations><op id="%s-start" name="start" interval="0" timeout="20s"/>`, name)
+		x.add(`</instance_attributes>`)
+		if l.has("meta") {
+			x.add(`<meta_attributes id="%s-meta">`, name)
+			x.pairsIn(name, l.text("meta", ""))
+			x.add(`</meta_attributes>`)
+		}
+		x.add(`<operations><op id="%s-start" name="start" interval="0" timeout="20s"/>`, name)
 		x.add(`<op id="%s-monitor" name="monitor" interval="10s" timeout="20s"/></operations></primitive>`, name)
 	}
 	written := map[string]bool{}
 	for _, r := range c.resources {
 		switch {
+		case r.bundle != "":
+			if r == c.containersOf(r.bundle)[0] {
+				c.writeBundle(x, r)
+			}
 		case r.group == "":
 			r.write(x)
 		case !written[r.group]:
@@ -234,6 +282,7 @@ func (r *resource) write(x *xmlText) {
 		x.pair(r.topLevelID(), "notify", r.line.text("notify", ""))
 		x.pair(r.topLevelID(), "priority", r.line.text("priority", ""))
 		x.pairsOf(r.topLevelID(), r.line, extraCloneOptions)
+		x.pairsIn(r.topLevelID(), r.line.text("clone-meta", ""))
 		if r.kind == "unique" {
 			x.pair(r.topLevelID(), "globally-unique", "true")
 			x.pair(r.topLevelID(), "clone-node-max", "2")
@@ -244,7 +293,11 @@ func (r *resource) write(x *xmlText) {
 		x.add(`</meta_attributes>`)
 		defer x.add(`</clone>`)
 	}
-	x.add(`<primitive id="%s" class="ocf" provider="test" type="Service">`, r.name)
+	r.writePrimitive(x)
+}
+
+func (r *resource) writePrimitive(x *xmlText) {
+	x.add(`<primitive id="%s" class="ocf" provider="test" type="Service">`, r.id())
 	x.add(`<instance_attributes id="%s-params">`, r.name)
 	x.pair(r.name, "name", r.name)
 	x.pair(r.name, "size", "0")
@@ -254,6 +307,7 @@ func (r *resource) write(x *xmlText) {
 	}
 	x.pair(r.name, "remote-node", r.guest)
 	x.pairsOf(r.name, r.line, extraPrimitiveOptions)
+	x.pairsIn(r.name, r.line.text("meta", ""))
 	if r.kind == "vm" && !r.line.has("allow-migrate") {
 		x.pair(r.name, "allow-migrate", "true")
 	}
@@ -293,7 +347,7 @@ func (r *resource) onFailAttr(action string, isPromoted bool) string {
 
 func (c *config) writeConstraints(x *xmlText, r *resource) {
 	if node := r.line.text("prefer", ""); node != "" && !r.cloned() {
-		x.add(`<rsc_location id="prefer-%s" rsc="%[1]s" node="%s" score="200"/>`, r.name, node)
+		x.add(`<rsc_location id="prefer-%s" rsc="%s" node="%s" score="200"/>`, r.name, r.topLevelID(), node)
 	}
 	if policy := r.line.text("ticket", ""); policy != "" {
 		x.add(`<rsc_ticket id="ticket-%s" rsc="%s" ticket="site" loss-policy="%s"/>`, r.name, r.topLevelID(), policy)
@@ -305,10 +359,10 @@ func (c *config) writeConstraints(x *xmlText, r *resource) {
 	if r.first.kind == "promotable" {
 		action, role = "promote", "Promoted"
 	}
-	x.add(`<rsc_order id="order-%s" first="%s" first-action="%s" then="%[1]s" then-action="start"/>`,
-		r.name, r.first.topLevelID(), action)
+	x.add(`<rsc_order id="order-%s" first="%s" first-action="%s" then="%s" then-action="start"/>`,
+		r.name, r.first.topLevelID(), action, r.topLevelID())
 	if r.beside {
-		x.add(`<rsc_colocation id="beside-%s" rsc="%[1]s" with-rsc="%s" with-rsc-role="%s" score="INFINITY"/>`,
-			r.name, r.first.topLevelID(), role)
+		x.add(`<rsc_colocation id="beside-%s" rsc="%s" with-rsc="%s" with-rsc-role="%s" score="INFINITY"/>`,
+			r.name, r.topLevelID(), r.first.topLevelID(), role)
 	}
 }

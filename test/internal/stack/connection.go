@@ -6,7 +6,8 @@ package stack
 import "fmt"
 
 // changeConnection edits the connection of the remote node. The argument "do" selects the edit: "disable" stops the
-// connection, and "set" changes a reloadable parameter. If the step has a duration, a disabled connection is enabled
+// connection, "set" changes a reloadable parameter, and "move" bans the connection from its cluster node.
+// If the step has a duration, a disabled connection is enabled
 // again when that duration has passed.
 func (w *world) changeConnection(l Line) {
 	const name = "far"
@@ -23,6 +24,9 @@ func (w *world) changeConnection(l Line) {
 			}
 			return "", conn.attribute("meta_attributes", "meta", "target-role", role)
 		})
+	case "move":
+		w.configure(l, "", fmt.Sprintf(
+			`<constraints><rsc_location id="ban-far" rsc="far" node="%s" score="-INFINITY"/></constraints>`, w.pickNode(name).name))
 	case "set":
 		w.configure(l, "", conn.attribute("instance_attributes", "params", "reconnect_interval", fmt.Sprint(30+w.script.next, "s")))
 	}

@@ -212,6 +212,7 @@ func (c *controller) checkAccess(a step.CheckAccess) {
 func (w *world) onFenceAgentStart(run agentStart) {
 	m, circuit := run.target, run.device.circuit
 	w.logf(run.by, "the fence agent starts: %s %s with %s %s", run.action, m.name, run.device.name, run.fault)
+	w.onFenceRun(run)
 	if run.action == "on" {
 		w.trigger(moment{kind: "unfence", node: m, peer: run.by})
 		return

@@ -192,7 +192,11 @@ func (e *executor) report(res lrmd.Result) {
 			fmt.Sprint("exit ", int(res.ExitCode), " ", res.Status, " ", res.ExitReason))
 	}
 	activeAt := e.w.activeAt
-	e.w.onResult(e.m, res)
+	checked := res
+	if r := e.w.cfg.resource(res.Op.Resource); r != nil {
+		checked.Op.Resource = r.serviceName(res.Op.Resource)
+	}
+	e.w.onResult(e.m, checked)
 	if e.w.isEndlessReconnect(res.Op) {
 		e.w.activeAt = activeAt
 	}

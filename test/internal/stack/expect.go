@@ -177,6 +177,9 @@ func (w *world) matchesCIB(m *machine, xpath string) (bool, error) {
 	return err == nil, err
 }
 
+// connectionVerbs lists the steps whose argument "resource" can also name the connection of a remote or guest node.
+var connectionVerbs = []string{"defect", "refresh", "cleanup"}
+
 // checkTargets fails the run if a step names a machine, a resource or a device that does not exist. It applies only to
 // scenarios with expectations, because generated and shrunk scenarios rely on the defaults in those cases.
 func (w *world) checkTargets(l Line) {
@@ -188,7 +191,7 @@ func (w *world) checkTargets(l Line) {
 		exists := true
 		switch {
 		case a.Name == "resource":
-			exists = w.pickResource(l) != nil
+			exists = w.pickResource(l) != nil || w.machine(a.Value) != nil && slices.Contains(connectionVerbs, l.Verb)
 		case a.Name == "device":
 			exists = slices.ContainsFunc(w.cfg.devices, func(d *device) bool { return d.name == a.Value })
 		case types[a.Name] == "M" && a.Value != "all" && (a.Value != "none" || l.Verb != "expect"):

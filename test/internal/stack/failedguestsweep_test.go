@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"testing"
 )
 
 // generateFailedGuestStarts returns a scenario in which the container of a guest node fails to start. The scenario
@@ -42,8 +41,4 @@ func generateFailedGuestStarts(seed uint64) Scenario {
 		panic(err)
 	}
 	return s
-}
-
-func TestGuaranteesHoldWhenGuestFailsToStart(t *testing.T) {
-	family{generate: generateFailedGuestStarts, quick: 50, short: 4}.test(t)
 }

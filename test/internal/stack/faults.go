@@ -6,6 +6,8 @@ package stack
 import (
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/lrmd"
 )
 
 // defaultLength is how long a fault lasts if its step does not say.
@@ -192,6 +194,10 @@ func (w *world) fillDisk(l Line) {
 // only its monitor fails.
 func (w *world) breakService(l Line) {
 	m, s := w.instanceOf(w.pickResource(l))
+	if s != nil && l.has("node") {
+		m = w.pick(l.text("node", ""))
+		s = m.services[s.name]
+	}
 	switch {
 	case s == nil || !s.started:
 	case l.has("sick"):
@@ -211,8 +217,13 @@ func (w *world) failAction(l Line) {
 	if r == nil {
 		return
 	}
+	var on *machine
+	if l.has("node") {
+		on = w.pick(l.text("node", ""))
+	}
 	for range l.number("times", 1) {
 		w.agentFaults = append(w.agentFaults, agentFault{
+			on:       on,
 			resource: r.name,
 			action:   l.text("action", "start"),
 			how:      l.text("how", "error"),
@@ -230,4 +241,22 @@ func (w *world) breakDevice(l Line) {
 		}
 	}
 	w.afterFault(length(l), func() {})
+}
+
+// breakPath makes a fence device, or all devices, unusable from some nodes for the rest of the run.
+func (w *world) breakPath(l Line) {
+	for _, m := range w.pickAll(l.text("node", "dc")) {
+		for _, d := range w.cfg.devices {
+			if l.text("device", d.name) == d.name {
+				w.badPaths = append(w.badPaths, badPath{m.name, d.name, l.text("how", "fails")})
+			}
+		}
+	}
+}
+
+// addDefect makes an action fail on some machines for the rest of the run. With code=0, the action times out.
+func (w *world) addDefect(l Line) {
+	for _, m := range w.pickAll(l.text("node", "dc")) {
+		w.defects = append(w.defects, defect{m.name, l.text("resource", ""), l.text("action", "start"), lrmd.ExitCode(l.number("code", 1))})
+	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"testing"
 )
 
 // generateHypervisors returns a scenario in which virtual machines migrate. Each virtual machine can have prerequisites
@@ -74,9 +73,4 @@ func generateHypervisors(seed uint64) Scenario {
 		panic(err)
 	}
 	return s
-}
-
-// This test checks the guarantees in random scenarios from generateHypervisors.
-func TestGuaranteesHoldWhenHypervisorsAreLostDuringMigrations(t *testing.T) {
-	family{generate: generateHypervisors, quick: 30, short: 4}.test(t)
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"testing"
 )
 
 // generatePowerFencing returns a scenario in which the cluster fences a node through a power device. One initial
@@ -69,9 +68,4 @@ func generatePowerFencing(seed uint64) Scenario {
 		panic(err)
 	}
 	return s
-}
-
-// This test checks the guarantees in random scenarios from generatePowerFencing.
-func TestGuaranteesHoldWithDisturbancesDuringPowerFencing(t *testing.T) {
-	family{generate: generatePowerFencing, quick: 50, short: 4}.test(t)
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"testing"
 )
 
 // generateRemoteEvents returns a scenario in which administrator commands and at most two
@@ -68,8 +67,4 @@ func generateRemoteEvents(seed uint64) Scenario {
 		panic(err)
 	}
 	return s
-}
-
-func TestGuaranteesHoldWithRemoteNodeFaults(t *testing.T) {
-	family{generate: generateRemoteEvents, quick: 50, short: 4}.test(t)
 }

@@ -113,6 +113,17 @@ func (l Line) text(name, otherwise string) string {
 	return otherwise
 }
 
+// values returns the values of an argument that may occur several times.
+func (l Line) values(name string) []string {
+	var list []string
+	for _, a := range l.Args {
+		if a.Name == name {
+			list = append(list, a.Value)
+		}
+	}
+	return list
+}
+
 func (l Line) has(name string) bool { return l.text(name, "") != "" }
 
 func (l Line) number(name string, otherwise int) int {

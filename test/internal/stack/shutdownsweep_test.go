@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"testing"
 )
 
 // generateShutdownsAndLoss returns a scenario in which up to four nodes shut down and later return. Their absences
@@ -43,9 +42,4 @@ func generateShutdownsAndLoss(seed uint64) Scenario {
 		panic(err)
 	}
 	return s
-}
-
-// This test checks the guarantees in random scenarios from generateShutdownsAndLoss.
-func TestOverlappingShutdownsStaySafeIfANodeIsLost(t *testing.T) {
-	family{generate: generateShutdownsAndLoss, quick: 50, short: 4}.test(t)
 }

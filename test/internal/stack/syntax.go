@@ -30,13 +30,16 @@ const (
 var configSyntax = map[string]string{
 	"cluster": "nodes=N token=D fencing=device|watchdog|none fence-time=D fence-lag=D boot-time=D start-spread=D " +
 		"compute-time=D latency=D small=S unplugged=S timing=N start-standby=S evidence=true|late|wrong " +
-		"auto-tie-breaker=S faults=none no-quorum-policy=S batch-limit=N node-action-limit=N stonith-action=reboot|off" +
+		"auto-tie-breaker=S faults=none no-quorum-policy=S batch-limit=N node-action-limit=N stonith-action=reboot|off " +
+		"options=S check=promised unchecked=G3|G4|G3,G4" +
 		syntaxOf(extraClusterOptions, extraOperationOptions),
 	"device": "kind=switch|strips|fabric|reservation level=N time=D delay=S action-limit=N paths=N",
-	"remote": "name=S reconnect=S",
+	"remote": "name=S reconnect=S prefer=S after=S meta=S",
+	"bundle": "name=S replicas=N prefer=S start=D stop=D meta=S",
+	"cib":    "xml=S remove=S",
 	"resource": "name=S kind=primitive|vm|clone|unique|promotable copies=N group=S guest=S after=S beside=S prefer=S " +
 		"max=N notify=S priority=S on-fail=S on-fail-of=S failure-timeout=S migration-threshold=N ticket=S " +
-		"second-monitor=D start-delay=D start-delay-of=S degraded=S pull=S " +
+		"second-monitor=D start-delay=D start-delay-of=S degraded=S pull=S bundle=S meta=S clone-meta=S " +
 		strings.ReplaceAll(actionWords+"|", "|", "=D ") + syntaxOf(extraPrimitiveOptions, extraCloneOptions),
 }
 
@@ -60,9 +63,11 @@ func stepTable() map[string]verb {
 		"partition":     {(*world).partition, "node=M for=D one-way=S"},
 		"step-clock":    {(*world).stepClock, "node=M by=D"},
 		"fill-disk":     {(*world).fillDisk, "node=M for=D of=journal|cib"},
-		"crash-service": {(*world).breakService, "resource=S sick=S"},
-		"fail-action":   {(*world).failAction, "resource=S times=N for=D how=error|timeout|unkillable|degraded action=notify|" + actionWords},
+		"crash-service": {(*world).breakService, "resource=S node=M sick=S"},
+		"fail-action":   {(*world).failAction, "resource=S node=M times=N for=D how=error|timeout|unkillable|degraded action=notify|" + actionWords},
 		"break-device":  {(*world).breakDevice, "device=S for=D how=fails|hangs|slow|late|lies|denies"},
+		"break-path":    {(*world).breakPath, "node=M device=S how=fails|hangs|missing"},
+		"defect":        {(*world).addDefect, "node=M resource=S code=N action=notify|" + actionWords},
 
 		"unfence":       {(*world).unfenceByHand, "node=M"},
 		"restart-lrmd":  {(*world).restartExecutor, "node=M"},
@@ -79,9 +84,14 @@ func stepTable() map[string]verb {
 		"ban":           {(*world).ban, "resource=S node=M for=D"},
 		"delete":        {(*world).deleteResource, "resource=S for=D"},
 		"disable":       {(*world).disable, "resource=S for=D"},
-		"set":           {(*world).setParameter, "resource=S reload=S"},
+		"set":           {(*world).setParameter, "resource=S reload=S agent=S"},
+		"attribute":     {(*world).setAttribute, "resource=S node=M name=S value=S transient=S"},
+		"option":        {(*world).setOption, "name=S value=S"},
+		"edit":          {(*world).edit, "xml=S remove=S"},
+		"rename":        {(*world).rename, "resource=S to=S"},
+		"confirm":       {(*world).confirmFencing, "node=M"},
 		"ticket":        {(*world).setTicket, "revoke=S"},
-		"connection":    {(*world).changeConnection, "do=disable|set for=D"},
+		"connection":    {(*world).changeConnection, "do=disable|set|move for=D"},
 		"add-node":      {(*world).joinNewNode, ""},
 		"remove-node":   {(*world).removeNode, "node=M"},
 

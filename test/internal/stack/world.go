@@ -36,14 +36,8 @@ type Failure struct {
 	Limit string
 }
 
-// Signature returns a key for grouping similar failures. It consists of the checker, the kind of
-// failure and any known limit.
-func (f *Failure) Signature() string {
-	if f.Limit != "" {
-		return f.Checker + ": " + f.Kind + " (known limit: " + f.Limit + ")"
-	}
-	return f.Checker + ": " + f.Kind
-}
+// Signature returns a key for grouping similar failures.
+func (f *Failure) Signature() string { return f.Checker + ": " + f.Kind }
 
 func (f *Failure) Error() string {
 	return fmt.Sprintf("%s: %s (at %v)", f.Signature(), f.Detail, f.At.Round(time.Millisecond))
@@ -71,6 +65,7 @@ type world struct {
 
 	recovery      recovery
 	ledger        writeLog
+	promise       promise
 	noCauseToStop bool // nothing has happened that could be a reason to stop a healthy service
 
 	ids         int
@@ -83,8 +78,9 @@ type world struct {
 
 // Run runs a scenario and returns the first guarantee that it breaks, or nil. If trace is
 // not nil, Run logs every event there. The result depends only on the scenario.
-func Run(s Scenario, trace io.Writer) (failure *Failure) {
-	w := newWorld(s, trace)
+func Run(s Scenario, trace io.Writer) *Failure { return newWorld(s, trace).run() }
+
+func (w *world) run() (failure *Failure) {
 	defer func() {
 		if fault := recover(); fault != nil {
 			kind, _, _ := strings.Cut(fmt.Sprint(fault), "\n")
@@ -96,6 +92,7 @@ func Run(s Scenario, trace io.Writer) (failure *Failure) {
 		w.advance()
 		if events > maxEvents || w.transitions > maxTransitions {
 			w.fail("G4", "the cluster spins", "%d transitions and %d events", w.transitions, events)
+			w.finished = true
 		}
 	}
 	return w.failure
@@ -116,6 +113,11 @@ func newWorld(s Scenario, trace io.Writer) *world {
 	}
 	root, err := document.Parse([]byte(w.cfg.document()))
 	must(err)
+	for _, l := range s {
+		if l.Verb == "cib" {
+			root = w.edited(root, l)
+		}
+	}
 	for range w.cfg.nodes {
 		w.addNode().disk.stored = root
 	}
@@ -150,7 +152,7 @@ const tickInterval = time.Second
 
 func (w *world) tick() {
 	w.updateFencingStatus()
-	owed := w.checkRecovery()
+	owed := w.cfg.checks("G4") && w.checkRecovery()
 	owed = w.checkTerminations() || owed
 	if w.script.done() && w.now > w.faultsUntil {
 		switch {
@@ -159,6 +161,7 @@ func (w *world) tick() {
 			w.finished = true
 		case w.now > w.faultsUntil+maxSettleTime:
 			w.fail("G4", "the cluster never comes to rest", "%v after the last fault", maxSettleTime)
+			w.finished = true
 		}
 	}
 	w.after(tickInterval, w.tick)
@@ -204,14 +207,23 @@ func (w *world) newID() string {
 	return fmt.Sprintf("%08x-0000-4000-8000-%012d", w.rng.Uint32(), w.ids)
 }
 
+// fail ends the run with a failure, unless the guarantee does not apply to the run.
 func (w *world) fail(checker, kind, format string, args ...any) {
-	w.failWithin("", checker, kind, format, args...)
+	if !w.waives(checker) && w.cfg.checks(checker) {
+		w.failAlways(checker, kind, format, args...)
+	}
 }
 
-// failWithin is like fail, but also names the known limit that explains the failure, if there is one.
+// failWithin is like fail, but does nothing if a known limit explains the failure.
 func (w *world) failWithin(limit, checker, kind, format string, args ...any) {
+	if limit == "" {
+		w.fail(checker, kind, format, args...)
+	}
+}
+
+func (w *world) failAlways(checker, kind, format string, args ...any) {
 	if w.failure == nil {
-		w.failure = &Failure{checker, kind, fmt.Sprintf(format, args...), w.now, limit}
+		w.failure = &Failure{Checker: checker, Kind: kind, Detail: fmt.Sprintf(format, args...), At: w.now}
 		w.logf(nil, "FAILURE %v", w.failure)
 	}
 }
