@@ -54,11 +54,15 @@ func (w *world) configureFor(l Line, change func(on bool) (options, sections str
 	}
 }
 
+// submit sends an administrator's write. If the node would refuse a change of the configuration because a merge could
+// discard it, the administrator forces the change. A forced change does not count as acknowledged.
 func (w *world) submit(s *cibServer, req cib.Request, acknowledged func()) {
 	s.post(requestStream, func() {
-		s.write(req, func(_ cib.Result, err error) {
+		isConfiguration := req.Section != "status"
+		isForced := isConfiguration && s.core.Isolation() != ""
+		s.write(req, isConfiguration && !isForced, func(_ cib.Result, err error) {
 			w.logf(s.m, "the administrator's write ends: %v", err)
-			if err == nil {
+			if err == nil && !isForced {
 				acknowledged()
 			}
 		})

@@ -58,7 +58,7 @@ func (w *writer) next() {
 		if w.c.w.isTraced() {
 			w.c.w.logf(w.c.m, "write: %s %s %s", a.Req.Op, a.Req.XPath, a.Req.Data)
 		}
-		w.send(tokens, a.Durable, 0, func(s *cibServer, done func(cib.Result, error)) { s.write(a.Req, done) })
+		w.send(tokens, a.Durable, 0, func(s *cibServer, done func(cib.Result, error)) { s.write(a.Req, false, done) })
 	case step.Attr:
 		a.Up.ID = id
 		w.c.w.logf(w.c.m, "write: attribute %s of %s = %q", a.Up.Name, a.Up.Node, a.Up.Value)

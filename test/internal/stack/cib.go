@@ -230,7 +230,7 @@ func (s *cibServer) close() {
 
 // write submits a request to the CIB daemon. The "done" callback runs inside the daemon and must not
 // call the daemon again.
-func (s *cibServer) write(req cib.Request, done func(cib.Result, error)) {
+func (s *cibServer) write(req cib.Request, needsQuorum bool, done func(cib.Result, error)) {
 	if s.m.disk.fullUntil > s.w.now && req.Section != "status" && !req.HeldOnly {
 		done(cib.Result{}, &cib.Error{Code: cib.CodeError, Op: req.Op, What: cib.OutcomeLater, Msg: "the disk is full"})
 		return
@@ -241,7 +241,7 @@ func (s *cibServer) write(req cib.Request, done func(cib.Result, error)) {
 		Written:    s.m.wall().Format(operation.WrittenLayout),
 		KeepStatus: true,
 	}
-	s.step(&replica.Write{ID: s.await(done), Req: req, Meta: meta})
+	s.step(&replica.Write{ID: s.await(done), Req: req, Meta: meta, NeedsQuorum: needsQuorum})
 }
 
 // setAttr submits an update of a transient attribute.

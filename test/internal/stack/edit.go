@@ -43,11 +43,12 @@ func (w *world) edited(root *etree.Element, l Line) *etree.Element {
 
 // edit changes the configuration in one write.
 func (w *world) edit(l Line) {
-	if !l.has("remove") && len(l.values("xml")) == 1 {
+	if l.has("remove") || len(l.values("xml")) != 1 {
+		w.replaceConfiguration(l, func(root *etree.Element) *etree.Element { return w.edited(root, l) })
+	} else if m := w.adminNode(l, cibDaemon); m != nil {
+		w.edited(m.cib.core.Root(), l) // This only checks the change. A merge cannot overwrite a concurrent write.
 		w.configure(l, "", l.text("xml", ""))
-		return
 	}
-	w.replaceConfiguration(l, func(root *etree.Element) *etree.Element { return w.edited(root, l) })
 }
 
 // replaceConfiguration reads the CIB, applies a change and writes the whole configuration back.

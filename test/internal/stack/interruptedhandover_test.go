@@ -12,7 +12,7 @@ import (
 // first entry is the control case, in which the connection is not being moved.
 var holderDeaths = []struct{ name, steps string }{
 	{"control at rest", "power-off node=host:far for=30s\n"},
-	{"during a move", "disable do=move-connection\npower-off node=host:far for=30s after=10ms\n"},
+	{"during a move", "connection do=move\npower-off node=host:far for=30s after=10ms\n"},
 }
 
 // afterHolderDeath runs a scenario for each entry of holderDeaths, with several timings, and calls the function

@@ -42,7 +42,6 @@ type machine struct {
 	side            int           // the side of a partition that the machine is on; 0 is the main network
 	receivesPackets bool          // the machine is cut off but still receives packets
 	frozen          int
-	oldRelease      bool
 
 	enabled  bool // the service manager keeps the daemons running
 	stopping bool
