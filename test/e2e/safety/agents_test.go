@@ -91,3 +91,134 @@ func (c *cluster) checkAtMostOneInstance(period time.Duration) {
 }
 
 func (c *cluster) fencings() int { return strings.Count(c.read("fencing.log"), "\n") }
+
+// markedDatabaseAgent is a fake database. The file running-NODE exists while an instance runs, and the file active-NODE
+// exists while it is promoted.
+const markedDatabaseAgent = `#!/bin/sh
+cd @DIR@
+self=${QUORATE_ROOT##*/}
+echo "$(date +%T) $1 $self" >>actions.log
+if [ -e "slow-$1" ]; then sleep "$(cat "slow-$1")"; fi
+case $1 in
+meta-data) echo '<resource-agent name="database"><version>1.1</version><parameters/><actions/></resource-agent>' ;;
+start) touch "running-$self" ;;
+promote) touch "active-$self" ;;
+demote) rm -f "active-$self" ;;
+stop) rm -f "running-$self" "active-$self" ;;
+monitor) [ -e "active-$self" ] && exit 8; [ -e "running-$self" ] || exit 7 ;;
+esac
+`
+
+// replicatingAgent manages a fake database that follows two habits of the pgsql agent. First, it rejects a call that
+// lacks the meta-attributes of a promotable clone, and a stop then reports success without stopping anything. Second,
+// the primary's monitor records the state of node1's replica in a permanent attribute, and retries until that works.
+const replicatingAgent = `#!/bin/sh
+cd @DIR@
+node=${QUORATE_ROOT##*/}
+attribute() { "$QUORATE_PROGRAM" crm_attribute "$@"; }
+echo "$1 $node" >>actions.log
+if [ "$1" = meta-data ]; then
+	echo '<resource-agent name="replicating"><version>1.1</version><parameters/><actions/></resource-agent>'
+	exit 0
+fi
+if [ -z "$OCF_RESKEY_CRM_meta_master_max" ]; then
+	echo "$1 $node" >>rejected.log
+	case $1 in stop) exit 0 ;; monitor) exit 7 ;; *) exit 6 ;; esac
+fi
+case $1 in
+start) touch active-$node; attribute -p -v 1${node#node} ;;
+stop) rm -f active-$node promoted-$node ;;
+promote) touch promoted-$node ;;
+demote) rm -f promoted-$node ;;
+monitor)
+	[ -e active-$node ] || exit 7
+	[ -e promoted-$node ] || exit 0
+	state=connected
+	[ -e active-node1 ] || state=disconnected
+	until [ "$(attribute -l forever -N node1 -n replica -G -q)" = $state ]; do
+		attribute -l forever -N node1 -n replica -v $state 2>>refusals.log || sleep 1
+	done
+	exit 8 ;;
+esac
+`
+
+// hookedAgent is an agent for a fake service that can be promoted and migrated. The files active-NODE and
+// promoted-NODE hold the service's state. If the file hook-ACTION-NODE exists, the next run of ACTION on NODE
+// first renames the file to ran-ACTION-NODE and executes it as shell code.
+const hookedAgent = `#!/bin/sh
+cd @DIR@
+node=${QUORATE_ROOT##*/}
+echo "$1 $node" >>actions.log
+if mv "hook-$1-$node" "ran-$1-$node" 2>/dev/null; then . "./ran-$1-$node"; fi
+case $1 in
+meta-data) echo '<resource-agent name="hooked"><version>1.1</version><parameters/><actions/></resource-agent>' ;;
+start) touch active-$node ;;
+stop) rm -f active-$node promoted-$node ;;
+promote) [ -e active-$node ] || exit 7; touch promoted-$node ;;
+demote) [ -e active-$node ] || exit 7; rm -f promoted-$node ;;
+migrate_to) mv active-$node "active-$OCF_RESKEY_CRM_meta_migrate_target" ;;
+monitor | migrate_from) [ -e active-$node ] || exit 7; [ ! -e promoted-$node ] || exit 8 ;;
+esac
+`
+
+// listAgent manages each item in its comma-separated parameter "items", as the exportfs agent does with its
+// clients. The file ITEM-NODE exists while an item is active. An action starts, stops or checks only the items
+// that it is given.
+const listAgent = `#!/bin/sh
+cd @DIR@
+node=${QUORATE_ROOT##*/}
+echo "$1 $node $OCF_RESKEY_items" >>list.log
+[ "$1" != meta-data ] || echo '<resource-agent name="list"><version>1.1</version><parameters/><actions/></resource-agent>'
+for item in $(echo "$OCF_RESKEY_items" | tr , ' '); do
+	case $1 in
+	start) touch "$item-$node" ;;
+	stop) rm -f "$item-$node" ;;
+	monitor) [ -e "$item-$node" ] || exit 7 ;;
+	esac
+done
+`
+
+// strictAgent is an agent that writes to violations.log if a resource is started or promoted twice. It identifies
+// a service by the resource's name, the agent's name and the parameter "mark". If the file hook-ACTION-RESOURCE
+// exists, the next run of that action executes the file first.
+const strictAgent = `#!/bin/sh
+cd @DIR@
+if [ "$1" = meta-data ]; then
+	echo '<resource-agent name="strict"><version>1.1</version><parameters>
+<parameter name="mark"><content type="string"/></parameter>
+<parameter name="tune" reloadable="1"><content type="string"/></parameter></parameters>
+<actions><action name="reload-agent"/></actions></resource-agent>'
+	exit
+fi
+node=${QUORATE_ROOT##*/} rsc=${OCF_RESOURCE_INSTANCE%:*}
+id=$rsc-${0##*/}$OCF_RESKEY_mark
+bad() { echo "$*" >>violations.log; echo "VIOLATION: $*" >>actions.log; }
+[ "$1" = monitor ] || echo "$1 $id $node" >>actions.log
+if mv "hook-$1-$rsc" "ran-$1-$rsc" 2>/dev/null; then . "./ran-$1-$rsc"; echo "end of $1 $id $node" >>actions.log; fi
+case $1 in
+start)
+	touch up-$id-$node
+	set -- up-$rsc-*
+	[ $# = 1 ] || [ -n "$OCF_RESKEY_CRM_meta_clone" ] || bad "two copies: $*" ;;
+promote)
+	[ -e up-$id-$node ] || exit 7
+	touch promoted-$id-$node
+	set -- promoted-$rsc-*
+	[ $# = 1 ] || bad "two promoted instances: $*" ;;
+stop) rm -f up-$id-$node promoted-$id-$node ;;
+demote) [ -e up-$id-$node ] || exit 7; rm -f promoted-$id-$node ;;
+migrate_to) mv up-$id-$node up-$id-$OCF_RESKEY_CRM_meta_migrate_target ;;
+reload-agent) [ -e up-$id-$node ] || exit 7 ;;
+monitor | migrate_from) [ -e up-$id-$node ] || exit 7; [ ! -e promoted-$id-$node ] || exit 8 ;;
+esac
+`
+
+// targetRecorder is a fence agent that records the name of each target and reports success.
+const targetRecorder = `#!/bin/sh
+input=$(cat)
+case $input in
+*action=off* | *action=reboot*) echo "$input" | sed -n 's/^nodename=//p' >>@DIR@/fencing.log ;;
+*) echo '<resource-agent name="fence_recorded"><parameters/><actions>
+<action name="off"/><action name="reboot"/><action name="monitor"/></actions></resource-agent>' ;;
+esac
+`
