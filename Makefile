@@ -6,10 +6,6 @@ GO      ?= go
 DESTDIR ?=
 PREFIX  ?= /usr
 
-# The tests of a package are assumed to hang if they take longer than this.
-TEST_TIMEOUT  ?= 35m
-SUITE_TIMEOUT ?= 90m
-
 # Programs, tests and the linter use the same settings, so that they share the build
 # cache.
 export CGO_ENABLED := 0
@@ -39,7 +35,7 @@ COMMIT  := $(shell git -c safe.directory='*' describe --always --abbrev=7 --dirt
 TAG     := $(shell git -c safe.directory='*' describe --tags --abbrev=0 --match='v[0-9]*' 2>/dev/null)
 LDFLAGS := -s -w
 
-.PHONY: all build host-build install uninstall deb rpm docs demo runner test-deps test test-full suites soak check bench fuzz generate verify clean tools vuln
+.PHONY: all build host-build install uninstall deb rpm docs demo runner test-deps test test-full test-release suites soak check bench fuzz generate verify clean tools vuln
 
 all: build
 
@@ -82,24 +78,33 @@ uninstall:
 demo: build
 	@test/demo/demo.sh
 
-# The runner calls "go test" and summarizes the results; see docs/testing.md.
-RUNNER = $(BIN)/test/runner -go '$(GO)' -logs $(BIN)/test/logs
-runner:
+# The runner chooses the tests, and gotestsum summarizes the results; see docs/testing.md.
+RUNNER = $(BIN)/test/runner -go '$(GO)' -gotestsum $(TOOLS)/gotestsum -logs $(BIN)/test/logs
+runner: $(TOOLS)/gotestsum
 	@$(GO) build -o $(BIN)/test/runner ./test/internal/runner
+
+$(TOOLS)/gotestsum: tools/go.mod tools/go.sum
+	cd tools && GOBIN="$(CURDIR)/$(TOOLS)" $(GO) install gotest.tools/gotestsum
+	@touch $@
 
 # test-deps obtains what the tests need on this machine.
 test-deps:
 	@test/dependencies.sh
 
 # test runs the quick tier.
-test: test-deps runner
-	@$(RUNNER) -timeout $(TEST_TIMEOUT) quick
+test: test-deps build runner
+	@$(RUNNER) quick
 
-# test-full runs the full tier, or the suites that SUITE names. A skipped test counts as failed.
-test-full: test-deps runner
-	@$(RUNNER) -timeout $(SUITE_TIMEOUT) full $(SUITE)
+# test-full and test-release run their tiers, or the suites that SUITE names. A skipped test counts as failed.
+test-full: test-deps build runner
+	$(if $(SUITE),,$(RACE_TEST) $(CONCURRENT))
+	@$(RUNNER) full $(SUITE)
 
-# suites lists the suites of the full tier, or the tests of those that SUITE names.
+test-release: build runner
+	@test/dependencies.sh release
+	@$(RUNNER) release $(SUITE)
+
+# suites lists the suites of both tiers, or the tests of those that SUITE names.
 suites: runner
 	@$(RUNNER) list $(SUITE)
 
@@ -114,33 +119,23 @@ soak:
 	QUORATE_TEST_TIER=full $(GO) test -vet=off -count=1 -v -timeout 0 ./test/internal/soak -run $(if $(PROVE),TestSabotage,TestSoak) \
 	  -soak.seed=$(SEED) -soak.minutes=$(MINUTES) -soak.overlap=$(OVERLAP) -soak.token=$(TOKEN) -soak.script='$(SCRIPT)'
 
-# CONCURRENT lists the packages that use goroutines or synchronization, apart from lazy
-# initialization. Only these run under the race detector, which would take minutes on the
-# others and find nothing.
-CONCURRENT = $$(git grep -lE -e '\bgo (func|[a-zA-Z_.]+\()|\.Go\(|\bsync\.(Mutex|RWMutex|WaitGroup|Cond|Map|Pool)\b' \
-	-e '"sync/atomic"|"testing/synctest"|google.golang.org/grpc"|/conformance"' -- '*.go' ':!*.pb.go' ':!test/e2e' | \
-	xargs -n1 dirname | sort -u | sed 's|^|./|' | grep -vFx $(addprefix -e ,$(SIMULATIONS) ./internal/arch))
-# A simulated cluster runs on one goroutine, so only the tests that run several clusters at
-# once can have a data race.
-SIMULATIONS = ./test/sim ./test/internal/stack
-CONCURRENT_SIMULATIONS = ^(TestRings|TestRingRecoversFromEveryPacketLoss|TestRandom.*)$$
-# These scenarios run many rings for a long simulated time, which would take the race detector
-# minutes. Shorter tests cover the same goroutines. "make check RACE_SKIP=" includes the scenarios.
-RACE_SKIP = SplitBrain|ExpectedVotes|UnchangedReload|ManyGroups|Eviction|LastManStanding|^TestRing(Survives|Forms|Recovers)
-RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -short -timeout $(TEST_TIMEOUT)
+# "make check" runs the race detector on the shells of the daemons. "make test-full" runs it on every package that starts
+# goroutines. It would take minutes on the pure cores and the simulations, and find nothing.
+RACE = ./agents/exec ./cib/client ./cib/engine ./crmd/engine ./crmd/node ./crmd/remote ./internal/ipc ./lrmd/client \
+	./lrmd/link ./lrmd/runner ./messaging/client ./messaging/native ./messaging/transport ./transition/runner
+CONCURRENT = $$(git grep -lE '\bgo (func|[a-zA-Z_.]+\()|\.Go\(' -- '*.go' ':!*_test.go' ':!test' | xargs -n1 dirname | sort -u | sed 's|^|./|')
+# atexit_sleep_ms=0 removes the race detector's one-second wait at exit, which slows down tests that run their own
+# binary as a subprocess.
+RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -p=4 -timeout 30m
 
-# check must pass before each commit. It checks formatting, runs golangci-lint (which
-# includes vet) and the race detector, verifies generated code, and compares the API with
-# that of the last release. atexit_sleep_ms=0 removes the race detector's one-second wait
-# at exit, which slows down tests that run their own binary as a subprocess. The slowest package
-# comes first, so that no core is idle while it finishes.
+# check must pass before each commit. It checks formatting, runs golangci-lint (which includes vet) and the race
+# detector, verifies generated code, and compares the API with that of the latest release.
 check: tools
 	@out=$$($(TOOLS)/gofumpt -l $$(git ls-files '*.go' | grep -v '\.pb\.go$$')); \
 	  if [ -n "$$out" ]; then echo "gofumpt wants changes in:"; echo "$$out"; exit 1; fi
 	GOGC=400 GOMEMLIMIT=3GiB $(TOOLS)/golangci-lint run ./...
 	$(GO_TEST) ./internal/arch
-	$(RACE_TEST) -skip '$(RACE_SKIP)' ./messaging/engine $(CONCURRENT)
-	$(RACE_TEST) $(SIMULATIONS) -run '$(CONCURRENT_SIMULATIONS)'
+	$(RACE_TEST) $(RACE)
 	$(MAKE) --no-print-directory verify
 	GO='$(GO)' test/api/check.sh
 

@@ -2,11 +2,11 @@
 # SPDX-FileCopyrightText: The Quorate authors
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Usage: dependencies.sh
+# Usage: dependencies.sh [release]
 #
-# Obtains what the tests need on the machine itself: the Debian packages in e2e/packages.txt, corosync's tools,
-# which it only unpacks, and axe-core. It does nothing if they are present. If it cannot obtain something, it says so and
-# still succeeds, because the tests report what they lack.
+# Installs the Debian packages in e2e/packages.txt on the machine itself. For the release tier, it adds a browser and
+# axe-core. It does nothing if they are present. If it cannot obtain something, it says so and still succeeds, because the
+# tests report what they lack.
 set -u
 cd "$(dirname "$0")" || exit
 export DEBIAN_FRONTEND=noninteractive
@@ -20,12 +20,18 @@ apt_install() {
 }
 
 installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' 2>/dev/null | sed -n 's/^installed //p' | tr '\n' ' ')
+wanted=$(grep -v '^#' e2e/packages.txt)
+needs_axe=false
+if [ "${1-}" = release ]; then
+	wanted="$wanted chromium fonts-inter"
+	[ -s "$axe/axe.min.js" ] || needs_axe=true
+fi
 missing=
-for p in $(grep -v '^#' e2e/packages.txt); do
+for p in $wanted; do
 	case " $installed" in *" $p "*) ;; *) missing="$missing $p" ;; esac
 done
 # axe-core checks the console's accessibility. It is published only as an npm package.
-[ -s "$axe/axe.min.js" ] || command -v npm >/dev/null || missing="$missing npm"
+! $needs_axe || command -v npm >/dev/null || missing="$missing npm"
 
 if [ -z "$missing" ]; then
 	:
@@ -47,12 +53,7 @@ else
 	esac >/dev/null 2>&1
 fi
 
-# Name the libraries too, so that they are unpacked even if this machine has them.
-sh ../internal/testkit/tier/unpack.sh "$software/corosync-tools" corosync corosync-notifyd \
-	libcfg7 libcmap4 libcorosync-common4 libcpg4 libqb100 libquorum5 libvotequorum8 >/dev/null 2>&1 ||
-	echo "apt cannot download corosync's tools into $software, so they cannot be tested against Quorate."
-
-if [ ! -s "$axe/axe.min.js" ]; then
+if $needs_axe; then
 	(
 		mkdir -p "$axe" && cd "$axe" && timeout 120 npm pack --silent "axe-core@$axe_version" &&
 			tar -xzf "axe-core-$axe_version.tgz" --strip-components=1 package/axe.min.js && rm "axe-core-$axe_version.tgz"

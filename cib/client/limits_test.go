@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/xpath"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // limitResources fails the test if peak memory or CPU time exceeds the given limit. It
@@ -23,9 +24,7 @@ import (
 // result. The test is skipped in short mode, which may run under the race detector.
 func limitResources(t *testing.T, bytes uint64, cpu time.Duration) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("the largest requests are skipped in short mode")
-	}
+	tier.RequireFull(t)
 	used := func() time.Duration {
 		var r syscall.Rusage
 		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &r); err != nil {

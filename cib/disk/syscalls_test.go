@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // storeDirVariable names an environment variable. If it is set, the test binary runs storeAll on that
@@ -52,8 +53,9 @@ func storeAll(dir string) {
 // strace to inject three faults at each system call in turn: the call fails once, the call fails from then on, or
 // the process is killed.
 func TestAcknowledgedChangesSurviveSystemCallFailures(t *testing.T) {
-	if testing.Short() || exec.Command("strace", "-o", os.DevNull, "true").Run() != nil {
-		t.Skip("needs strace, and is skipped in short mode")
+	tier.RequireFull(t)
+	if err := exec.Command("strace", "-o", os.DevNull, "true").Run(); err != nil {
+		t.Fatal("this test needs a working strace:", err)
 	}
 	versions, faults := growingVersions(versionsStored), 0
 	for call := range strings.FieldsSeq("openat write pwrite64 fchmod fsync fdatasync close /^renameat linkat unlinkat statfs statx newfstatat getdents64") {

@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/console/consoletest"
 	"github.com/quorate/quorate/console/peers"
 	"github.com/quorate/quorate/console/view"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 func TestEachRouteRejectsRequestsWithoutCredentials(t *testing.T) {
@@ -104,8 +105,8 @@ func TestWriteAccessExpiresSoonerThanSession(t *testing.T) {
 		c.expect("POST /active", "", http.StatusLocked)
 		c.key = key
 		c.expect("POST /active", "", http.StatusOK)
-		if testing.Short() {
-			return // simulating eight hours of polling is too slow under the race detector
+		if !tier.IsFull() {
+			return // simulating eight hours of polling takes several seconds
 		}
 		advanceClock(sessionLife - idleLimit)
 		if c.expect("GET /", "", http.StatusUnauthorized); c.Open.Load() != 0 {

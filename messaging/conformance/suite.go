@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -118,7 +119,7 @@ func testLargestMessage(t *testing.T, open func(*testing.T, messaging.NodeID) Bu
 	Read(t, a, func(ev messaging.Event) bool { return Members(ev) == 2 })
 	Read(t, b, func(ev messaging.Event) bool { return Members(ev) == 2 })
 	size := messaging.MaxMessage
-	if testing.Short() {
+	if !tier.IsFull() {
 		size = 3 << 20
 	}
 	body := bytes.Repeat([]byte("0123456789abcde"), size/15+1)[:size]

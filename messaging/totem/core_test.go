@@ -202,9 +202,6 @@ func TestSmallMessagesDoNotStarveRegularQueue(t *testing.T) {
 
 // A message of the maximum size is fragmented and delivered intact.
 func TestLargestMessageIsDelivered(t *testing.T) {
-	if testing.Short() {
-		t.Skip("64 MiB")
-	}
 	s := formedScript(t, 2, func(c *Config) { c.MTU, c.Window, c.MaxMessages = 65000, 400, 400 })
 	body := make([]byte, MaxBody)
 	for i := 0; i < len(body); i += 4096 {

@@ -6,6 +6,7 @@
 #
 # This script fails if the Go packages that docs/operations/api.md lists, or the .proto files, have changed incompatibly
 # since COMMIT. The default is the latest release. "make check" builds the tools and runs the script.
+# It allows the changes in accepted.txt.
 set -eu
 cd "$(dirname "$0")/../.."
 PATH=$(pwd -P)/bin/tools:$("${GO:-go}" env GOROOT)/bin:$PATH
@@ -29,7 +30,8 @@ fi
 status=0
 for package in $packages; do
 	(cd "$old" && apidiff -w "$old/api" "./$package")
-	changes=$(apidiff -incompatible "$old/api" "./$package")
+	apidiff -incompatible "$old/api" "./$package" >"$old/changes"
+	changes=$(sed "s|^- |$package: |" "$old/changes" | grep -vFxf test/api/accepted.txt || true)
 	if [ -n "$changes" ]; then
 		printf '%s has changed incompatibly since %s:\n%s\n' "$package" "$release" "$changes" >&2
 		status=1

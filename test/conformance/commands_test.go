@@ -137,14 +137,11 @@ func debianTools(t *testing.T) toolSet {
 	return tools
 }
 
-// quorateTools builds the quorate program, and links the name of each tool to it.
+// quorateTools links the name of each tool to the quorate program.
 func quorateTools(t *testing.T) toolSet {
 	t.Helper()
 	dir := t.TempDir()
-	program := filepath.Join(dir, "quorate")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../cmd/quorate").CombinedOutput(); err != nil {
-		t.Fatalf("cannot build quorate: %v\n%s", err, out)
-	}
+	program := filepath.Join(tier.Programs(t), "quorate")
 	list, err := exec.CommandContext(t.Context(), program, "tools").Output()
 	if err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 // Each corpus has a program named "judge" that checks the results, including the wording of errors. The crmsh corpus
 // needs Debian's resource-agents.
 func TestShellAndConverterPassTheirCorpora(t *testing.T) {
+	tier.RequireFull(t)
 	program := filepath.Join(tier.Programs(t), "quorate")
 	tools := t.TempDir()
 	for _, name := range []string{"crm", "cibadmin"} {

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -131,7 +130,6 @@ func (c *cluster) awaitWebOn(on *lab.Node) {
 
 // This test restarts, disables and enables a primitive with crm_resource.
 func TestResourceCanBeRestartedAndStoppedManually(t *testing.T) {
-	tier.RequireFull(t)
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing, dummy("solo"))
 	before := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit)

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -50,7 +49,6 @@ esac
 // This test runs the web group once for each resource class of the web server. Each time,
 // it also moves the group to another node.
 func TestWebServerRunsInEveryResourceClass(t *testing.T) {
-	tier.RequireFull(t)
 	t.Parallel()
 	c := newCluster(t, 3)
 	for _, n := range c.members() {

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -42,7 +41,6 @@ else
 fi`
 
 func TestLossOfNodeTriggersAlertsAndNotifications(t *testing.T) {
-	tier.RequireFull(t)
 	t.Parallel()
 	c := startedCluster(t, 3)
 	one := c.Node(1)

@@ -53,9 +53,8 @@ func TestDocumentedAPIProgramsWorkOutsideTheModule(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	bin, _ := buildPrograms() // It has already succeeded.
 	for i, want := range []string{"web is running on node1\n", "uplink is fast on node1\n", "members: 1\nnode 1 says hello\n"} {
-		program := filepath.Join(bin, "example"+strconv.Itoa(i))
+		program := filepath.Join(b.Bin, "example"+strconv.Itoa(i))
 		build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./"+strconv.Itoa(i))
 		build.Dir = dir
 		if out, err := build.CombinedOutput(); err != nil {

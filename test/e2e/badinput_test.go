@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -204,7 +203,6 @@ esac
 }
 
 func TestMisbehavingAgentsDoNotAffectOtherResources(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, 3)
 	c.installBadAgents()
 	c.start(c.members()...)

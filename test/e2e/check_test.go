@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -36,7 +35,6 @@ func (c *cluster) onAllNodes(script string) {
 }
 
 func TestCheckFindsTheCauseOfEachBreakage(t *testing.T) {
-	tier.RequireFull(t)
 	c := startedCluster(t, 3)
 	node1, node3 := c.Node(1), c.Node(3)
 	c.startWeb(noFencing)

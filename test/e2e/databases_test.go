@@ -175,7 +175,6 @@ func testDatabaseRecipe(t *testing.T, r databaseRecipe) {
 // databaseCluster returns the cluster that the recipes assume, with the database packages installed.
 func databaseCluster(t *testing.T) *cluster {
 	t.Helper()
-	tier.RequireFull(t)
 	needPackages(t, lab.Packages{
 		Names: []string{"galera-4", "mariadb-server", "postgresql", "redis-server", "resource-agents-paf", "rsync"},
 		Cache: tier.Software("databases"),

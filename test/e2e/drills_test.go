@@ -21,7 +21,6 @@ import (
 // This test applies several disturbances in turn to the node that runs the web group.
 // After each disturbance, the whole group must still be running on that node.
 func TestMinorDisturbancesDoNotMoveService(t *testing.T) {
-	requireSafetySuite(t)
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	for _, drill := range []struct {

@@ -51,7 +51,6 @@ func (c *cluster) checkHistoryNames(n *lab.Node, evidence string) {
 }
 
 func TestPowerLossIsDetectedAtOnceButPauseIsTolerated(t *testing.T) {
-	tier.RequireFull(t)
 	c, active := startPatientCluster(t)
 	active.Freeze()
 	c.awaitLogOfOthers(active, "a silent node has power")

@@ -7,7 +7,6 @@ import (
 	_ "embed"
 	"testing"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -121,7 +120,6 @@ esac`
 // The first uses a compiled plugin, and its host list has none of the cluster's nodes. The cluster must therefore
 // fence with the second device, which uses an external (script) plugin.
 func TestFencingWorksWithClusterGluePlugin(t *testing.T) {
-	tier.RequireFull(t)
 	t.Parallel()
 	c := startedCluster(t, 3)
 	one := c.Node(1)

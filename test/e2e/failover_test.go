@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -311,7 +310,6 @@ func TestKilledServiceRestartsOnSameNode(t *testing.T) {
 
 // A service that dies and cannot restart on its node must move to another node.
 func TestServiceMovesAfterPortConflict(t *testing.T) {
-	tier.RequireFull(t)
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	// Prepare a second server that occupies port 80 on the loopback address. The real server binds

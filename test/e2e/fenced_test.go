@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -50,7 +49,6 @@ func TestControllerStaysStoppedOnFencedNode(t *testing.T) {
 // A fenced machine can be back in the ring before the fence agent answers, while a drop-in still delays its controller.
 // The node must be fenced only once, and its resources must be recovered without the controller.
 func TestNodeWithDelayedControllerIsFencedOnce(t *testing.T) {
-	tier.RequireFull(t)
 	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)

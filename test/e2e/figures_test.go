@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -24,7 +23,6 @@ const quickAddress = `<primitive id="address" class="ocf" provider="lab" type="s
 // most 1.2 s with a fence device that responds immediately. Outages are longer on a busy machine, so the test
 // reports the times but does not enforce a limit.
 func TestFailoverTimeIsMeasured(t *testing.T) {
-	tier.RequireFull(t)
 	const rounds = 5
 	for _, with := range []struct {
 		name      string

@@ -16,7 +16,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -150,7 +149,6 @@ func (p legacyPair) pullPublicCable() {
 }
 
 func TestClusterRunsFromHeartbeatConfigFiles(t *testing.T) {
-	requireSafetySuite(t)
 	p := heartbeatPair(t, "deadtime 4\nauto_failback on")
 	p.awaitText(p.one, "cl_status listnodes", "198.51.100.1 node2 node1")
 	p.run(p.one, "test", "-s", "/var/log/ha-log")
@@ -162,7 +160,6 @@ func TestClusterRunsFromHeartbeatConfigFiles(t *testing.T) {
 
 func longHeartbeatRun(t *testing.T) {
 	t.Helper()
-	tier.RequireFull(t)
 }
 
 // This test produces the measurements in docs/operations/heartbeat.md.

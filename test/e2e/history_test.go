@@ -6,8 +6,6 @@ package e2e
 import (
 	"strings"
 	"testing"
-
-	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // guardedSwitch is a fence agent that controls the lab's power switch, but only with the right password.
@@ -22,7 +20,6 @@ exit $code`
 
 // This test breaks and repairs the password of a fence device, and then loses a node.
 func TestHistoryAndReadinessWithAFencePassword(t *testing.T) {
-	tier.RequireFull(t)
 	t.Parallel()
 	c := startedCluster(t, 3)
 	one := c.Node(1)

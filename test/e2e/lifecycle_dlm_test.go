@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -68,7 +67,6 @@ func TestNodeStaysOutIfExpelledOrIfStandInLockspaceIsAbandoned(t *testing.T) {
 }
 
 func TestStopOfCorosyncWaitsForStandInDLM(t *testing.T) {
-	tier.RequireFull(t)
 	c := startedCluster(t, 1)
 	n := c.members()[0]
 	for path, text := range map[string]string{"/usr/local/sbin/dlm_controld": dlmStandIn, "/etc/systemd/system/dlm.service": dlmUnit} {

@@ -19,7 +19,6 @@ const slowService = idleService + "ExecStop=/bin/sleep 6\n"
 // clusterWithSlowService starts three nodes with fencing, and installs the units slow.service and app.service.
 func clusterWithSlowService(t *testing.T) *cluster {
 	t.Helper()
-	requireSafetySuite(t)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.must(n.WriteFile("/etc/systemd/system/slow.service", 0o644, slowService))

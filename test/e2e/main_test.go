@@ -6,6 +6,7 @@ package e2e
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -17,11 +18,6 @@ import (
 func TestMain(m *testing.M) {
 	lab.Reap()
 	code := m.Run()
-	if programsBuilt {
-		if dir, err := buildPrograms(); err == nil {
-			_ = os.RemoveAll(dir)
-		}
-	}
 	for _, l := range labs.all {
 		if err := l.Down(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
@@ -55,10 +51,10 @@ func topLevelName(t *testing.T) string {
 }
 
 // needPackages installs Debian packages on the test's nodes. Call it before the test creates a cluster. Each list of
-// packages needs its own cache directory. The test runs only in the full tier.
+// packages needs its own cache directory.
 func needPackages(t *testing.T, packages lab.Packages) {
 	t.Helper()
-	tier.RequireFull(t)
+	requireTier(t)
 	labs.mu.Lock()
 	defer labs.mu.Unlock()
 	labs.packages[topLevelName(t)] = packages
@@ -112,9 +108,7 @@ const clusterSize = 3
 // resetLab returns a lab with all nodes reset and powered off. It skips the test if labs are unavailable.
 func resetLab(t *testing.T) *lab.Lab {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("lab tests do not run with -short")
-	}
+	requireTier(t)
 	if why := lab.Missing(); why != "" {
 		tier.Missing(t, "%s", why)
 	}
@@ -128,8 +122,25 @@ func resetLab(t *testing.T) *lab.Lab {
 	return l
 }
 
-// requireSafetySuite skips a long test unless the full tier is selected.
-func requireSafetySuite(t *testing.T) {
+// quickTests are the tests of this package that "make test" runs.
+var quickTests = []string{
+	"TestWebGroupIsReachableFromAllNodes",
+	"TestWebGroupFailsOverWithQuorateAgents",
+	"TestRecoveryWaitsForFencingConfirmation",
+	"TestMajorityTakesOverFromIsolatedNode",
+	"TestClusterRecoversFromKilledDaemons",
+	"TestAcknowledgedWritesSurvivePowerLossOnAllNodes",
+	"TestSurvivorKeepsQuorumInTwoNodeMode",
+	"TestMachineShutdownStopsUnitsInOrder",
+	"TestRemoteConnectionCanMoveAndFailOver",
+	"TestCommandsInManualWork",
+	"TestRootlessClusterSurvivesNodeLoss",
+}
+
+// requireTier skips the test in the quick tier, unless it is one of [quickTests].
+func requireTier(t *testing.T) {
 	t.Helper()
-	tier.RequireFull(t)
+	if !slices.Contains(quickTests, topLevelName(t)) {
+		tier.RequireFull(t)
+	}
 }

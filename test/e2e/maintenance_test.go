@@ -30,7 +30,6 @@ const maintained = `<resources>
 // While the daemons are down, the test stops one resource by hand. The probes must find that resource stopped, and
 // the other resources still running.
 func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
-	requireSafetySuite(t)
 	b := startBare(t)
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")

@@ -6,8 +6,6 @@ package e2e
 import (
 	"strings"
 	"testing"
-
-	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // fakeIPMI is a fence agent that accepts the parameters of fence_ipmilan but controls the lab's power switch.
@@ -50,7 +48,6 @@ func TestToolsSuggestInitCommandOnUnconfiguredMachine(t *testing.T) {
 }
 
 func TestDocumentedTicketCommandsWork(t *testing.T) {
-	tier.RequireFull(t)
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{}, fenceDevice)
 	c.runManualPage("tickets")
@@ -62,7 +59,6 @@ func TestDocumentedTicketCommandsWork(t *testing.T) {
 // This test checks the choice of the token timeout on whatever the lab runs on. The nodes are containers, which a
 // hypervisor pauses together with their host.
 func TestInitChoosesTokenTimeoutForTheRealMachine(t *testing.T) {
-	requireSafetySuite(t)
 	c := newCluster(t, 1)
 	one := c.Node(1)
 	c.run(one, "rm", "/etc/corosync/corosync.conf", "/etc/corosync/authkey")

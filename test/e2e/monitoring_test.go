@@ -102,7 +102,6 @@ func (c *cluster) pretendDRBD(n *lab.Node) {
 }
 
 func TestDashboardAndRulesFindTheirDataInPrometheus(t *testing.T) {
-	tier.RequireFull(t)
 	if _, err := os.Stat("/usr/bin/prometheus"); err != nil {
 		tier.Missing(t, "Prometheus is missing: apt-get install prometheus")
 	}

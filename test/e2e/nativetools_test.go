@@ -5,7 +5,6 @@ package e2e
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -75,10 +74,9 @@ func (c toolCluster) compare(n *lab.Node, lines ...string) {
 
 func startToolCluster(t *testing.T) toolCluster {
 	t.Helper()
-	tools := tier.Software("corosync-tools")
-	if _, err := os.Stat(tools); err != nil {
-		tier.Missing(t, "Debian's corosync tools are missing; run test/dependencies.sh: %v", err)
-	}
+	// The libraries are named too, so that they are unpacked even if this machine has them.
+	tools := tier.Debian(t, "corosync-tools", "corosync", "corosync-notifyd",
+		"libcfg7", "libcmap4", "libcorosync-common4", "libcpg4", "libqb100", "libquorum5", "libvotequorum8")
 	c := toolCluster{newCluster(t, 2)}
 	conf := strings.Replace(lab.DefaultCorosyncConf(2), "udpu", "knet\n\ttoken: 10000", 1) + "uidgid {\n\tuid: 4002\n}\n"
 	for _, n := range c.members() {

@@ -104,7 +104,6 @@ func (c *cluster) measureAddressFailovers(stack string, start func(*lab.Node), a
 // This test checks that busy processors cause no false alarm with the settings for a quiet LAN. $E2E_LOAD_TIME sets
 // how long the load lasts, such as 1h.
 func TestQuietLANSettingsWithstandProcessorLoad(t *testing.T) {
-	requireSafetySuite(t)
 	period, err := time.ParseDuration(cmp.Or(os.Getenv("E2E_LOAD_TIME"), "30s"))
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/bare"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
@@ -229,19 +228,12 @@ func TestQuorumDiskGivesQuorumToOnePartition(t *testing.T) {
 // This test checks that the surviving node of a two-node cluster keeps quorum when its peer dies. The quorum disk
 // is a shared file.
 func TestQuorumDiskLetsSurvivingNodeKeepQuorum(t *testing.T) {
-	tier.RequireFull(t)
-	if testing.Short() {
-		t.Skip("cluster tests do not run with -short")
-	}
-	bin, err := buildPrograms()
-	if err != nil {
-		t.Fatal(err)
-	}
+	requireTier(t)
 	tree, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := bare.New(2, bin, tree)
+	c, err := bare.New(2, bare.Programs(t), tree)
 	if err != nil {
 		t.Fatal(err)
 	}

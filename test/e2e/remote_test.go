@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -142,7 +141,6 @@ func (c *cluster) remoteReturnsAndIsRemoved(member, far *lab.Node) {
 
 func needLongRemoteTests(t *testing.T) {
 	t.Helper()
-	tier.RequireFull(t)
 }
 
 // This test checks that the resources on 50 remote nodes keep running when one of the two cluster nodes is lost.

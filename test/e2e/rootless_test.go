@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -24,28 +23,6 @@ import (
 
 // The tests in this file cover cluster formation, failover, daemon crashes and concurrent writes without root
 // privileges.
-
-// programsBuilt is set once the programs have been built. TestMain must then remove them.
-var programsBuilt bool
-
-// buildPrograms builds all programs once.
-var buildPrograms = sync.OnceValues(func() (string, error) {
-	programsBuilt = true
-	dir, err := os.MkdirTemp("", "quorate-bin-")
-	if err != nil {
-		return "", err
-	}
-	if err := os.Chmod(dir, 0o755); err != nil { // the nodes may run as another user
-		return "", err
-	}
-	cmd := exec.Command("go", "build", "-o", dir, "./cmd/...")
-	cmd.Dir = "../.."
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
-	}
-	return dir, os.Symlink("quorate", filepath.Join(dir, "crm_attribute")) // agents call crm_attribute
-})
 
 // A bareCluster is a test cluster that runs without root privileges.
 type bareCluster struct {
@@ -62,18 +39,12 @@ func startBare(t *testing.T) *bareCluster {
 // given source tree.
 func startBareOf(t *testing.T, nodes int, tree string) *bareCluster {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("cluster tests do not run with -short")
-	}
-	bin, err := buildPrograms()
+	requireTier(t)
+	tree, err := filepath.Abs(tree)
 	if err != nil {
 		t.Fatal(err)
 	}
-	tree, err = filepath.Abs(tree)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := bare.New(nodes, bin, tree)
+	c, err := bare.New(nodes, bare.Programs(t), tree)
 	if err != nil {
 		t.Fatal(err)
 	}

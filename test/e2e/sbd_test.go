@@ -73,7 +73,6 @@ func (c *cluster) hangActiveNode(what string) *lab.Node {
 }
 
 func TestDocumentedSBDCommandsWork(t *testing.T) {
-	tier.RequireFull(t)
 	c := newSBDCluster(t, 2, "two_node: 1")
 	c.up()
 	c.startWeb(options{"stonith-enabled": "false", "fencing-check-interval": "1s"})

@@ -13,14 +13,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 // This test starts 300 resources on sixteen nodes that share one machine. That takes 4,800 probes,
 // and every node has to apply each probe result to its CIB.
 func TestSixteenNodesStart300Resources(t *testing.T) {
-	tier.RequireFull(t)
 	const resources = 300
 	b := startBareOf(t, 16, lightTree(t))
 	one := b.Nodes()[0]

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-
-	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // environmentAgent is a resource agent that saves its environment when it starts.
@@ -18,7 +16,6 @@ exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$@"
 `
 
 func TestPacemakerSettingsFileTakesEffect(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, 3)
 	node := c.Node(2)
 	for _, n := range c.members() {

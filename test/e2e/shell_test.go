@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/trial"
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -114,7 +113,6 @@ func (p shellSession) runOn(node string, ids ...string) {
 // three changes. The IP addresses are different. The monitor interval is 1 s instead of 10 s. A
 // bind mount replaces NFS, because a container cannot be an NFS server.
 func TestTutorialWorksInInteractiveShell(t *testing.T) {
-	tier.RequireFull(t)
 	t.Parallel()
 	c := startedCluster(t, 2)
 	for _, n := range c.members() {

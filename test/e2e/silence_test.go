@@ -39,7 +39,6 @@ func (c *cluster) awaitMessagingLog(n *lab.Node, text string) {
 // This test checks that a node stays a member during a pause that is longer than both the token timeout and the units'
 // WatchdogSec, but shorter than token + consensus. No daemon may be restarted, and the other nodes must report the pause.
 func TestPauseWithinConsensusIsToleratedAndReported(t *testing.T) {
-	requireSafetySuite(t)
 	c := startWithTotem(t, "token: 15000", "consensus: 25000")
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	c.awaitIdle()
@@ -68,7 +67,6 @@ func TestPauseWithinConsensusIsToleratedAndReported(t *testing.T) {
 
 // This test checks that evidence ends the wait for a node. The timeouts are so long that the test fails otherwise.
 func TestClosedPortEndsWaitForNode(t *testing.T) {
-	requireSafetySuite(t)
 	c := startWithTotem(t, "token: 120000")
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	for _, fault := range []struct {

@@ -6,12 +6,9 @@ package e2e
 import (
 	"fmt"
 	"testing"
-
-	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 func TestMemoryUsageOfDaemonsIsMeasured(t *testing.T) {
-	tier.RequireFull(t)
 	c := startedCluster(t, 3)
 	const resident = `ps -o rss= -C messagingd,cibd,lrmd,pengined,transitiond,crmd | awk '{ kB += $1 } END { printf "%d MiB", kB / 1024 }'`
 	var list []string

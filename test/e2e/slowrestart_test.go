@@ -8,7 +8,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -16,7 +15,6 @@ import (
 // the daemon, the peers must wait for up to the token timeout, because a restart can take seconds on a busy
 // machine. If systemd is not going to restart the daemon, the peers must remove the node without waiting.
 func TestPeersWaitForDeadMessagingDaemonOnlyIfSystemdWillRestartIt(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "token: 800", "token: 15000", 1))

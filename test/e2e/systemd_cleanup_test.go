@@ -6,15 +6,12 @@ package e2e
 import (
 	"fmt"
 	"testing"
-
-	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // This test checks that a oneshot unit can move if its stop command succeeds but leaves a process behind. systemd
 // has to kill that process, and therefore marks the unit as failed. The test moves the unit once by putting its
 // node into standby, and once by stopping the node's stack.
 func TestOneshotUnitMovesDespiteLeftoverProcess(t *testing.T) {
-	tier.RequireFull(t)
 	const (
 		name = "leftover"
 		text = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStop=/bin/true\nTimeoutStopSec=3\n" +

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -16,7 +15,6 @@ import (
 // systemd stops those units only after it has reported the resource's stop job as done. The wait matters for
 // Debian's postgresql.service and ceph.target, whose actual servers run in such units.
 func TestStopWaitsForPartsOfUnit(t *testing.T) {
-	tier.RequireFull(t)
 	t.Parallel()
 	const server = "[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sleep 6\n"
 	c := newCluster(t, 1)

@@ -29,7 +29,6 @@ var quickUnitTests = []string{
 func clusterWithUnits(t *testing.T, files map[string]string) *cluster {
 	t.Helper()
 	if !slices.Contains(quickUnitTests, t.Name()) {
-		requireSafetySuite(t)
 	}
 	c := newCluster(t, 2, "two_node: 1")
 	for name, text := range files {

@@ -6,13 +6,10 @@ package e2e
 import (
 	"fmt"
 	"testing"
-
-	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // This test checks that a machine finishes booting and joins if a drop-in delays pacemaker.service until the end of the boot.
 func TestBootWithPacemakerOrderedAfterMultiUserTarget(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, 1)
 	n := c.Node(1)
 	c.writeUnits(n, map[string]string{"pacemaker.service.d/late.conf": "[Unit]\nAfter=multi-user.target\n"})
@@ -24,7 +21,6 @@ func TestBootWithPacemakerOrderedAfterMultiUserTarget(t *testing.T) {
 
 // This test checks that a start succeeds while the daemons are still stopping because the previous start was refused.
 func TestStartSoonAfterRefusedStart(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, 1)
 	n := c.Node(1)
 	c.writeUnits(n, map[string]string{
@@ -43,7 +39,6 @@ func TestStartSoonAfterRefusedStart(t *testing.T) {
 
 // This test checks that the last command wins if it arrives while quorate-state@.service looks at the daemons.
 func TestStateUpdateDoesNotUndoCommands(t *testing.T) {
-	tier.RequireFull(t)
 	for _, tc := range []struct{ name, first, last, states string }{
 		{"stop after start", "start pacemaker", "stop pacemaker", "active inactive\n"},
 		{"start after exit", "stop quorate-crmd", "start pacemaker", "active active\n"},

@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -144,7 +143,6 @@ func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 // scheduler during a shutdown, so the DC cannot schedule its own shutdown and must hand the DC role to another
 // node.
 func TestShutdownCompletesAfterSchedulerCrash(t *testing.T) {
-	tier.RequireFull(t)
 	t.Parallel()
 	c := startedCluster(t, 3)
 	c.configure(c.otherNode(), noFencing)

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -102,7 +101,6 @@ location service-on-node1 service 100: node1
 
 func requireWatchdogTests(t *testing.T) {
 	t.Helper()
-	tier.RequireFull(t)
 }
 
 // awaitReset waits until a node has reset itself and then powers it off. A node shares the host's kernel, so the

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/test/e2e/lab"
 	"github.com/quorate/quorate/test/faults/hub"
@@ -67,14 +68,11 @@ func newCluster(t *testing.T, o options) *cluster {
 // makeCluster creates the nodes without starting any daemon.
 func makeCluster(t *testing.T, o options) *cluster {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("skipping a test with real nodes in short mode")
-	}
+	tier.RequireFull(t)
 	if why := missingPrerequisite(); why != "" {
-		t.Skip(why)
+		t.Fatal(why)
 	}
-	bin, err := programs()
-	must(t, err)
+	bin := tier.Programs(t)
 	dir, err := os.MkdirTemp("", "quorate-faults-")
 	must(t, err)
 	guard, err := lab.Guard(dir)

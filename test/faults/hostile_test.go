@@ -17,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/faults/hub"
 )
 
@@ -79,7 +78,6 @@ func (c *cluster) checkUndisturbed(do func()) {
 // case, the impostor uses that node's ID. In the second case, it uses that node's address and a copy of that
 // node's disk. See fault N12 in docs/design/messaging-faults.md.
 func TestClusterSurvivesImpostorNode(t *testing.T) {
-	tier.RequireFull(t)
 	t.Run("same id, another address", func(t *testing.T) {
 		c := newCluster(t, options{nodes: 3})
 		x := c.addOutsider("clone")
@@ -123,7 +121,6 @@ func TestClusterSurvivesImpostorNode(t *testing.T) {
 // The cluster must ignore a machine on the same network that uses a different key or cluster name. See fault N14 in
 // docs/design/messaging-faults.md.
 func TestForeignClusterIsIgnored(t *testing.T) {
-	tier.RequireFull(t)
 	for _, what := range []string{"key", "name"} {
 		t.Run(what, func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
@@ -223,7 +220,6 @@ func TestRandomDatagramsAreIgnored(t *testing.T) {
 // This test floods a daemon's UDP port with garbage. The ring must not change, and the daemon's memory use must
 // stay bounded. See fault N17 in docs/design/messaging-faults.md.
 func TestRingSurvivesPacketFlood(t *testing.T) {
-	tier.RequireFull(t)
 	for _, size := range []int{20, 1400} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
@@ -253,7 +249,6 @@ func TestRingSurvivesPacketFlood(t *testing.T) {
 // Each node uses the same port for sending and for listening. Once a node has sent a packet to a peer, the node's
 // firewall therefore treats the peer's packets as replies. See fault N20 in docs/design/messaging-faults.md.
 func TestRingWorksThroughStatefulFirewall(t *testing.T) {
-	tier.RequireFull(t)
 	c := makeCluster(t, options{nodes: 3})
 	for _, n := range c.nodes {
 		rules := `table inet lab { chain in { type filter hook input priority 0; policy drop; iif lo accept; ct state established,related accept; }; chain out { type filter hook output priority 0; }; }`

@@ -18,7 +18,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/client"
 	"github.com/quorate/quorate/test/e2e/lab"
@@ -46,7 +45,6 @@ func (n *node) setCgroupLimit(kind, file, value string) {
 // The ring must work even if the nodes' monotonic and boot clocks differ by years. See fault T4 in
 // docs/design/messaging-faults.md.
 func TestRingToleratesDifferentMonotonicClocks(t *testing.T) {
-	tier.RequireFull(t)
 	c := makeCluster(t, options{nodes: 3})
 	for i, n := range c.nodes {
 		off := strconv.Itoa(i * 100_000_000)
@@ -71,7 +69,6 @@ func TestRingToleratesDifferentMonotonicClocks(t *testing.T) {
 // This test limits a daemon to 5% of a CPU for 30 seconds. That daemon is allowed to leave the ring, but the other
 // nodes must stay quorate. See fault T5 in docs/design/messaging-faults.md.
 func TestQuorumSurvivesCPUStarvedDaemon(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
 	began := time.Now()
@@ -89,7 +86,6 @@ func TestQuorumSurvivesCPUStarvedDaemon(t *testing.T) {
 // This test runs 200 busy loops in the CPU cgroup of one daemon. The other nodes must keep quorum, and all nodes
 // must be on one ring after the load ends. See fault T5 in docs/design/messaging-faults.md.
 func TestDaemonToleratesHighCPULoad(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
 	// This call skips the test if the node has no CPU cgroup. Without such a cgroup, the busy loops would slow
@@ -127,7 +123,6 @@ func checkQuorate(nodes []*node) error {
 // This test makes a daemon run out of memory, so the kernel kills the daemon. After a restart, the daemon must
 // rejoin the ring. See fault T6 in docs/design/messaging-faults.md.
 func TestDaemonRejoinsAfterOOMKill(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
 	began := time.Now()
@@ -157,7 +152,6 @@ func TestDaemonRejoinsAfterOOMKill(t *testing.T) {
 // its existing clients. New clients must be able to connect once descriptors are available again. See fault T8 in
 // docs/design/messaging-faults.md.
 func TestDaemonSurvivesFileDescriptorExhaustion(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(1)
 	c.checkUndisturbed(func() {
@@ -201,7 +195,6 @@ func cpuTime(t *testing.T, pid int) time.Duration {
 // join process groups on node1, and node2 sends many messages to one of those groups. See fault T10 in
 // docs/design/messaging-faults.md.
 func TestSlowClientsDoNotBlockOtherClients(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 3})
 	c.checkUndisturbed(func() {
 		b, err := client.Dial(c.node(1).socket())
@@ -228,7 +221,6 @@ func TestSlowClientsDoNotBlockOtherClients(t *testing.T) {
 // A tool must not hang if its daemon has been suspended with SIGSTOP.
 // See fault P2 in docs/design/messaging-faults.md.
 func TestToolsDoNotHangOnStoppedDaemon(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(1)
 	must(t, n.cmd.Process.Signal(syscall.SIGSTOP))

@@ -11,7 +11,6 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/test/e2e/lab"
 	"github.com/quorate/quorate/test/faults/hub"
@@ -29,7 +28,6 @@ func (c *cluster) setLinkFaults(l int, f hub.Faults) {
 // This test makes the network silently drop packets above a certain size. Messages of all sizes must still be
 // delivered, and no node may leave the ring. See fault N11 in docs/design/messaging-faults.md.
 func TestRingSurvivesMTUReduction(t *testing.T) {
-	tier.RequireFull(t)
 	for _, mtu := range []int{1280, 576} {
 		t.Run(strconv.Itoa(mtu), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
@@ -74,7 +72,6 @@ func (n *node) setInterfaceUp(l int, yes bool) {
 // A node must leave the ring when its interface goes down or loses its address, and must rejoin after the repair. See
 // fault N13 in docs/design/messaging-faults.md.
 func TestNodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
-	tier.RequireFull(t)
 	for _, what := range []string{"interface", "address"} {
 		t.Run(what, func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
@@ -106,7 +103,6 @@ func TestNodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
 // disconnects a link, makes a link drop or delay packets, and takes a network interface down. See fault N18 in
 // docs/design/messaging-faults.md.
 func TestRingSurvivesLossOfOneLink(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 3, links: 2})
 	c.awaitProgress(formLimit, c.nodes...)
 	began := time.Now()
@@ -144,7 +140,6 @@ func TestRingSurvivesLossOfOneLink(t *testing.T) {
 // This test checks that no node leaves the ring while 2 MiB of messages are sent over a 1 Mbit/s network. See
 // fault N19 in docs/design/messaging-faults.md.
 func TestRingSurvivesSlowNetwork(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 3, quiet: true})
 	began := time.Now()
 	c.setAllFaults(hub.Faults{Rate: 1_000_000 / 8, Queue: 64 << 10})

@@ -4,12 +4,9 @@
 package faults
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
-	"sync"
 	"testing"
 
 	"github.com/quorate/quorate/test/e2e/lab"
@@ -17,36 +14,8 @@ import (
 
 func TestMain(m *testing.M) {
 	lab.Reap()
-	code := m.Run()
-	if binDir != "" {
-		_ = os.RemoveAll(binDir)
-	}
-	os.Exit(code)
+	os.Exit(m.Run())
 }
-
-// binDir is the directory of the compiled programs. It is empty until they have been
-// built.
-var binDir string
-
-// programs builds all programs once and returns their directory. If $QUORATE_FAULTS_BIN
-// is set, it returns that directory instead.
-var programs = sync.OnceValues(func() (string, error) {
-	if dir := os.Getenv("QUORATE_FAULTS_BIN"); dir != "" {
-		return dir, nil
-	}
-	dir, err := os.MkdirTemp("", "quorate-bin-")
-	if err != nil {
-		return "", err
-	}
-	binDir = dir
-	cmd := exec.Command("go", "build", "-o", dir, "./cmd/...")
-	cmd.Dir = "../.."
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
-	}
-	return dir, nil
-})
 
 // seed returns the seed for the switch.
 func seed(t *testing.T) uint64 {

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 	"github.com/quorate/quorate/test/faults/hub"
 	"github.com/quorate/quorate/test/faults/judge"
@@ -35,7 +34,6 @@ func TestOnlyMajorityKeepsQuorumAfterSplit(t *testing.T) {
 // This test partitions clusters of several sizes in many different ways, and checks that each cluster recovers.
 // See fault N1 in docs/design/messaging-faults.md.
 func TestClusterRecoversFromEveryPartitionLayout(t *testing.T) {
-	tier.RequireFull(t)
 	for _, shape := range [][][]int{
 		{{1, 2}, {3}},
 		{{1, 3}, {2}},
@@ -147,7 +145,6 @@ func TestRingsStabilizeWithOneWayLink(t *testing.T) {
 // This test checks that the rings become stable if some nodes can communicate in only one direction. See fault N3
 // in docs/design/messaging-faults.md.
 func TestRingsStabilizeWithEachCombinationOfOneWayLinks(t *testing.T) {
-	tier.RequireFull(t)
 	pairs := [][2]int{{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}}
 	for i, a := range pairs {
 		for _, b := range pairs[i:] {
@@ -178,7 +175,6 @@ func bothDirections(pairs ...[2]int) map[[2]int]bool {
 // The rings must become stable even if some nodes cannot reach each other but can reach a common peer. See fault N4
 // in docs/design/messaging-faults.md.
 func TestRingsStabilizeWithPartialConnectivity(t *testing.T) {
-	tier.RequireFull(t)
 	t.Run("three nodes, the middle one reaches both", func(t *testing.T) {
 		newCluster(t, options{nodes: 3}).checkOneWayCuts(bothDirections([2]int{1, 3}), 2)
 	})
@@ -197,7 +193,6 @@ func TestRingsStabilizeWithPartialConnectivity(t *testing.T) {
 // period, and that all nodes merge into one ring once the link is stable. See fault N5 in
 // docs/design/messaging-faults.md.
 func TestFlappingLinkCausesFewRingChanges(t *testing.T) {
-	tier.RequireFull(t)
 	for _, f := range []struct{ down, up float64 }{{0.5, 0.5}, {1, 1}, {1.2, 0.3}, {2, 2}, {2, 0.5}} {
 		t.Run(fmt.Sprintf("%v down %v up", f.down, f.up), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
@@ -232,7 +227,6 @@ func TestFlappingLinkCausesFewRingChanges(t *testing.T) {
 // The nodes are disconnected one by one, and reconnected one by one in a different order. They must end up on one
 // ring again. See fault N6 in docs/design/messaging-faults.md.
 func TestRingReformsAfterNodesReconnectOutOfOrder(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 5})
 	r := rand.New(rand.NewPCG(seed(t), 6))
 	for range 4 {
@@ -258,7 +252,6 @@ func TestRingReformsAfterNodesReconnectOutOfOrder(t *testing.T) {
 // This test makes the network lose packets at several rates. With up to 10% loss, no node may leave the ring. Even
 // with 50% loss, messages must still be delivered. See fault N7 in docs/design/messaging-faults.md.
 func TestRingToleratesPacketLoss(t *testing.T) {
-	tier.RequireFull(t)
 	for _, percent := range []int{1, 5, 10, 20, 30, 50} {
 		t.Run(fmt.Sprint(percent), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
@@ -281,7 +274,6 @@ func TestRingToleratesPacketLoss(t *testing.T) {
 // The ring must tolerate bursts of total packet loss, as long as each burst is shorter than the token timeout. See
 // fault N8 in docs/design/messaging-faults.md.
 func TestRingToleratesShortOutages(t *testing.T) {
-	tier.RequireFull(t)
 	for _, share := range []float64{0.2, 0.5, 0.7, 0.8, 0.9} {
 		for _, who := range []string{"all", "one"} {
 			t.Run(fmt.Sprint(share, who), func(t *testing.T) {
@@ -308,7 +300,6 @@ func TestRingToleratesShortOutages(t *testing.T) {
 // The ring must tolerate a network that delays, reorders and duplicates packets. See fault N9 in
 // docs/design/messaging-faults.md.
 func TestRingToleratesDelayedAndDuplicatePackets(t *testing.T) {
-	tier.RequireFull(t)
 	ms := time.Millisecond
 	for _, f := range []struct {
 		name   string

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -88,7 +87,6 @@ func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 // timeout must have no effect. During a longer pause, the other nodes remove the node from the ring, and the node
 // must then rejoin without acting on stale state. See fault P2 in docs/design/messaging-faults.md.
 func TestSuspendedDaemonResumesSafely(t *testing.T) {
-	tier.RequireFull(t)
 	for _, i := range []int{1, 2} {
 		for _, share := range []float64{0.5, 0.8, 2, 5} {
 			t.Run(fmt.Sprintf("node%d for %v token timeouts", i, share), func(t *testing.T) {
@@ -122,7 +120,6 @@ func TestSuspendedDaemonResumesSafely(t *testing.T) {
 // This test makes one daemon crash repeatedly. The other nodes must keep quorum and must agree on the order of
 // messages. The daemon must rejoin the ring once it stays up. See fault P3 in docs/design/messaging-faults.md.
 func TestQuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
-	tier.RequireFull(t)
 	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSEGV} {
 		t.Run(s.String(), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
@@ -171,7 +168,6 @@ func TestNewRingFormsAfterPowerLoss(t *testing.T) {
 // membership change, and the second power loss can happen during that change. The survivors must form a ring each time.
 // See fault P5 in docs/design/messaging-faults.md.
 func TestRingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 5})
 	r := rand.New(rand.NewPCG(seed(t), 5))
 	for range 6 {
@@ -196,7 +192,6 @@ func TestRingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
 // All nodes are powered off and then started one by one. The cluster must form again for every start order. See fault
 // P6 in docs/design/messaging-faults.md.
 func TestClusterRestartsAfterTotalPowerLoss(t *testing.T) {
-	tier.RequireFull(t)
 	for _, wait := range []bool{false, true} {
 		t.Run(fmt.Sprintf("wait_for_all %t", wait), func(t *testing.T) {
 			o := options{nodes: 3}
@@ -241,7 +236,6 @@ func TestClusterRestartsAfterTotalPowerLoss(t *testing.T) {
 // This test checks that a node rejoins the ring if it reboots before its peers have noticed its absence. See fault
 // P7 in docs/design/messaging-faults.md.
 func TestNodeRejoinsAfterFastReboot(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 3})
 	began := time.Now()
 	for k := range 8 {
@@ -265,7 +259,6 @@ func TestNodeRejoinsAfterFastReboot(t *testing.T) {
 // All processes of a node are frozen and later thawed. The other nodes must keep quorum, and the node must be in the
 // ring afterward. See fault P8 in docs/design/messaging-faults.md.
 func TestFrozenNodeResumesSafely(t *testing.T) {
-	tier.RequireFull(t)
 	for _, share := range []float64{0.5, 0.8, 1, 5} {
 		t.Run(fmt.Sprint(share), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
@@ -297,7 +290,6 @@ func TestFrozenNodeResumesSafely(t *testing.T) {
 // disturb the other nodes.
 // See fault P9 in docs/design/messaging-faults.md.
 func TestDaemonStopsCleanlyDuringStartup(t *testing.T) {
-	tier.RequireFull(t)
 	c := newCluster(t, options{nodes: 3})
 	r := rand.New(rand.NewPCG(seed(t), 9))
 	n := c.node(3)

@@ -12,14 +12,13 @@ import (
 )
 
 // This test checks the table in messaging-faults.md. Every test in the table must exist, and every
-// fault test in this package must be in the table. The table must also show which tests run by
-// default.
+// fault test in this package must be in the table.
 func TestFaultTableInDocsMatchesTests(t *testing.T) {
 	table, err := os.ReadFile("../../docs/design/messaging-faults.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	exist, here := map[string]bool{}, map[string]string{}
+	exist, here := map[string]bool{}, map[string]bool{}
 	files, err := filepath.Glob("*_test.go")
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +30,7 @@ func TestFaultTableInDocsMatchesTests(t *testing.T) {
 		}
 		files = append(files, more...)
 	}
-	body := regexp.MustCompile(`(?ms)^func (Test\w+)\(.*?^}`)
+	body := regexp.MustCompile(`(?m)^func (Test\w+)\(`)
 	for _, f := range files {
 		src, err := os.ReadFile(f)
 		if err != nil {
@@ -40,7 +39,7 @@ func TestFaultTableInDocsMatchesTests(t *testing.T) {
 		for _, m := range body.FindAllStringSubmatch(string(src), -1) {
 			exist[m[1]] = true
 			if filepath.Dir(f) == "." {
-				here[m[1]] = m[0]
+				here[m[1]] = true
 			}
 		}
 	}
@@ -49,16 +48,12 @@ func TestFaultTableInDocsMatchesTests(t *testing.T) {
 			t.Errorf("%s does not exist", m[1])
 		}
 	}
-	for name, text := range here {
+	for name := range here {
 		if name == "TestMain" || name == t.Name() {
 			continue
 		}
 		if !strings.Contains(string(table), "`"+name+"`") {
 			t.Errorf("%s is not in the table", name)
-		}
-		always, marked := !strings.Contains(text, "tier.RequireFull(t)"), strings.Contains(string(table), "• `"+name+"`")
-		if always != marked {
-			t.Errorf("%s: the test always runs: %t, but the table marks it as always running: %t", name, always, marked)
 		}
 	}
 }

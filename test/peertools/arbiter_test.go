@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -40,13 +39,7 @@ func newSite(t *testing.T) *site {
 	t.Cleanup(func() { _ = l.Down() })
 	s := &site{t, l.Node(1), l.Node(2), l.Node(3)}
 	for _, p := range []string{"qnetd", "quorate"} {
-		bin := filepath.Join(t.TempDir(), p)
-		cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-o", bin, "../../cmd/"+p)
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
-		text, err := os.ReadFile(bin)
+		text, err := os.ReadFile(filepath.Join(tier.Programs(t), p))
 		if err == nil {
 			err = s.server.WriteFile("/opt/"+p, 0o755, string(text))
 		}

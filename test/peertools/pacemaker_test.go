@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -57,13 +56,7 @@ func newPacemakerCluster(t *testing.T) *pacemakerCluster {
 	if why := lab.Missing(); why != "" {
 		t.Skip(why)
 	}
-	program := filepath.Join(t.TempDir(), "messagingd")
-	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-o", program, "../../cmd/messagingd")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	binary, err := os.ReadFile(program)
+	binary, err := os.ReadFile(filepath.Join(tier.Programs(t), "messagingd"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -85,12 +85,9 @@ func (c toolchain) compileCorosyncTest(tb testing.TB, name string, edits ...edit
 // nativeStacks returns Quorate, and corosync with encryption. Both are observed only through the C libraries.
 func (c toolchain) nativeStacks(tb testing.TB) (ours, theirs stackKind) {
 	tb.Helper()
-	build := exec.CommandContext(tb.Context(), "go", "build", "-o", c.bin+"/", "../../cmd/messagingd")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	must(tb, build)
 	watch, image := c.compile(tb, "peer/viewwatch.c"), tier.Corosync(tb)
 	ours = stackKind{
-		name: "quorate", argv: []string{c.bin + "/messagingd"}, server: "messagingd", watch: watch,
+		name: "quorate", argv: []string{tier.Programs(tb) + "/messagingd"}, server: "messagingd", watch: watch,
 		conf: func(text string) string { return text },
 	}
 	theirs = stackKind{

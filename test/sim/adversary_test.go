@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/sim"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/totem"
 )
@@ -167,7 +168,7 @@ func (c *cluster) isDrained() bool {
 // covers all losses of one or two packets.
 func tripleLossPercent(t *testing.T) int {
 	percent := 5
-	if testing.Short() {
+	if !tier.IsFull() {
 		percent = 1
 	}
 	if v := os.Getenv("QUORATE_SIM_DEPTH"); v != "" {
@@ -230,7 +231,7 @@ func (s *lossSweep) sweepFrom(i int) {
 func TestRingRecoversFromEveryPacketLoss(t *testing.T) {
 	percent := tripleLossPercent(t)
 	step := int64(1)
-	if testing.Short() {
+	if !tier.IsFull() {
 		step = 6
 	}
 	total := int64(0)

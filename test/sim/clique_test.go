@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/sim"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging/link"
 	"github.com/quorate/quorate/messaging/totem"
 )
@@ -69,7 +70,7 @@ func (o oneWayCuts) runUntilStable(t *testing.T, seed uint64, nodes int) (rings 
 func TestOneWayLinksProduceStableRings(t *testing.T) {
 	directions := [][2]int{{0, 1}, {1, 0}, {0, 2}, {2, 0}, {1, 2}, {2, 1}}
 	step, seeds := 1, uint64(3)
-	if testing.Short() {
+	if !tier.IsFull() {
 		step, seeds = 7, 2
 	}
 	for mask := 1; mask < 64; mask += step {
@@ -156,7 +157,7 @@ const maxRingChanges = 12
 // other. The rings do not have to become stable, but the number of ring changes must stay low.
 func TestRingsChangeRarelyWithOneWayLinks(t *testing.T) {
 	count := 60
-	if testing.Short() {
+	if !tier.IsFull() {
 		count = 5
 	}
 	restless := 0

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging/link"
 	"github.com/quorate/quorate/messaging/totem"
 )
@@ -16,7 +17,7 @@ import (
 // two links. The function "fails" runs the scenario for one seed, and reports whether the scenario failed.
 func checkDefaultRings(t *testing.T, title string, fails func(c *cluster, nodes []*node) bool) {
 	seeds := 30
-	if testing.Short() {
+	if !tier.IsFull() {
 		seeds = 3
 	}
 	for links := 1; links <= 2; links++ {

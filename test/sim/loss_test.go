@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging/link"
 	"github.com/quorate/quorate/messaging/totem"
 )
@@ -76,7 +77,7 @@ func TestRingSurvivesHeavyPacketLoss(t *testing.T) {
 		{8, 30, 2, 0.95},
 		{8, 50, 10, 0.2},
 	} {
-		if testing.Short() && c.nodes > 3 {
+		if !tier.IsFull() && c.nodes > 3 {
 			continue
 		}
 		r := runUnderLoss(t, c.nodes, float64(c.percent)/100)

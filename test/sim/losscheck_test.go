@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // separatesWithin runs the simulation for at most the given period, and reports whether the given nodes became
@@ -24,7 +26,7 @@ func separatesWithin(c *cluster, period time.Duration, nodes []*node) bool {
 // condition. The callback runs the scenario for one seed and returns true if the scenario
 // failed. The callback's last argument is true if the condition must be applied.
 func checkSeeds(t *testing.T, condition string, seeds uint64, fails func(c *cluster, nodes []*node, applies bool) bool) {
-	if testing.Short() {
+	if !tier.IsFull() {
 		seeds /= 10
 	}
 	for _, applies := range []bool{false, true} {

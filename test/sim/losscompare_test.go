@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging/link"
 	"github.com/quorate/quorate/messaging/totem"
 )
@@ -53,7 +54,7 @@ func loseFor(c *cluster, period time.Duration, share float64, matches func(from,
 // The function "fails" runs the scenario for one seed, and reports whether the scenario failed.
 func compareLossCheck(t *testing.T, size int, fails func(c *cluster, nodes []*node) bool) {
 	seeds := 40
-	if testing.Short() {
+	if !tier.IsFull() {
 		seeds = 4
 	}
 	for _, checks := range []bool{false, true} {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/auth"
 	"github.com/quorate/quorate/messaging/totem"
@@ -18,7 +19,7 @@ import (
 
 // packetCount returns the number of packets to try in each test of this file.
 func packetCount() int {
-	if testing.Short() {
+	if !tier.IsFull() {
 		return 30_000
 	}
 	return 1_000_000

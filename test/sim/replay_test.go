@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging/cpg"
 	"github.com/quorate/quorate/messaging/recorder"
 	"github.com/quorate/quorate/messaging/recorder/tape"
@@ -58,7 +59,7 @@ func TestReplayReproducesRecordedRun(t *testing.T) {
 	events, segments := 0, 0
 	cores := map[string]int{}
 	count := 12
-	if testing.Short() {
+	if !tier.IsFull() {
 		count = 2
 	}
 	runRecordedScenarios(count, func(seed uint64, c *cluster) {

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // maxFailures returns how many seeds may fail before the test stops.
@@ -30,7 +32,7 @@ const (
 
 func seeds(t *testing.T) (first, count uint64) {
 	count = defaultSeeds
-	if testing.Short() {
+	if !tier.IsFull() {
 		count = shortSeeds
 	}
 	read := func(name string, to *uint64) {

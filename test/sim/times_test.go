@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/sim"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/totem"
 )
@@ -262,7 +263,7 @@ func TestDuplicateTokensDoNotDisturbIdleRing(t *testing.T) {
 // This test checks that many nodes can form one ring on a network that loses one packet in a thousand.
 func TestManyNodesFormOneRing(t *testing.T) {
 	for _, nodes := range []int{32, 64, 128} {
-		if testing.Short() && nodes > 32 {
+		if !tier.IsFull() && nodes > 32 {
 			continue
 		}
 		cfg := totem.DefaultConfig(1, nodes)

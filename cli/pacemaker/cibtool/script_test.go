@@ -38,12 +38,8 @@ func fakeSchedule(root *etree.Element) (errors, warnings []string) {
 // TestCIBToolsPrintTheSameOutputAsPacemaker runs the scripts in testdata/script, which use the tools on CIB files. The expected
 // output is that of the real tools of Pacemaker 2.1.5.
 func TestCIBToolsPrintTheSameOutputAsPacemaker(t *testing.T) {
-	dir, files := "testdata/script", []string(nil)
-	if testing.Short() { // each line of a script starts a process, which is slow
-		dir, files = "", []string{"testdata/script/diff.txt", "testdata/script/verify.txt"}
-	}
 	testscript.Run(t, testscript.Params{
-		Dir: dir, Files: files, RequireExplicitExec: true, RequireUniqueNames: true,
+		Dir: "testdata/script", RequireExplicitExec: true, RequireUniqueNames: true,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("CIB_file", env.WorkDir+"/cib.xml")
 			return nil

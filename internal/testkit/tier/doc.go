@@ -3,11 +3,10 @@
 
 // Package tier decides which tests run, and where they keep outside software.
 //
-// There are two tiers. The quick tier is the default, and "make test" runs it. The full tier, which
-// "make test-full" runs, adds the long tests and those that need outside software. A test that lacks a prerequisite is
-// skipped in the quick tier, but fails in the full tier.
+// The quick tier is the default, and "make test" runs it. "make test-full" and "make test-release" add the long tests and
+// those that need outside software. A test cannot tell these two apart, because test/internal/runner divides the long
+// tests between them. A test that lacks a prerequisite is skipped in the quick tier, but fails in the others.
 //
-// Outside software is kept in one directory, and is never installed on the machine. Debian packages are downloaded on
-// first use. Pacemaker 3.0.2 and the corpora cannot be obtained in that way, so a test that lacks them says where to
-// put them. Several test programs may use the directory at once.
+// Outside software comes from Debian's packages. It is downloaded on first use into one directory, and is never installed
+// on the machine. Several test programs may use the directory at once.
 package tier

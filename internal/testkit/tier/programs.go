@@ -37,11 +37,10 @@ var build struct {
 	err  error
 }
 
-// Programs returns the directory that holds quorate and the daemons. The first call runs "make build". The test runs
-// only in the full tier.
+// Programs returns the directory that holds quorate and the daemons. The first call runs "make build", which does
+// nothing if the programs are up to date. The test must not change the directory.
 func Programs(tb testing.TB) string {
 	tb.Helper()
-	RequireFull(tb)
 	root, err := moduleRoot()
 	if err != nil {
 		tb.Fatal(err)

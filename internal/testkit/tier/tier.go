@@ -25,15 +25,23 @@ type T interface {
 	Fatalf(format string, args ...any)
 }
 
-// IsFull reports whether the full tier is selected.
+// IsFull reports whether the long tests run.
 func IsFull() bool { return os.Getenv(Variable) == "full" }
 
-// RequireFull skips the test unless the full tier is selected.
+// RequireFull skips the test in the quick tier.
 func RequireFull(t T) {
 	t.Helper()
 	if !IsFull() {
-		t.Skipf("runs only in make test-full")
+		t.Skipf("does not run in the quick tier")
 	}
+}
+
+// Pick returns the first value in the quick tier, and otherwise the second.
+func Pick[V any](quick, full V) V {
+	if IsFull() {
+		return full
+	}
+	return quick
 }
 
 // Missing ends a test that lacks a prerequisite. The message should say what is missing and how to get it. The test is

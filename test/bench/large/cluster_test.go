@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -59,7 +58,7 @@ type cluster struct {
 // startCluster starts all daemons, with an empty configuration.
 func startCluster(b *testing.B) *cluster {
 	tree := buildTree(b)
-	nodes, err := bare.New(*nodeCount, filepath.Join(tree, "bin"), tree)
+	nodes, err := bare.New(*nodeCount, bare.Programs(b), tree)
 	must(b, err)
 	guard, err := lab.Guard(nodes.Dir)
 	must(b, err)
@@ -76,7 +75,7 @@ func startCluster(b *testing.B) *cluster {
 	return c
 }
 
-// buildTree returns a directory with the programs and the resource agent.
+// buildTree returns a directory with the resource agent.
 func buildTree(b *testing.B) string {
 	tree := b.TempDir()
 	agents := filepath.Join(tree, "agents/scripts/ocf/test")
@@ -85,12 +84,6 @@ func buildTree(b *testing.B) string {
 		os.MkdirAll(agents, 0o755),
 		os.WriteFile(filepath.Join(agents, "light"), []byte(resourceAgent), 0o755),
 	))
-	build := exec.CommandContext(b.Context(), "go", "build", "-o", filepath.Join(tree, "bin")+"/", "./cmd/...")
-	build.Dir = "../../.."
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		b.Fatalf("%s: %v\n%s", build, err, out)
-	}
 	return tree
 }
 

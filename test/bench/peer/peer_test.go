@@ -34,15 +34,12 @@ func findPacemaker(b *testing.B) string {
 	return path
 }
 
-// buildOurs builds our program under the name crm_simulate and returns its path.
+// buildOurs links our program under the name crm_simulate and returns its path.
 func buildOurs(b *testing.B) string {
 	b.Helper()
 	path := filepath.Join(b.TempDir(), "crm_simulate")
-	cmd := exec.CommandContext(b.Context(), "go", "build", "-trimpath", "-ldflags", "-s -w", "-o", path, "./cmd/quorate")
-	cmd.Dir = root
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		b.Fatalf("%v\n%s", err, out)
+	if err := os.Symlink(filepath.Join(tier.Programs(b), "quorate"), path); err != nil {
+		b.Fatal(err)
 	}
 	return path
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // selfComparison returns a comparison that does not need Pacemaker, so that the comparison code itself can be
@@ -68,7 +70,7 @@ func TestComparisonReportsWhichOutputDiffers(t *testing.T) {
 	} {
 		h := selfComparison(t, withReplacedOutput(c.from, c.to))
 		seeds := uint64(ownSeeds)
-		if testing.Short() {
+		if !tier.IsFull() {
 			seeds = 2 // two seeds are enough to produce each kind of difference
 		}
 		for seed := range seeds {

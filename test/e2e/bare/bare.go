@@ -29,8 +29,9 @@ const nobody = 65534
 // A Cluster is a set of nodes on this machine.
 type Cluster struct {
 	// Dir is the directory that contains all of the cluster's files.
-	Dir    string
-	bin    string // the directory of the programs
+	Dir string
+	// Bin is the directory of the programs.
+	Bin    string
 	agents string // the directory of the OCF agents
 	nodes  []*Node
 	// remotes holds the remote nodes.
@@ -55,7 +56,7 @@ func New(n int, bin, tree string) (*Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bare: %w", err)
 	}
-	c := &Cluster{Dir: dir, bin: bin, agents: filepath.Join(tree, "agents/scripts/ocf")}
+	c := &Cluster{Dir: dir, Bin: bin, agents: filepath.Join(tree, "agents/scripts/ocf")}
 	key := make([]byte, 128)
 	_, _ = rand.Read(key) // never fails
 	for i := range n {
@@ -134,11 +135,11 @@ func (c *Cluster) Down() error {
 }
 
 func (n *Node) command(ctx context.Context, argv ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, filepath.Join(n.cluster.bin, "quorate"), argv...)
+	cmd := exec.CommandContext(ctx, filepath.Join(n.cluster.Bin, "quorate"), argv...)
 	cmd.Dir = n.root
 	cmd.Env = []string{
-		"PATH=" + n.cluster.bin + ":/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + n.root, "LANG=C.UTF-8",
-		"QUORATE_ROOT=" + n.root, "QUORATE_PROGRAM=" + filepath.Join(n.cluster.bin, "quorate"), "OCF_RA_PATH=" + n.cluster.agents,
+		"PATH=" + n.cluster.Bin + ":/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + n.root, "LANG=C.UTF-8",
+		"QUORATE_ROOT=" + n.root, "QUORATE_PROGRAM=" + filepath.Join(n.cluster.Bin, "quorate"), "OCF_RA_PATH=" + n.cluster.agents,
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if os.Geteuid() == 0 {
@@ -181,7 +182,7 @@ func (n *Node) StartStack() error {
 		if err := n.WriteFile("run/resource-agents/.keep", 0o644, nil); err != nil {
 			return err
 		}
-		cmd.Path = filepath.Join(n.cluster.bin, "remoted")
+		cmd.Path = filepath.Join(n.cluster.Bin, "remoted")
 		cmd.Args = []string{cmd.Path, "--root", n.root, "--address", n.Address.String(), "--port", strconv.Itoa(int(n.port))}
 	}
 	cmd.Stdout, cmd.Stderr = log, log

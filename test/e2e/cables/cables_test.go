@@ -6,41 +6,17 @@ package cables
 import (
 	"context"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/client"
 	"github.com/quorate/quorate/messaging/conformance"
 )
-
-var program string
-
-func TestMain(m *testing.M) {
-	code := func() int {
-		if Missing() != "" {
-			return m.Run()
-		}
-		dir, err := os.MkdirTemp("", "quorate-cables-")
-		if err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			return 1
-		}
-		defer func() { _ = os.RemoveAll(dir) }()
-		program = filepath.Join(dir, "messagingd")
-		if out, err := exec.Command("go", "build", "-o", program, "github.com/quorate/quorate/cmd/messagingd").CombinedOutput(); err != nil {
-			fmt.Fprintf(os.Stderr, "%v: %s", err, out)
-			return 1
-		}
-		return m.Run()
-	}()
-	os.Exit(code)
-}
 
 // waitTimeout is how long a test waits for an expected event.
 const waitTimeout = 30 * time.Second
@@ -48,13 +24,11 @@ const waitTimeout = 30 * time.Second
 // startCluster creates a network, starts all daemons and waits until they form one ring.
 func startCluster(t *testing.T, opt Options) *Cluster {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("tests with real daemons do not run with -short")
-	}
+	tier.RequireFull(t)
 	if why := Missing(); why != "" {
-		t.Skip(why)
+		t.Fatal(why)
 	}
-	c, err := New(opt, t.TempDir(), program)
+	c, err := New(opt, t.TempDir(), filepath.Join(tier.Programs(t), "messagingd"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -268,7 +268,7 @@ func (b *tab) auditPage(name string) {
 		for _, theme := range []string{"dark", "light"} {
 			wrong := awaitJS[string](b, `document.documentElement.dataset.theme = %s, probe.layout()`, theme)
 			sample := s == desk && theme == "light" || s == phone && theme == "dark"
-			if b.axe != "" && (sample || everything) {
+			if b.axe != "" {
 				wrong += awaitJS[string](b, `probe.accessibility()`)
 			}
 			if wrong != "" {

@@ -38,10 +38,7 @@ colocation report-with-db inf: report db:Promoted
 rsc_defaults resource-stickiness=100
 `
 
-var (
-	everything = tier.IsFull()
-	part       = tier.PartFlag()
-)
+var part = tier.PartFlag()
 
 func TestMain(m *testing.M) {
 	lab.Reap()
@@ -57,16 +54,15 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T) *cluster {
-	if _, err := exec.LookPath("chromium"); err != nil || testing.Short() {
-		t.Skip("the browser tests require chromium and do not run with -short")
+	tier.RequireFull(t)
+	if _, err := exec.LookPath("chromium"); err != nil {
+		t.Fatal("the browser tests need chromium; make test-release installs it")
 	}
 	if why := lab.Missing(); why != "" {
-		t.Skip(why)
+		t.Fatal(why)
 	}
 	options := lab.Options{Nodes: 3, Image: os.Getenv("E2E_IMAGE"), Log: t.Logf}
-	if everything {
-		options.Packages = lab.Packages{Names: []string{"sasl2-bin"}, Cache: tier.Software("saslauthd")}
-	}
+	options.Packages = lab.Packages{Names: []string{"sasl2-bin"}, Cache: tier.Software("saslauthd")}
 	l, err := lab.Start(t.Context(), options)
 	c := &cluster{Lab: l, t: t}
 	c.must(err)

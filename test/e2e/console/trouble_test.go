@@ -97,11 +97,7 @@ func timer(b *tab) {
 	b.press("", "Preferred node…")
 	b.choose("Node", "node2")
 	b.choose("Automatic rollback", "after 2 min unless you keep it")
-	span := 2 * time.Minute
-	if !everything {
-		span = 8 * time.Second
-		awaitJS[string](b, `document.activeElement.selectedOptions[0].value = %s`, span.String())
-	}
+	const span = 2 * time.Minute
 	b.awaitText("#plan", "is promoted on node2")
 	b.press("", "Prefer node2 for db")
 	b.awaitText("#plan", "Rolls back in")

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/doc"
@@ -41,12 +42,11 @@ func (p *testPackage) relativeDir() string {
 type test struct {
 	pkg  *testPackage
 	name string
+	file string // the name of its source file, or "" for an example
 	// uses holds the names that the test refers to, directly or through the functions in its package's test files.
 	// A name from another package has the form "package.Name".
 	uses map[string]bool
 }
-
-func (t test) key() testKey { return testKey{t.pkg.ImportPath, t.name} }
 
 // listPackages returns the packages of the module in the directory root.
 func listPackages(ctx context.Context, goCommand, root string) ([]*testPackage, error) {
@@ -65,6 +65,9 @@ func listPackages(ctx context.Context, goCommand, root string) ([]*testPackage, 
 		}
 		packages = append(packages, p)
 	}
+	if len(packages) == 0 {
+		return nil, errors.New("found no packages; run this program in the module's root directory")
+	}
 	return packages, nil
 }
 
@@ -77,7 +80,7 @@ func findTests(packages []*testPackage) ([]test, error) {
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, testsIn(p, files)...)
+			all = append(all, testsIn(p, names, files)...)
 		}
 	}
 	return all, nil
@@ -98,16 +101,17 @@ func parseFiles(dir string, names []string) ([]*ast.File, error) {
 // testName matches the names that "go test" treats as tests and fuzz tests, and also TestMain.
 var testName = regexp.MustCompile(`^(Test|Fuzz)(\P{Ll}|$)`)
 
-func testsIn(p *testPackage, files []*ast.File) []test {
+func testsIn(p *testPackage, fileNames []string, files []*ast.File) []test {
 	var names []string
+	fileOf := map[string]string{}
 	direct := map[string][]string{} // the names that each function refers to
-	for _, file := range files {
+	for i, file := range files {
 		for _, decl := range file.Decls {
 			f, ok := decl.(*ast.FuncDecl)
 			if !ok || f.Recv != nil || f.Body == nil {
 				continue
 			}
-			direct[f.Name.Name] = namesIn(f.Body)
+			direct[f.Name.Name], fileOf[f.Name.Name] = namesIn(f.Body), fileNames[i]
 			if testName.MatchString(f.Name.Name) && f.Name.Name != "TestMain" {
 				names = append(names, f.Name.Name)
 			}
@@ -127,7 +131,7 @@ func testsIn(p *testPackage, files []*ast.File) []test {
 				pending = append(pending, direct[next]...)
 			}
 		}
-		tests = append(tests, test{pkg: p, name: name, uses: uses})
+		tests = append(tests, test{pkg: p, name: name, file: fileOf[name], uses: uses})
 	}
 	return tests
 }

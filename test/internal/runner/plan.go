@@ -10,12 +10,13 @@ import (
 	"strings"
 )
 
-// A suite is a set of tests that the full tier runs and times together. It can be a shard of a rule's tests.
+// A suite is a set of tests that are run and timed together. It can be a shard of a rule's tests.
 type suite struct {
-	name    string
-	tests   []test
-	flags   []string
-	repeats bool
+	name         string
+	tier         string
+	tests        []test
+	flags        []string
+	needsCorpora bool
 }
 
 func isWithin(dir, parent string) bool { return dir == parent || strings.HasPrefix(dir, parent+"/") }
@@ -25,49 +26,25 @@ func (r rule) matches(t test) bool {
 	isUsed := func(name string) bool { return t.uses[name] }
 	return (r.dirs == nil || slices.ContainsFunc(r.dirs, inDir)) &&
 		(r.uses == nil || slices.ContainsFunc(r.uses, isUsed)) &&
+		(r.files == "" || regexp.MustCompile(r.files).MatchString(t.file)) &&
 		(r.tests == "" || regexp.MustCompile(r.tests).MatchString(t.name))
-}
-
-// defaultRule returns the rule for a test that no rule of the table matches.
-func defaultRule(t test) rule {
-	if rest, ok := strings.CutPrefix(t.pkg.relativeDir(), "test/"); ok {
-		name, _, _ := strings.Cut(rest, "/")
-		return rule{name: name, shardSize: defaultShardSize}
-	}
-	return rule{name: unitSuite}
 }
 
 func (e exception) matches(t test) bool { return e.dir == t.pkg.relativeDir() && e.test == t.name }
 
-// planSuites assigns the tests to suites. Apart from the exceptions, each test belongs to exactly one rule that does
-// not repeat tests.
+// planSuites assigns each test, apart from the exceptions, to the first rule that matches it.
 func planSuites(table []rule, exceptions []exception, tests []test) []suite {
-	all := slices.Clone(table)
-	members := map[string][]test{}
+	members := map[int][]test{}
 	for _, t := range tests {
-		if slices.ContainsFunc(exceptions, func(e exception) bool { return e.matches(t) }) {
-			continue
-		}
-		assigned := false
-		for _, r := range table {
-			if (r.repeats || !assigned) && r.matches(t) {
-				members[r.name] = append(members[r.name], t)
-				assigned = assigned || !r.repeats
-			}
-		}
-		if assigned {
-			continue
-		}
-		r := defaultRule(t)
-		members[r.name] = append(members[r.name], t)
-		if !slices.ContainsFunc(all, func(known rule) bool { return known.name == r.name }) {
-			all = append(all, r)
+		if !slices.ContainsFunc(exceptions, func(e exception) bool { return e.matches(t) }) {
+			i := slices.IndexFunc(table, func(r rule) bool { return r.matches(t) })
+			members[i] = append(members[i], t)
 		}
 	}
 	var suites []suite
-	for _, r := range all {
-		if len(members[r.name]) > 0 {
-			suites = append(suites, r.shards(members[r.name])...)
+	for i, r := range table {
+		if len(members[i]) > 0 {
+			suites = append(suites, r.shards(members[i])...)
 		}
 	}
 	return suites
@@ -81,7 +58,7 @@ func (r rule) shards(tests []test) []suite {
 	}
 	shards := make([]suite, count)
 	for i := range shards {
-		s := suite{name: r.name, flags: r.flags, repeats: r.repeats}
+		s := suite{name: r.name, tier: r.tier, flags: r.flags, needsCorpora: r.needsCorpora}
 		if count > 1 {
 			s.name = fmt.Sprintf("%s-%d", r.name, i+1)
 		}
@@ -97,10 +74,11 @@ func (r rule) shards(tests []test) []suite {
 	return shards
 }
 
-// selectSuites returns the suites that the names select, or all suites if there are no names.
-func selectSuites(all []suite, names []string) ([]suite, error) {
+// selectSuites returns the suites that the names select. Without names, it returns all suites for the command "list",
+// and otherwise the suites of the tier that the command names.
+func selectSuites(all []suite, command string, names []string) ([]suite, error) {
 	if len(names) == 0 {
-		return all, nil
+		return slices.DeleteFunc(all, func(s suite) bool { return command != "list" && s.tier != command }), nil
 	}
 	var selected []suite
 	for _, name := range names {
@@ -141,41 +119,30 @@ func (s suite) commands(testCounts map[*testPackage]int) [][]string {
 	if whole == nil {
 		return commands
 	}
-	if s.name != unitSuite {
-		// Tests with real daemons must not compete with another package for the processors.
-		whole = append(whole, "-p=1")
-	}
 	return append(commands, slices.Concat(whole, s.flags))
 }
 
 // slowestPackages begin first in the quick tier, so that no core is idle while they finish.
-var slowestPackages = []string{stackDir, "crmd/core", "messaging/engine"}
+var slowestPackages = []string{stackDir, "crmd/core", "messaging/engine", "cib/replica"}
 
 // quickCommands returns the arguments of the "go test" commands of the quick tier. Unit tests and simulations come
-// first. The tests that start real daemons follow, one package at a time. They bypass Go's test cache, because the
-// cache does not notice changes to the programs that those tests build.
+// first, and the tests on booted nodes follow. Those bypass Go's test cache, because the cache does not notice changes to
+// the programs that the nodes run.
 func quickCommands(packages []*testPackage) [][]string {
-	var slowest, unit, rings, daemons []string
+	var slowest, unit, nodes []string
 	for _, p := range packages {
 		switch dir := p.relativeDir(); {
 		case slices.Contains(slowestPackages, dir):
 			slowest = append(slowest, p.ImportPath)
-		case dir == "test/sim":
-			rings = append(rings, p.ImportPath)
-		case isWithin(dir, "test/e2e") || dir == "test/faults":
-			daemons = append(daemons, p.ImportPath)
-		default:
+		case dir == nodesDir:
+			nodes = []string{p.ImportPath, "-count=1", "-parallel=3"}
+		case !slices.ContainsFunc(longDirs, func(parent string) bool { return isWithin(dir, parent) }):
 			unit = append(unit, p.ImportPath)
 		}
 	}
-	var commands [][]string
-	add := func(packages []string, flags ...string) {
-		if len(packages) > 0 {
-			commands = append(commands, append(packages, flags...))
-		}
+	commands := [][]string{slices.Concat(slowest, unit, []string{unitPackages})}
+	if nodes != nil {
+		commands = append(commands, nodes)
 	}
-	add(slices.Concat(slowest, unit))
-	add(rings, "-short")
-	add(daemons, "-count=1", "-p=1")
 	return commands
 }

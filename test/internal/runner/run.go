@@ -4,7 +4,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/testkit/tier"
@@ -27,104 +27,74 @@ const interruptGrace = 30 * time.Second
 // A runner runs the tests of one module.
 type runner struct {
 	goCommand string
+	gotestsum string
 	root      string        // the module's directory
-	logDir    string        // receives the complete output of each suite
+	logDir    string        // receives the complete output of each suite, as the events of "go test -json"
+	corpora   string        // the directory of the outside corpora, which need not exist
 	timeout   time.Duration // The tests of a package are assumed to hang if they take longer than this.
 	out       io.Writer
-	packages  []*testPackage
 }
 
-func (r *runner) runQuick(ctx context.Context) error {
-	began := time.Now()
-	results, err := r.runCommands(ctx, "quick", "quick", quickCommands(r.packages))
-	if err != nil {
-		return err
-	}
-	return r.conclude(results.tally, began)
-}
-
-// runFull runs the suites one after the other, even if one of them fails. allTests lists every test of the module.
-func (r *runner) runFull(ctx context.Context, suites []suite, allTests []test) error {
+// runSuites runs the suites one after the other, even if one of them fails. allTests lists every test of the module.
+func (r *runner) runSuites(ctx context.Context, suites []suite, allTests []test) error {
 	testCounts := map[*testPackage]int{}
 	for _, t := range allTests {
 		testCounts[t.pkg]++
 	}
+	_, corporaErr := os.Stat(r.corpora)
 	began := time.Now()
-	var total tally
-	var results []suiteResult
+	var report strings.Builder
+	var failure error
 	for i, s := range suites {
-		fmt.Fprintf(r.out, "== suite %s (%d of %d); the log is %s\n", s.name, i+1, len(suites), r.logFile(s.name))
-		suiteBegan := time.Now()
-		c, err := r.runCommands(ctx, s.name, "full", s.commands(testCounts))
-		if err != nil {
-			return err
+		fmt.Fprintf(r.out, "\n== suite %s (%d of %d)\n", s.name, i+1, len(suites))
+		suiteBegan, outcome := time.Now(), "passed"
+		if s.needsCorpora && corporaErr != nil {
+			outcome = "NOT RUN: the outside corpora are not in " + r.corpora
+		} else if err := r.runCommands(ctx, s.name, true, s.commands(testCounts)); err != nil {
+			outcome, failure = "FAILED; the log is "+r.logFile(s.name), err
 		}
-		c.requireResults(s.tests)
-		total.add(c.tally)
-		results = append(results, suiteResult{tally: c.tally, name: s.name, took: time.Since(suiteBegan)})
+		fmt.Fprintf(&report, "%-22s %8v  %s\n", s.name, time.Since(suiteBegan).Round(time.Second), outcome)
 		if ctx.Err() != nil {
 			break
 		}
 	}
-	printSuiteTimes(r.out, results)
-	return r.conclude(total, began)
+	fmt.Fprintf(r.out, "\n%s%-22s %8v\n", &report, "total", time.Since(began).Round(time.Second))
+	return failure
 }
 
-func (r *runner) conclude(total tally, began time.Time) error {
-	printSummary(r.out, total, r.packages[0].Module.Path, time.Since(began))
-	if len(total.failed) > 0 {
-		return errTestsFailed
-	}
-	return nil
-}
+func (r *runner) logFile(name string) string { return filepath.Join(r.logDir, name+".json") }
 
-func (r *runner) logFile(name string) string { return filepath.Join(r.logDir, name+".log") }
-
-// runCommands runs "go test" in the given tier once for each list of arguments, and logs the output under the name.
-func (r *runner) runCommands(ctx context.Context, name, tierName string, commands [][]string) (*collector, error) {
-	if err := os.MkdirAll(r.logDir, 0o755); err != nil {
-		return nil, fmt.Errorf("cannot create the directory for logs: %w", err)
-	}
-	log, err := os.Create(r.logFile(name))
-	if err != nil {
-		return nil, fmt.Errorf("cannot create the log: %w", err)
-	}
-	defer log.Close()
+// runCommands runs "go test" once for each list of arguments, and lets one gotestsum report on all of them. If isLong is
+// true, the long tests run too, no cached result is used, and a skipped test is a failure.
+func (r *runner) runCommands(ctx context.Context, name string, isLong bool, commands [][]string) error {
 	// The compiler and linker are faster if they collect garbage less often. The tests themselves keep the default,
 	// because some of them check the use of memory.
 	common := []string{"test", "-json", "-vet=off", "-toolexec=env GOGC=400", "-timeout=" + r.timeout.String()}
-	isFull := tierName == "full"
-	if isFull {
+	tierName, skips := "quick", "--hide-summary=skipped"
+	if isLong {
 		common = append(common, "-count=1")
+		tierName, skips = "full", `--post-run-command=sh -c 'test "$TESTS_SKIPPED" = 0 || { echo "A suite must not skip tests."; false; }'`
 	}
-	c := newCollector(r.out, log, isFull)
-	for _, args := range commands {
-		cmd := exec.CommandContext(ctx, r.goCommand, slices.Concat(common, args)...)
-		cmd.Dir, cmd.Env, cmd.Stderr = r.root, append(os.Environ(), tier.Variable+"="+tierName), os.Stderr
-		cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(os.Interrupt) }, interruptGrace
-		failedBefore := len(c.failed)
-		c.endCommand(forEachLine(cmd, c.readLine), failedBefore)
-		if ctx.Err() != nil {
-			break
-		}
-	}
-	return c, nil
-}
-
-// forEachLine runs the command, and calls f with each line of its standard output.
-func forEachLine(cmd *exec.Cmd, f func(line []byte)) error {
-	stdout, err := cmd.StdoutPipe()
+	// gotestsum ends when its input ends, so that it prints its summary after an interrupt too.
+	summary := exec.CommandContext(context.WithoutCancel(ctx), r.gotestsum,
+		"--format=pkgname", "--format-hide-empty-pkg", "--jsonfile="+r.logFile(name), skips, "--raw-command", "--", "cat")
+	summary.Stdout, summary.Stderr = r.out, r.out
+	events, err := summary.StdinPipe()
 	if err == nil {
-		err = cmd.Start()
+		err = summary.Start()
 	}
 	if err != nil {
-		return err
+		return fmt.Errorf("cannot start gotestsum: %w", err)
 	}
-	for reader := bufio.NewReader(stdout); err == nil; {
-		var line []byte
-		if line, err = reader.ReadBytes('\n'); len(line) > 0 {
-			f(line)
-		}
+	for _, args := range commands {
+		cmd := exec.CommandContext(ctx, r.goCommand, slices.Concat(common, args)...)
+		cmd.Dir, cmd.Env = r.root, append(os.Environ(), tier.Variable+"="+tierName)
+		cmd.Stdout, cmd.Stderr = events, os.Stderr
+		cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(os.Interrupt) }, interruptGrace
+		err = errors.Join(err, cmd.Run())
 	}
-	return cmd.Wait()
+	if err = errors.Join(err, events.Close(), summary.Wait()); err != nil {
+		return fmt.Errorf("%w (%w)", errTestsFailed, err)
+	}
+	return nil
 }

@@ -10,12 +10,17 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // sampleModule writes a module with one test file for each directory, and returns a runner for the module.
 func sampleModule(t *testing.T, sources map[string]string) *runner {
 	t.Helper()
-	r := &runner{goCommand: "go", root: t.TempDir(), logDir: t.TempDir(), timeout: 10 * time.Minute}
+	r := &runner{
+		goCommand: "go", gotestsum: filepath.Join(moduleRoot, "bin/tools/gotestsum"), root: t.TempDir(), logDir: t.TempDir(),
+		timeout: 10 * time.Minute,
+	}
 	files := map[string]string{"go.mod": "module sample\ngo 1.27\n"}
 	for dir, source := range sources {
 		files[dir+"/sample_test.go"] = "package sample\nimport (\"os\"; \"testing\")\nvar _ = os.Exit\n" + source + "\n"
@@ -26,23 +31,19 @@ func sampleModule(t *testing.T, sources map[string]string) *runner {
 			t.Fatal(err)
 		}
 	}
-	var err error
-	if r.packages, err = listPackages(t.Context(), r.goCommand, r.root); err != nil {
-		t.Fatal(err)
-	}
 	return r
 }
 
-// expectRun runs a command of the runner. It checks the error, the last line, and that the output has each of the parts.
-func expectRun(t *testing.T, r *runner, command string, wantErr error, lastLine string, parts ...string) string {
+// expectRun runs a command of the runner. It checks the error, and that the output has each of the parts.
+func expectRun(t *testing.T, r *runner, command string, wantErr error, parts ...string) {
 	t.Helper()
+	if _, err := os.Stat(r.gotestsum); err != nil {
+		tier.Missing(t, "gotestsum is missing; make test builds it")
+	}
 	var out strings.Builder
 	r.out = &out
 	if err := r.run(t.Context(), strings.Fields(command)); !errors.Is(err, wantErr) {
 		t.Errorf("got the error %v, want %v", err, wantErr)
-	}
-	if !strings.HasSuffix(out.String(), "\n"+lastLine+"\n") {
-		t.Errorf("the last line is not %q", lastLine)
 	}
 	for _, part := range parts {
 		if !strings.Contains(out.String(), part) {
@@ -52,60 +53,32 @@ func expectRun(t *testing.T, r *runner, command string, wantErr error, lastLine 
 	if t.Failed() {
 		t.Fatalf("the output of %q is:\n%s", command, &out)
 	}
-	return out.String()
 }
 
-func TestSkipsAreGroupedInQuickTierAndFailInFullTier(t *testing.T) {
+func TestSkippedTestFailsASuiteButNotTheQuickTier(t *testing.T) {
 	r := sampleModule(t, map[string]string{"a": `
-func TestPasses(t *testing.T) { t.Log("chatter") }
-func TestTable(t *testing.T) {
-	t.Run("one", func(t *testing.T) {})
-	t.Run("with/slash", func(t *testing.T) { t.Log("chatter"); t.Skip("no disk") })
-}
 func TestDisk(t *testing.T) { t.Skip("no disk") }
 func TestLong(t *testing.T) {
 	if os.Getenv("QUORATE_TEST_TIER") != "full" { t.Skip("too long") }
 }`})
-	const summary = "2 passed, 0 failed, 3 skipped"
-	out := expectRun(t, r, "quick", nil, summary, "ok  \tsample/a", "     2  no disk\n        a: 2\n     1  too long\n")
-	if strings.Contains(out, "chatter") {
-		t.Errorf("the output of passing tests was printed:\n%s", out)
-	}
-	expectRun(t, r, "quick", nil, summary, "1 of the packages had cached results")
-	expectRun(t, r, "full unit", errTestsFailed, "3 passed, 2 failed, 0 skipped", "a TestDisk (skipped: no disk)", "\nunit  ")
-	if log, err := os.ReadFile(r.logFile("unit")); !strings.Contains(string(log), "chatter") {
-		t.Errorf("the log lacks the output of passing tests: %v\n%s", err, log)
-	}
+	expectRun(t, r, "quick", nil, "DONE 2 tests, 2 skipped")
+	expectRun(t, r, "full", errTestsFailed, "DONE 2 tests, 1 skipped", "no disk", "FAILED")
 }
 
-func TestEveryKindOfFailureIsReported(t *testing.T) {
+func TestFailureOfAnEarlierCommandFailsTheTier(t *testing.T) {
 	r := sampleModule(t, map[string]string{
-		"broken": `func TestBroken(t *testing.T) { noSuchFunction() }`,
-		"test/e2e": `
-func TestTable(t *testing.T) {
-	t.Run("bad", func(t *testing.T) { t.Error("got 1, want 2") })
-	t.Run("good", func(t *testing.T) {})
-}
-func TestDies(t *testing.T) { t.Run("sub", func(t *testing.T) { t.Log("last words"); os.Exit(3) }) }`,
-		"teardown": `func TestMain(m *testing.M) { m.Run(); println("cannot clean up"); os.Exit(1) }
-func TestFine(t *testing.T) {}`,
+		"broken":   `func TestBroken(t *testing.T) { noSuchFunction() }`,
+		"test/e2e": `func TestFine(t *testing.T) {}`,
 	})
-	expectRun(t, r, "quick", errTestsFailed, "2 passed, 4 failed, 0 skipped",
-		"undefined: noSuchFunction", "got 1, want 2", "last words", "cannot clean up",
-		"  broken (the package failed", "  teardown (the package failed",
-		"  test/e2e TestTable/bad\n", "  test/e2e TestDies/sub (did not finish)\n")
+	expectRun(t, r, "quick", errTestsFailed, "undefined: noSuchFunction", "DONE 1 tests")
 }
 
-func TestTestWithoutResultFailsInFullTier(t *testing.T) {
-	r := sampleModule(t, map[string]string{"a": "func TestMain(m *testing.M) {}\nfunc TestHidden(t *testing.T) {}"})
-	expectRun(t, r, "full", errTestsFailed, "0 passed, 1 failed, 0 skipped", "a TestHidden (did not run)")
-}
-
-func TestFailureOfGoCommandIsReported(t *testing.T) {
-	r := sampleModule(t, map[string]string{"a": "func TestFine(t *testing.T) {}"})
-	var out strings.Builder
-	r.out, r.goCommand = &out, "false"
-	if err := r.runQuick(t.Context()); !errors.Is(err, errTestsFailed) || !strings.Contains(out.String(), "go test (exit status 1)") {
-		t.Errorf("got the error %v and the output:\n%s", err, &out)
-	}
+func TestSuiteIsReportedAsNotRunWithoutTheCorpora(t *testing.T) {
+	r := sampleModule(t, map[string]string{"a": `
+var tier struct{ Corpus int }
+func TestCorpus(t *testing.T) { t.Error(tier.Corpus) }`})
+	r.corpora = filepath.Join(r.root, "absent")
+	expectRun(t, r, "full", nil, "NOT RUN")
+	r.corpora = r.root
+	expectRun(t, r, "full", errTestsFailed, "FAILED")
 }

@@ -7,11 +7,13 @@ import (
 	"strconv"
 )
 
-// A rule describes a suite of the full tier. A test matches the rule if it meets all conditions that are set.
+// A rule describes a suite. A test matches the rule if it meets all conditions that are set.
 type rule struct {
 	name string
+	tier string
 
 	dirs  []string // The test's package is in one of these directories, or below one.
+	files string   // The name of the test's file matches this regular expression.
 	tests string   // The test's name matches this regular expression.
 	// The test uses one of these functions, directly or through other functions of its package.
 	uses []string
@@ -21,53 +23,58 @@ type rule struct {
 	shardSize int
 	// parts divides the work of each test instead. Each element holds the additional arguments of one shard.
 	parts [][]string
-	// repeats is true if the suite runs tests again that also belong to another suite.
-	repeats bool
+	// needsCorpora is true if the suite cannot run without the corpora, which are not part of the project.
+	needsCorpora bool
 }
 
 const (
+	fullTier    = "full"
+	releaseTier = "release"
+
 	stackDir = "test/internal/stack"
-	// unitSuite holds the tests outside test/ that match no rule.
-	unitSuite = "unit"
-	// defaultShardSize applies to a directory under test/ that has no rule.
-	defaultShardSize = 20
+	nodesDir = "test/e2e"
+
+	// Many unit tests wait for processes or timers, so more packages run at once than two cores could otherwise serve.
+	unitPackages = "-p=4"
+	// Tests with real daemons must not compete with another package for the processors.
+	onePackage = "-p=1"
 )
 
+// longDirs hold no test of the quick tier, apart from those in nodesDir itself.
+var longDirs = []string{nodesDir, "test/vms", "test/peertools", "test/ringbench"}
+
 var rules = []rule{
-	// These tests need software that the user has to supply.
-	{name: "pacemaker", uses: []string{"tier.PacemakerSimulator", "tier.PacemakerSchemas", "tier.PacemakerSource"}, shardSize: 4},
-	{name: "corpora", uses: []string{"tier.Corpus"}},
+	// The whole full tier should take less than two hours on two cores, and each suite of the release tier less than 30 minutes.
+	{
+		name: "pacemaker", tier: releaseTier, needsCorpora: true, flags: []string{onePackage},
+		uses: []string{"tier.PacemakerSimulator", "tier.PacemakerSchemas", "tier.PacemakerSource"},
+	},
+	{name: "upgrade", tier: releaseTier, dirs: []string{nodesDir}, tests: "^TestUpgrade", flags: []string{onePackage, "-parallel=4"}},
+	{name: "console", tier: releaseTier, dirs: []string{"test/e2e/console"}, tests: "^TestWebConsoleUserScenarios$", parts: parts(2)},
+	{name: "debian", tier: releaseTier, dirs: []string{"test/e2e/debian"}, parts: parts(5)},
+	{name: "rpm", tier: releaseTier, dirs: []string{"test/e2e/rpm"}},
+	{name: "arm64", tier: releaseTier, dirs: []string{"test/e2e/arm64"}},
+	{name: "vms", tier: releaseTier, dirs: []string{"test/vms"}, shardSize: 3},
+	{name: "watchdog-guests", tier: releaseTier, dirs: []string{"lrmd/reset"}, uses: []string{"tier.Debian"}, shardSize: 4},
+	{name: "corosync", tier: releaseTier, dirs: []string{"test/peertools", "test/ringbench"}, flags: []string{onePackage}},
+	{name: "mutants-rings", tier: releaseTier, dirs: []string{"test/sim"}, tests: "^TestCheckersCatchMutants$", parts: parts(8)},
+	{name: "mutants-controller", tier: releaseTier, dirs: []string{"crmd/core"}, tests: "^TestClusterSimulationsDetectMutants$", parts: parts(4)},
+	{name: "mutants-stack", tier: releaseTier, dirs: []string{stackDir}, tests: "^TestMutantsAreCaught$"},
 
-	{name: "mutants-rings", dirs: []string{"test/sim"}, tests: "^TestCheckersCatchMutants$", parts: parts(8)},
-	{name: "mutants-controller", dirs: []string{"crmd/core"}, tests: "^TestClusterSimulationsDetectMutants$", parts: parts(4)},
-	{name: "mutants-stack", dirs: []string{stackDir}, tests: "^TestMutantsAreCaught$|Rediscover"},
-	{name: "simulation-rings", dirs: []string{"test/sim"}, shardSize: 25},
-	{name: "simulation-cluster", dirs: []string{stackDir, "crmd/core", "messaging/engine"}},
-	{name: "seeds-controller", dirs: []string{"crmd/core"}, tests: "Random", flags: []string{"-sim.seeds=2400"}, repeats: true},
-	{name: "seeds-stack", dirs: []string{stackDir}, tests: "^TestRandomScenarios", flags: []string{"-seeds=5000"}, repeats: true},
-	{name: "seeds-routine", dirs: []string{stackDir}, tests: "^TestRandomRoutine", flags: []string{"-seeds=500"}, repeats: true},
-	{name: "seeds-fencing", dirs: []string{stackDir}, tests: "^TestRandomFencing", flags: []string{"-seeds=5000"}, repeats: true},
-	{name: "seeds-late", dirs: []string{stackDir}, tests: "^TestRandomLate", flags: []string{"-seeds=2000"}, repeats: true},
-	{name: "seeds-evidence", dirs: []string{stackDir}, tests: "^TestRandomEvidence", flags: []string{"-seeds=500"}, repeats: true},
-
-	// These tests spend most of their time waiting, so more of them run at once than there are cores.
-	{name: "safety", dirs: []string{"test/e2e/safety"}, flags: []string{"-parallel=4"}, shardSize: 16},
-	{name: "console", dirs: []string{"test/e2e/console"}, tests: "^TestWebConsoleUserScenarios$", parts: parts(2)},
-	{name: "debian", dirs: []string{"test/e2e/debian"}, tests: "^TestScripts$", parts: parts(5)},
-	{name: "rpm", dirs: []string{"test/e2e/rpm"}},
-	{name: "arm64", dirs: []string{"test/e2e/arm64"}},
-	{name: "cables", dirs: []string{"test/e2e/cables"}},
-	{name: "servers", dirs: []string{"test/e2e"}, uses: []string{"needPackages", "debianServers"}, shardSize: 2},
-	{name: "nodes", dirs: []string{"test/e2e"}, shardSize: 24},
-	{name: "faults", dirs: []string{"test/faults"}, shardSize: 40},
-	{name: "soak", dirs: []string{"test/internal/soak"}},
-	{name: "corosync", dirs: []string{"test/peertools", "test/ringbench"}},
-	{name: "watchdog-guests", dirs: []string{"lrmd/reset"}, uses: []string{"tier.Debian"}, flags: []string{"-parallel=2"}, shardSize: 4},
-	{name: "vms", dirs: []string{"test/vms"}, shardSize: 3},
-	{name: unitSuite, dirs: []string{"test/internal", "test/release", "test/bench"}},
+	{name: "corpora", tier: fullTier, needsCorpora: true, uses: []string{"tier.Corpus"}},
+	{name: "seeds", tier: fullTier, dirs: []string{stackDir}, files: "^seeds_test"},
+	{name: "simulations", tier: fullTier, dirs: []string{stackDir, "crmd/core", "messaging/engine", "cib/replica", "test/sim"}},
+	// Tests with real daemons spend most of their time waiting, so more of them run at once than there are cores.
+	{name: "safety", tier: fullTier, dirs: []string{"test/e2e/safety"}, flags: []string{"-parallel=6"}},
+	{name: "faults", tier: fullTier, dirs: []string{"test/faults", "test/e2e/cables"}, flags: []string{onePackage}},
+	{name: "servers", tier: fullTier, dirs: []string{nodesDir}, uses: []string{"needPackages"}, flags: []string{"-parallel=3"}},
+	{name: "systemd", tier: fullTier, dirs: []string{nodesDir}, files: "^(systemd_|hold|mounthold)", flags: []string{"-parallel=4"}},
+	{name: "nodes", tier: fullTier, dirs: []string{nodesDir}, flags: []string{onePackage, "-parallel=4"}},
+	{name: "soak", tier: fullTier, dirs: []string{"test/internal/soak"}, flags: []string{onePackage}},
+	{name: "unit", tier: fullTier, flags: []string{unitPackages}},
 }
 
-// An exception is a test function that the full tier does not call directly.
+// An exception is a test function that no suite calls directly.
 type exception struct{ dir, test, reason string }
 
 var exceptions = []exception{

@@ -29,30 +29,16 @@ func TestEveryTestBelongsToOneSuite(t *testing.T) {
 		t.Fatal(err)
 	}
 	suites := planSuites(rules, exceptions, tests)
-	homes := map[testKey][]string{}
-	for _, s := range suites {
-		// The parts of a divided test count as one suite.
-		if s.repeats || slices.ContainsFunc(s.flags, isLaterPart) {
-			continue
-		}
-		for _, member := range s.tests {
-			homes[member.key()] = append(homes[member.key()], s.name)
-		}
-	}
 	for _, e := range exceptions {
-		i := slices.IndexFunc(tests, e.matches)
-		if i < 0 {
-			t.Fatalf("the exception for %s %s names no test", e.dir, e.test)
+		if !slices.ContainsFunc(tests, e.matches) {
+			t.Errorf("the exception for %s %s names no test", e.dir, e.test)
 		}
-		homes[tests[i].key()] = append(homes[tests[i].key()], "the exceptions")
 	}
-	for _, member := range tests {
-		if got := homes[member.key()]; len(got) != 1 {
-			t.Errorf("%s in %s belongs to %q, want one suite", member.name, member.pkg.relativeDir(), got)
-		}
+	if last := rules[len(rules)-1]; slices.ContainsFunc(tests, func(x test) bool { return !last.matches(x) }) {
+		t.Errorf("the last rule, %s, must match every test", last.name)
 	}
 	for _, r := range rules {
-		if _, err := selectSuites(suites, []string{r.name}); err != nil {
+		if _, err := selectSuites(suites, "list", []string{r.name}); err != nil {
 			t.Errorf("the rule %s matches no test", r.name)
 		}
 	}
@@ -88,11 +74,7 @@ func checkEveryTestFileIsListed(t *testing.T, packages []*testPackage) {
 	}
 }
 
-func isLaterPart(flag string) bool {
-	return strings.HasPrefix(flag, "-part=") && !strings.HasPrefix(flag, "-part=1/")
-}
-
-func TestTestsAreAssignedByRuleOrByDirectory(t *testing.T) {
+func TestTestsAreAssignedToTheFirstMatchingRule(t *testing.T) {
 	r := sampleModule(t, map[string]string{
 		"lib": `func TestPlain(t *testing.T) {}
 func TestTool(t *testing.T) {}
@@ -111,21 +93,25 @@ func helper() { helper(); needServers() }`,
 		"test/novel/sub": `func TestNew(t *testing.T) { testing.Short() }
 func TestNewer(t *testing.T) {}`,
 	})
-	tests, err := findTests(r.packages)
+	packages, err := listPackages(t.Context(), r.goCommand, r.root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tests, err := findTests(packages)
 	if err != nil {
 		t.Fatal(err)
 	}
 	table := []rule{
-		{name: "again", tests: "Plain", repeats: true},
+		{name: "other", files: "^other"},
 		{name: "servers", uses: []string{"needServers"}},
 		{name: "short", uses: []string{"testing.Short"}, parts: parts(2)},
 		{name: "nodes", dirs: []string{"test/nodes"}, shardSize: 2},
+		{name: "unit", files: "^sample|^$"},
 	}
 	suites := planSuites(table, []exception{{dir: "lib", test: "TestTool"}}, tests)
 	var got strings.Builder
 	printTests(&got, suites)
-	const want = `again lib TestPlain
-servers test/nodes TestB
+	const want = `servers test/nodes TestB
 short-1 test/novel/sub TestNew
 short-2 test/novel/sub TestNew
 nodes-1 test/nodes TestA
@@ -134,13 +120,13 @@ nodes-2 test/nodes TestC
 unit lib TestPlain
 unit lib FuzzInput
 unit lib Example
-novel test/novel/sub TestNewer
+unit test/novel/sub TestNewer
 `
 	if diff := cmp.Diff(want, got.String()); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 	for name, want := range map[string]int{"nodes": 2, "nodes-2": 1, "node": 0, "nodes-3": 0} {
-		if got, err := selectSuites(suites, []string{name}); len(got) != want || (err != nil) != (want == 0) {
+		if got, err := selectSuites(suites, "list", []string{name}); len(got) != want || (err != nil) != (want == 0) {
 			t.Errorf("%q selects %d suites with the error %v, want %d suites", name, len(got), err, want)
 		}
 	}
