@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
@@ -102,7 +103,7 @@ func (r agentCheck) checkValues() {
 			case i < 0 && meta:
 				r.report(r.mismatch, nv, name, "%s", metaAmongParameters(r.id, name))
 			case i < 0:
-				r.report(r.mismatch, nv, name, "%s: parameter %q is not known%s", r.id, name, didYouMean(name, names))
+				r.report(r.mismatch, nv, name, "%s: parameter %q is not known%s", r.id, name, nearest.Hint(name, names))
 			case !ofType(r.about.Parameters[i].Type, document.Get(nv, "value")):
 				r.report(Warning, nv, "", "%s: the value of %s is not a valid %s", r.id, name, r.about.Parameters[i].Type)
 			case r.about.Parameters[i].Deprecated:

@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/cib/advice"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/schema"
-	"github.com/quorate/quorate/internal/nearest"
 )
 
 // A Severity determines whether a finding blocks a commit in the shell.
@@ -210,12 +209,4 @@ func (c *checker) advise(e *etree.Element, format string, args ...any) {
 		c.advised++
 		c.addAt(e, Finding{Severity: Warning, Kind: Advice, Text: text})
 	}
-}
-
-// didYouMean returns a suggestion to append to a message, or "" if no known name is similar.
-func didYouMean(name string, known []string) string {
-	if w := nearest.Word(name, known); w != "" {
-		return "; did you mean " + w + "?"
-	}
-	return ""
 }

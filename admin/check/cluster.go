@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/internal/lazy"
+	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/pengine/sched"
 )
 
@@ -51,7 +52,7 @@ func faultText(root *etree.Element, f schema.Fault) string {
 		return f.Path + ": " + f.Msg
 	}
 	if m := unknownID().FindStringSubmatch(f.Msg); m != nil {
-		return fmt.Sprintf("%s refers to missing object %s%s", id, m[1], didYouMean(m[1], resourceIDs(root)))
+		return fmt.Sprintf("%s refers to missing object %s%s", id, m[1], nearest.Hint(m[1], resourceIDs(root)))
 	}
 	if part := strings.Join(steps[at+1:], "/"); part != "" {
 		id += ": " + part

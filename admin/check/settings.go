@@ -93,7 +93,7 @@ func (c *checker) checkSettings() {
 	}
 	for e := range document.All(document.Section(c.CIB, "alerts"), "") {
 		for name, nv := range pairs(e, "meta_attributes") {
-			if hint := didYouMean(name, alertOptions); hint != "" && !slices.Contains(alertOptions, name) {
+			if hint := nearest.Hint(name, alertOptions); hint != "" && !slices.Contains(alertOptions, name) {
 				c.advise(nv, "%s %s: %q is not an option of alerts%s", e.Tag, document.ID(e), name, hint)
 			}
 		}
@@ -157,7 +157,7 @@ func isDistinctive(name string) bool { return strings.Contains(name, "-") }
 
 func (c *checker) checkNodeAttribute(place, name string, nv *etree.Element) {
 	known := []string{"standby", "maintenance"}
-	switch hint := didYouMean(name, known); {
+	switch hint := nearest.Hint(name, known); {
 	case slices.Contains(known, name), name == "cluster-name":
 	case name == "maintenance-mode":
 		c.advise(nv, "%s: maintenance-mode has no effect here, because it is a cluster option; did you mean maintenance?", place)
@@ -249,7 +249,7 @@ func (c *checker) checkOperationNames() {
 				about != nil && slices.ContainsFunc(about.Actions, func(a metadata.Action) bool { return a.Name == name }) {
 				continue
 			}
-			if hint := didYouMean(strings.ToLower(name), clusterActions); hint != "" {
+			if hint := nearest.Hint(strings.ToLower(name), clusterActions); hint != "" {
 				c.advise(op, "%s: %q is not an operation%s", id, name, hint)
 			} else if about != nil {
 				text := id + ": the agent has no operation " + name + "; correct or remove it"

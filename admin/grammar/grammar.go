@@ -10,6 +10,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/admin/words"
+	"github.com/quorate/quorate/internal/plural"
 )
 
 // A Context holds the facts about a configuration that affect how words are interpreted.
@@ -93,7 +94,7 @@ func Parse(ctx *Context, list []string) (Object, error) {
 	if len(r.words) < kind.least || kind.least > 1 && r.words[len(r.words)-1] == "" {
 		return Object{}, &Error{
 			Kind: kind.Name, Words: list, At: len(list),
-			Reason: "expected at least " + plural(kind.least, "argument") + ": " + kind.Name + " " + kind.Usage,
+			Reason: "expected at least " + plural.Count(kind.least, "argument") + ": " + kind.Name + " " + kind.Usage,
 		}
 	}
 	e, err := kind.read(r)

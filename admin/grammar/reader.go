@@ -124,13 +124,6 @@ func hint(name string, known []string) string {
 	return ""
 }
 
-func plural(n int, what string) string {
-	if n != 1 {
-		what += "s"
-	}
-	return fmt.Sprintf("%d %s", n, what)
-}
-
 // parseScore parses a score: a number, a spelling of infinity, or the word mandatory or advisory. It
 // reports whether the word is a score.
 func parseScore(word string) (text string, ok bool) {

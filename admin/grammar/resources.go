@@ -283,13 +283,7 @@ func writeCollection(w *writer, e *etree.Element) {
 }
 
 // IsResource reports whether an element is a resource or a placeholder for one.
-func IsResource(e *etree.Element) bool {
-	switch e.Tag {
-	case "primitive", "group", "clone", "master", "bundle", Member:
-		return true
-	}
-	return false
-}
+func IsResource(e *etree.Element) bool { return document.IsResource(e) || e.Tag == Member }
 
 // containers are the container runtimes that bundles support.
 var containers = []string{"docker", "podman"}

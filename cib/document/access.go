@@ -295,3 +295,12 @@ func lookupNS(e *etree.Element, space, key string) (string, bool) {
 	}
 	return "", false
 }
+
+// IsResource reports whether an element defines a primitive or a collective resource. A template is not a resource.
+func IsResource(e *etree.Element) bool {
+	switch e.Tag {
+	case "primitive", "group", "clone", "master", "bundle":
+		return true
+	}
+	return false
+}

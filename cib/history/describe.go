@@ -110,7 +110,7 @@ func createdResources(diff *etree.Element) map[string]placed {
 	out := map[string]placed{}
 	for c := range document.Children(diff, "change") {
 		for e := range document.All(c, "") {
-			if document.Get(c, "operation") != "create" || !isResource(e) {
+			if document.Get(c, "operation") != "create" || !document.IsResource(e) {
 				continue
 			}
 			parent := describeElement(e.Parent())
@@ -124,10 +124,6 @@ func createdResources(diff *etree.Element) map[string]placed {
 		}
 	}
 	return out
-}
-
-func isResource(e *etree.Element) bool {
-	return slices.Contains([]string{"primitive", "group", "clone", "master", "bundle"}, e.Tag)
 }
 
 // isTrialRecord reports whether an element belongs to the rollback record of a confirmed commit.
@@ -160,7 +156,7 @@ func (d *describer) describeAddition(e *etree.Element, owner string, removed, ad
 		d.say("added ", displayName(e))
 	}
 	for child := range document.Children(e, "") {
-		if isContainer(e) || isResource(child) {
+		if isContainer(e) || document.IsResource(child) {
 			d.describeAddition(child, owner, removed, added)
 		}
 	}
@@ -180,7 +176,7 @@ func (d *describer) describeRemoval(e *etree.Element, owner string, added map[st
 		d.say("removed ", displayName(e))
 	}
 	for child := range document.Children(e, "") {
-		if isContainer(e) || isResource(child) {
+		if isContainer(e) || document.IsResource(child) {
 			d.describeRemoval(child, owner, added)
 		}
 	}

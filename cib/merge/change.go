@@ -98,7 +98,7 @@ func fillStubs(before, after, now *etree.Element) {
 		case b == nil || here.at[k] == nil:
 		case !document.Equal(a, b):
 			fillStubs(a, b, here.at[k])
-		case len(a.Attr) == 1 && len(a.Child) == 0 && !isResource(a) && a.Tag != "resources":
+		case len(a.Attr) == 1 && len(a.Child) == 0 && !document.IsResource(a) && a.Tag != "resources":
 			substitute(a, here.at[k])
 			substitute(b, here.at[k])
 		}

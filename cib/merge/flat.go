@@ -22,10 +22,6 @@ const (
 	tagText    = "merge-text"
 )
 
-func isResource(e *etree.Element) bool {
-	return slices.Contains([]string{"primitive", "group", "clone", "master", "bundle"}, e.Tag)
-}
-
 // flatten returns the flat form of a document's configuration.
 func flatten(root *etree.Element) *etree.Element {
 	var resources []*etree.Element
@@ -41,7 +37,7 @@ func flatten(root *etree.Element) *etree.Element {
 					document.Add(out, tagText, "text", c.Data)
 				}
 			case *etree.Element:
-				if inner := flat(c); isResource(c) {
+				if inner := flat(c); document.IsResource(c) {
 					document.Add(out, tagMember, "id", document.ID(c))
 					resources = append(resources, inner)
 				} else {

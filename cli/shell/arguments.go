@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/admin/words"
 	"github.com/quorate/quorate/cli/shell/synopsis"
+	"github.com/quorate/quorate/internal/nearest"
 )
 
 // errAllWithNames refuses a command line that selects nodes in two ways. The word is the first one beside --all.
@@ -45,7 +46,7 @@ func (sh *shell) checkArguments(c *command, typed []string) ([]string, error) {
 	}
 	text := "expected " + cmp.Or(joinWithOr(expected), "no more arguments")
 	if at < len(args) {
-		text += ", not " + args[at] + didYouMean(args[at], expected)
+		text += ", not " + args[at] + nearest.Hint(args[at], expected)
 	}
 	return nil, fmt.Errorf("%s: %s\n%s\nusage: %s %s", sh.qualifiedName(c.name), text,
 		words.Mark(append([]string{c.name}, args...), at+1), c.name, c.usage)

@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/cli/pacemaker/crmshadow"
+	"github.com/quorate/quorate/internal/nearest"
 )
 
 // scratchPrefix starts the name of an unnamed shadow copy, which is deleted when the shell exits.
@@ -90,7 +91,7 @@ func (sh *shell) resolveShadowName(name string) (string, error) {
 		return "", errors.New("cib: expected the name of a shadow copy; use 'cib list' to list them")
 	}
 	if !slices.Contains(sh.shadows(), name) {
-		return "", wordErrorf(name, "%s: no such shadow CIB%s", name, didYouMean(name, sh.shadows()))
+		return "", wordErrorf(name, "%s: no such shadow CIB%s", name, nearest.Hint(name, sh.shadows()))
 	}
 	return name, nil
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/cli/pacemaker/report"
 	"github.com/quorate/quorate/cli/shell/timeline"
+	"github.com/quorate/quorate/internal/nearest"
 )
 
 // historyLookback is the length of the period that the history of a live cluster covers by default.
@@ -312,7 +313,7 @@ func (r historyView) aboutNodes(ctx context.Context, patterns []string) error {
 func (r historyView) log(_ context.Context, nodes []string) error {
 	for _, n := range nodes {
 		if !slices.Contains(r.Nodes, n) {
-			return wordErrorf(n, "history.log: there is no log of a node %s%s", n, didYouMean(n, r.Nodes))
+			return wordErrorf(n, "history.log: there is no log of a node %s%s", n, nearest.Hint(n, r.Nodes))
 		}
 	}
 	r.print("", slices.DeleteFunc(r.Log, func(e timeline.Entry) bool { return len(nodes) > 0 && !slices.Contains(nodes, e.Node) }))

@@ -137,7 +137,7 @@ func findNode(c *status.Cluster, name string) (*status.Node, error) {
 		return n, nil
 	}
 	return nil, wordErrorf(name, "node %s is not known to the cluster%s", name,
-		cmp.Or(switchHint(name), didYouMean(name, namesOfNodes(c))))
+		cmp.Or(switchHint(name), nearest.Hint(name, namesOfNodes(c))))
 }
 
 // resolveNodes validates the named nodes and returns their names. If no node is named,
@@ -165,14 +165,6 @@ func (sh *shell) resolveNodes(ctx context.Context, c *status.Cluster, args []str
 		out[i] = n.Name
 	}
 	return out, nil
-}
-
-// didYouMean returns a suggestion to append to an error message, or "" if no known name is similar.
-func didYouMean(name string, known []string) string {
-	if w := nearest.Word(name, known); w != "" {
-		return "; did you mean " + w + "?"
-	}
-	return ""
 }
 
 // nodeModeHandler returns a handler that turns a mode, such as standby, on or off for one or more nodes.

@@ -20,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cli/shell/prefs"
+	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/sensitive"
 )
 
@@ -101,7 +102,7 @@ func (sh *shell) applyOption(name string) {
 func optionNamed(name string) (prefs.Option, error) {
 	o, ok := prefs.Lookup(name)
 	if !ok {
-		return o, wordErrorf(name, "option %s does not exist%s", name, didYouMean(name, prefs.Names()))
+		return o, wordErrorf(name, "option %s does not exist%s", name, nearest.Hint(name, prefs.Names()))
 	}
 	return o, nil
 }

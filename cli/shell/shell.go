@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/cli/shell/prefs"
+	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/quote"
 )
 
@@ -230,7 +231,7 @@ func (sh *shell) resolve(word string) (*command, error) {
 			begun = append(begun, c.name)
 		}
 	}
-	hint := didYouMean(word, known)
+	hint := nearest.Hint(word, known)
 	if len(begun) > 1 {
 		hint = "; did you mean " + joinWithOr(begun) + "?"
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cli/pacemaker/cibtool"
 	"github.com/quorate/quorate/cli/pacemaker/crmmon"
 	"github.com/quorate/quorate/cli/pacemaker/simulate"
+	"github.com/quorate/quorate/internal/nearest"
 )
 
 // statusWords maps each argument of crm status to its effect.
@@ -61,7 +62,7 @@ func showStatus(ctx context.Context, sh *shell, args []string) error {
 			o.Words = append(o.Words, w)
 		default:
 			return wordErrorf(w, "status: unknown word %s%s\nusage: status %s", w,
-				didYouMean(w, slices.Sorted(maps.Keys(statusWords))), statusUsage())
+				nearest.Hint(w, slices.Sorted(maps.Keys(statusWords))), statusUsage())
 		}
 	}
 	return sh.printStatus(ctx, o)

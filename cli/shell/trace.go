@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/value"
 )
 
@@ -68,7 +69,7 @@ func (sh *shell) changeOperations(
 ) error {
 	name, interval := translateProbe(argument(args, 1), argument(args, 2))
 	if name != "" && !slices.Contains(operationNames, name) {
-		return wordErrorf(name, "expected an operation, not %s%s", name, didYouMean(name, operationNames))
+		return wordErrorf(name, "expected an operation, not %s%s", name, nearest.Hint(name, operationNames))
 	}
 	if _, ok := value.Duration(interval); !ok && interval != "" {
 		return wordErrorf(interval, "expected an interval such as 10s, not %s", interval)

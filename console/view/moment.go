@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/internal/plural"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -122,7 +123,7 @@ func (m *Moment) Outcome(later *Picture) Mark {
 		}
 	}
 	if len(missed) > 0 {
-		return Mark{Tone: Warn, Word: "in the next saved state, " + List(missed) + pluralize(len(missed),
+		return Mark{Tone: Warn, Word: "in the next saved state, " + List(missed) + plural.Choose(len(missed),
 			" was", " were") + " not placed as planned"}
 	}
 	return Mark{Tone: Good, Word: fmt.Sprintf("all actions finished in about %.0f s", max(1, end.Sub(m.At).Seconds()))}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/internal/plural"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -139,7 +140,7 @@ func (s *Scene) describeBlockedServices(n *Node) string {
 		return ""
 	}
 	return fmt.Sprintf("%s %s for fencing. Until %s is known to be off, %s could run twice if started elsewhere.",
-		List(ids), pluralize(len(ids), "is waiting", "are waiting"), n.Name, pluralize(len(ids), ids[0], "they"))
+		List(ids), plural.Choose(len(ids), "is waiting", "are waiting"), n.Name, plural.Choose(len(ids), ids[0], "they"))
 }
 
 // FenceAct is like [Scene.Act], but also disables the button if the user may not fence the

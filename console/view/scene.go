@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/records"
+	"github.com/quorate/quorate/internal/plural"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -103,7 +104,7 @@ func (s *Scene) Verdict() Mark {
 	case s.Denied:
 		return Mark{Tone: Warn, Word: "You have no role in this cluster, so there is nothing to show."}
 	case len(s.Silent) > 0:
-		return Mark{Tone: Bad, Word: "The data is out of date: " + List(s.Silent) + " on " + s.Self + pluralize(len(s.Silent),
+		return Mark{Tone: Bad, Word: "The data is out of date: " + List(s.Silent) + " on " + s.Self + plural.Choose(len(s.Silent),
 			" is", " are") + " not responding."}
 	case !s.HasQuorum() && s.Options.NoQuorum != status.NoQuorumIgnore:
 		return Mark{Tone: Bad, Word: s.noQuorum()}
@@ -111,13 +112,13 @@ func (s *Scene) Verdict() Mark {
 		return Mark{Tone: Off, Word: "No services yet."}
 	case len(down) > 0:
 		return Mark{Tone: Bad, Word: fmt.Sprintf("%d of %s %s down: %s", len(down),
-			Count(len(s.Services), "service"), pluralize(len(down), "is", "are"), List(IDs(down)))}
+			Count(len(s.Services), "service"), plural.Choose(len(down), "is", "are"), List(IDs(down)))}
 	}
 	up := len(slices.DeleteFunc(slices.Clone(s.Services), func(v *Service) bool { return !v.Up }))
-	text := pluralize(up, "The service is up", fmt.Sprintf("All %d services are up", up))
+	text := plural.Choose(up, "The service is up", fmt.Sprintf("All %d services are up", up))
 	if stopped := len(s.Services) - up; stopped > 0 {
 		text = fmt.Sprintf("%s %s up and %d %s stopped", Count(up, "service"),
-			pluralize(up, "is", "are"), stopped, pluralize(stopped, "is", "are"))
+			plural.Choose(up, "is", "are"), stopped, plural.Choose(stopped, "is", "are"))
 	}
 	if concerns := s.listWarnings(); len(concerns) > 0 {
 		_, tone := s.otherProblems()
@@ -170,15 +171,15 @@ func (s *Scene) listWarnings() []string {
 		}
 	}
 	add(!s.HasQuorum(), "there is no quorum")
-	add(len(away) > 0, List(away)+pluralize(len(away), " is", " are")+" offline")
+	add(len(away) > 0, List(away)+plural.Choose(len(away), " is", " are")+" offline")
 	others, _ := s.otherProblems()
-	add(others > 0, Count(others, "problem")+pluralize(others, " needs", " need")+" attention")
+	add(others > 0, Count(others, "problem")+plural.Choose(others, " needs", " need")+" attention")
 	add(len(failed) > 0, List(failed)+" failed earlier")
 	add(s.Options.Maintenance, "the cluster is in maintenance mode")
-	add(len(unmanaged) > 0, List(unmanaged)+pluralize(len(unmanaged), " is", " are")+" unmanaged")
+	add(len(unmanaged) > 0, List(unmanaged)+plural.Choose(len(unmanaged), " is", " are")+" unmanaged")
 	add(!s.Options.FencingEnabled, "fencing is disabled")
 	off := hazard.ProtectionsOff(s.Root, s.At)
-	add(len(off) > 0, pluralize(len(off), "a protection is", "protections are")+" off ("+List(off)+")")
+	add(len(off) > 0, plural.Choose(len(off), "a protection is", "protections are")+" off ("+List(off)+")")
 	add(s.Options.FencingEnabled && !s.Paper && !s.Access.Blind && s.hasUntestedFencing(), "fencing is untested")
 	return list
 }

@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/plural"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/explain"
 	"github.com/quorate/quorate/pengine/sched"
@@ -32,14 +32,7 @@ func List(names []string) string {
 }
 
 // Count formats a quantity, such as "1 node" or "3 nodes".
-func Count(n int, noun string) string { return strconv.Itoa(n) + " " + pluralize(n, noun, noun+"s") }
-
-func pluralize(n int, one, many string) string {
-	if n == 1 {
-		return one
-	}
-	return many
-}
+func Count(n int, noun string) string { return plural.Count(n, noun) }
 
 // IDs returns the ids of services.
 func IDs(list []*Service) []string {

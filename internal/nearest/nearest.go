@@ -5,6 +5,13 @@
 // you mean "stonith-enabled"?
 package nearest
 
+import (
+	"fmt"
+	"strings"
+
+	"github.com/hbollon/go-edlib"
+)
+
 // maxLength limits the length of a misspelled word. Longer words get no suggestion.
 const maxLength = 64
 
@@ -22,7 +29,7 @@ func Word(name string, candidates []string) string {
 		if diff := len(name) - len(k); diff > dist || -diff > dist {
 			continue // the lengths alone differ by too many edits
 		}
-		d := distance(name, k)
+		d := edlib.OSADamerauLevenshteinDistance(name, k) // swapping two adjacent letters is one edit
 		if d < dist || d == dist && best != "" && k < best {
 			best, dist = k, d
 		}
@@ -30,29 +37,19 @@ func Word(name string, candidates []string) string {
 	return best
 }
 
-// distance returns the edit distance between two words. Swapping two adjacent letters
-// counts as one edit.
-func distance(a, b string) int {
-	rows := make([][]int, len(a)+1)
-	for i := range rows {
-		rows[i] = make([]int, len(b)+1)
-		rows[i][0] = i
+// Hint returns "; did you mean X?" for the end of a message, or "" if no candidate is similar to name.
+func Hint(name string, candidates []string) string {
+	if w := Word(name, candidates); w != "" {
+		return "; did you mean " + w + "?"
 	}
-	for j := range rows[0] {
-		rows[0][j] = j
+	return ""
+}
+
+// Aside is like [Hint] for the middle of a sentence, and for candidates in lower case. It returns
+// ` (did you mean "X"?)`, and ignores the case of name.
+func Aside(name string, candidates []string) string {
+	if w := Word(strings.ToLower(name), candidates); w != "" {
+		return fmt.Sprintf(" (did you mean %q?)", w)
 	}
-	for i := 1; i <= len(a); i++ {
-		for j := 1; j <= len(b); j++ {
-			cost := 1
-			if a[i-1] == b[j-1] {
-				cost = 0
-			}
-			d := min(rows[i-1][j-1]+cost, rows[i-1][j]+1, rows[i][j-1]+1)
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				d = min(d, rows[i-2][j-2]+1)
-			}
-			rows[i][j] = d
-		}
-	}
-	return rows[len(a)][len(b)]
+	return ""
 }

@@ -15,13 +15,6 @@ import (
 // utcForm is the time layout for machine-readable output.
 const utcForm = "2006-01-02 15:04:05Z"
 
-func plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return strconv.Itoa(n) + " " + what + "s"
-}
-
 func enabled(on bool) string {
 	if on {
 		return "enabled"

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/internal/plural"
 	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/pengine/status/show"
@@ -183,7 +184,7 @@ func (v *View) writeSummary(s sink) {
 			s.Item("Last change:  " + v.lastChange())
 		}
 		if v.has(SecCounts) {
-			s.Item(plural(v.nodeCount(), "node") + " configured")
+			s.Item(plural.Count(v.nodeCount(), "node") + " configured")
 			s.Item(v.resourceCount())
 		}
 		if v.has(SecOptions) {
@@ -256,7 +257,7 @@ func (v *View) nodeCount() int { return len(v.Cluster.Nodes) }
 
 func (v *View) resourceCount() string {
 	c := v.Cluster
-	text := plural(c.Instances, "resource instance") + " configured"
+	text := plural.Count(c.Instances, "resource instance") + " configured"
 	if c.Disabled == 0 && c.Blocked == 0 {
 		return text
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/statusview"
+	"github.com/quorate/quorate/internal/plural"
 	"github.com/quorate/quorate/internal/quote"
 )
 
@@ -40,21 +41,14 @@ func writeSimpleStatus(w io.Writer, v *statusview.View) error {
 		fmt.Fprintf(w, "CLUSTER WARN: %s\n", quote.Line(strings.Join(bad, ", ")))
 		return exit.Silent(exit.Error)
 	}
-	text := pluralize(online, "node online", "nodes online")
+	text := plural.Count(online, "node") + " online"
 	if standby > 0 {
-		text += ", " + pluralize(standby, "standby node", "standby nodes")
+		text += ", " + plural.Count(standby, "standby node")
 	}
 	if maintenance > 0 {
-		text += ", " + pluralize(maintenance, "maintenance node", "maintenance nodes")
+		text += ", " + plural.Count(maintenance, "maintenance node")
 	}
-	text += ", " + pluralize(v.Cluster.Instances, "resource instance configured", "resource instances configured")
+	text += ", " + plural.Count(v.Cluster.Instances, "resource instance") + " configured"
 	fmt.Fprintf(w, "CLUSTER OK: %s\n", text)
 	return nil
-}
-
-func pluralize(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }

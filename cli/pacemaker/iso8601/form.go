@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/iso8601"
+	"github.com/quorate/quorate/internal/plural"
 )
 
 // A timeFormat holds the options that control how times are formatted.
@@ -50,7 +51,7 @@ func formatDuration(d iso8601.Duration) string {
 	var b strings.Builder
 	column := func(width, n int, unit string) {
 		if n != 0 {
-			fmt.Fprintf(&b, "%*d %s ", width, n, plural(unit, int64(n)))
+			fmt.Fprintf(&b, "%*d %s ", width, n, plural.Choose(n, unit, unit+"s"))
 		}
 	}
 	column(4, d.Years, "year")
@@ -60,7 +61,7 @@ func formatDuration(d iso8601.Duration) string {
 	if b.Len() > 0 && seconds == 0 {
 		return b.String()
 	}
-	fmt.Fprintf(&b, "%d %s", seconds, plural("second", seconds))
+	b.WriteString(plural.Count(seconds, "second"))
 	rest := max(seconds, -seconds)
 	if rest < 60 {
 		return b.String()
@@ -71,16 +72,9 @@ func formatDuration(d iso8601.Duration) string {
 		unit   string
 	}{{3600, "hour"}, {60, "minute"}, {1, "second"}} {
 		if n := rest / u.length; n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, plural(u.unit, n)))
+			parts = append(parts, plural.Count(n, u.unit))
 		}
 		rest %= u.length
 	}
 	return b.String() + " (" + strings.Join(parts, " ") + ")"
-}
-
-func plural(unit string, n int64) string {
-	if n == 1 {
-		return unit
-	}
-	return unit + "s"
 }
