@@ -64,7 +64,9 @@ func TestPastedTextDrawsFindingWithItsPlace(t *testing.T) {
 		"$ crm status":                          "error line 1, column 1: the line starts with the prompt",
 		"# crm configure property a=1":          "warning line 1, column 1: this line is a comment",
 		"show | grep x":                         "error line 1, column 6: the crm shell has no pipes",
-		"# a\rproperty x=1\nshow\n":             "warning line 1, column 4: U+000D does not end the line",
+		"show\n# a\rproperty x=1\n":             "warning line 2, column 4: U+000D does not end the line",
+		"# a\rproperty x=1\r":                   "error the file has carriage returns as line endings",
+		"#\x00\n\x00a\x00":                      "error the file starts with NUL bytes",
 		"show\np a=1\rproperty x=1\n":           "error line 2, column 6: U+000D is a line break",
 		"p a=1\u2028property x=1":               "error line 1, column 6: U+2028 is a line break",
 		`xml <p id="a–b"/>`:                     "warning line 1, column 13: –",
@@ -99,8 +101,7 @@ func TestLineEndsAndByteOrderMarksDoNotChangeCommands(t *testing.T) {
 	for _, c := range []byte(text) {
 		wide.Write([]byte{c, 0})
 	}
-	cr := strings.ReplaceAll(text, "\n", "\r")
-	for _, variant := range []string{cr, cr + "\n", strings.ReplaceAll(text, "\n", "\r\n"), "\ufeff" + text, "\xff\xfe" + wide.String()} {
+	for _, variant := range []string{strings.ReplaceAll(text, "\n", "\r\n"), "\ufeff" + text, "\xff\xfe" + wide.String()} {
 		if got, findings := read(variant); !slices.Equal(got, []string{"a b=1", "c"}) || findings != "" {
 			t.Errorf("%q is read as %q with the findings %q", variant, got, findings)
 		}

@@ -5,7 +5,6 @@ package words
 
 import (
 	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -15,8 +14,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	utf "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/quorate/quorate/internal/savedtext"
 )
 
 // A Command is one logical line of input, with its continuation lines joined.
@@ -51,11 +49,16 @@ const (
 // draws a finding is returned as a command without text.
 func Commands(r io.Reader) iter.Seq2[Command, error] {
 	return func(yield func(Command, error) bool) {
-		in := bufio.NewScanner(transform.NewReader(r, utf.BOMOverride(transform.Nop)))
+		in := bufio.NewScanner(savedtext.NewReader(r))
 		in.Buffer(nil, maxLine)
-		in.Split(lineSplitter())
 		var j Joiner
 		for in.Scan() {
+			if j.line == 0 {
+				if err := savedtext.Check(in.Text()); err != nil {
+					yield(Command{Line: 1}, err)
+					return
+				}
+			}
 			list := j.Add(in.Text())
 			if text := strings.TrimSpace(in.Text()); strings.HasPrefix(text, "#") {
 				if faults := inspectComment(text); faults != nil {
@@ -84,33 +87,6 @@ func Commands(r io.Reader) iter.Seq2[Command, error] {
 		for _, cmd := range j.End() {
 			yield(cmd, nil)
 		}
-	}
-}
-
-// lineSplitter returns a function that splits text at LF or CR LF. A lone CR ends a line only if no other kind of line
-// end occurs before the end of the text. In any other text, a CR might be part of a value or a comment, and the
-// characters after it must not become a command.
-func lineSplitter() bufio.SplitFunc {
-	decided, end := false, byte('\n')
-	return func(data []byte, atEOF bool) (int, []byte, error) {
-		if !decided {
-			first, rest, found := bytes.Cut(data, []byte("\n"))
-			hasCR := bytes.ContainsRune(bytes.TrimRight(first, "\r"), '\r')
-			if !atEOF && (!found || hasCR && len(rest) == 0) {
-				return 0, nil, nil
-			}
-			decided = true
-			if hasCR && len(rest) == 0 {
-				end = '\r'
-			}
-		}
-		if i := bytes.IndexByte(data, end); i >= 0 {
-			return i + 1, data[:i], nil
-		}
-		if atEOF && len(data) > 0 {
-			return len(data), data, nil
-		}
-		return 0, nil, nil
 	}
 }
 

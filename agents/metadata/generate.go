@@ -148,8 +148,7 @@ func Fence(text string) (string, error) {
 		return "", err
 	}
 	doc := etree.NewDocument()
-	doc.ReadSettings.CharsetReader = decoder(nil).CharsetReader
-	if err := doc.ReadFromString(text); err != nil {
+	if err := doc.ReadFromString(ToUTF8(text)); err != nil {
 		return "", fmt.Errorf("metadata: %w", err)
 	}
 	root := doc.Root()

@@ -11,9 +11,8 @@ import (
 	"io"
 	"strings"
 	"time"
-	"unicode/utf8"
 
-	"github.com/quorate/quorate/internal/lazy"
+	"github.com/quorate/quorate/internal/savedtext"
 	"github.com/quorate/quorate/internal/value"
 )
 
@@ -111,11 +110,15 @@ func Parse(text []byte) (Agent, error) {
 	if len(text) > MaxSize {
 		return Agent{}, ErrTooBig
 	}
+	text, err := savedtext.XML(text)
+	if err != nil {
+		return Agent{}, fmt.Errorf("metadata: %w", err)
+	}
 	if err := checkDepth(text); err != nil {
 		return Agent{}, err
 	}
 	var x xmlAgent
-	if err := decoder(text).Decode(&x); err != nil {
+	if err := xml.Unmarshal(text, &x); err != nil {
 		return Agent{}, fmt.Errorf("metadata: %w", err)
 	}
 	if x.XMLName.Local != "resource-agent" {
@@ -124,49 +127,16 @@ func Parse(text []byte) (Agent, error) {
 	return x.agent(), nil
 }
 
-func decoder(text []byte) *xml.Decoder {
-	d := xml.NewDecoder(bytes.NewReader(text))
-	d.CharsetReader = func(charset string, in io.Reader) (io.Reader, error) {
-		switch strings.ToLower(charset) {
-		case "us-ascii", "ascii", "utf8":
-			return in, nil
-		case "iso-8859-1", "latin1", "iso-8859-15", "windows-1252":
-			return latin1(in)
-		}
-		return nil, fmt.Errorf("the metadata declares the unsupported encoding %q; use UTF-8", charset)
-	}
-	return d
-}
-
-func latin1(in io.Reader) (io.Reader, error) {
-	b, err := io.ReadAll(io.LimitReader(in, MaxSize))
-	if err != nil {
-		return nil, err
-	}
-	return strings.NewReader(fromLatin1(b)), nil
-}
-
-func fromLatin1(b []byte) string {
-	r := make([]rune, len(b))
-	for i, c := range b {
-		r[i] = rune(c)
-	}
-	return string(r)
-}
-
-var declaredEncoding = lazy.Regexp(`^(\s*<\?xml[^>]*encoding\s*=\s*["'])[^"']*`)
-
-// ToUTF8 converts metadata that is not valid UTF-8 from Latin-1, and updates its XML declaration. It returns other
-// metadata unchanged.
+// ToUTF8 converts metadata from its declared encoding to valid UTF-8.
 func ToUTF8(text string) string {
-	if utf8.ValidString(text) {
-		return text
+	if converted, err := savedtext.XML([]byte(text)); err == nil { // otherwise Parse reports the error
+		text = string(converted)
 	}
-	return declaredEncoding().ReplaceAllString(fromLatin1([]byte(text)), "${1}UTF-8")
+	return strings.ToValidUTF8(text, "\uFFFD")
 }
 
 func checkDepth(text []byte) error {
-	d := decoder(text)
+	d := xml.NewDecoder(bytes.NewReader(text))
 	depth := 0
 	for {
 		tok, err := d.RawToken()

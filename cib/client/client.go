@@ -86,9 +86,11 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 		return cib.Result{}, &cib.Error{Code: cib.CodeDataErr, Op: req.Op, Msg: fmt.Sprintf(
 			"Request of %d bytes exceeds the limit of %d", len(req.Data), cib.MaxRequest)}
 	}
-	if text, err := document.Text(req.Data); err == nil { // on failure, let the daemon report the error
-		req.Data = text
+	text, err := document.Text(req.Data)
+	if err != nil {
+		return cib.Result{}, &cib.Error{Code: cib.CodeDataErr, Op: req.Op, Msg: "Could not parse input: " + err.Error()}
 	}
+	req.Data = text
 	req.User, req.AnyDisks = cmp.Or(req.User, c.user), req.AnyDisks || c.anyDisks
 	req.Force = req.Force || c.isForced && req.Op != cib.OpReplace
 	resp, err := c.do(ctx, wire.FromRequest(req))

@@ -5,7 +5,7 @@
 // github.com/beevik/etree.
 //
 // Parsing is strict and bounded. [Parse] accepts what a conforming, namespace-aware XML 1.0 processor
-// accepts, except for document type declarations. The input may be in any declared encoding and may be
+// accepts, except for document type declarations. The input may be in an encoding that it declares, and may be
 // compressed with bzip2. Errors include the line and column. The package does not use encoding/xml, because
 // that accepts documents that other tools reject: two roots, duplicate attributes or undeclared prefixes.
 // [Limits] are enforced before memory is allocated.
@@ -28,5 +28,6 @@
 // A tree may be read concurrently as long as nobody modifies it. [Draft] creates a new version of such a
 // tree by copying only the elements that change.
 //
-// The package uses no clock, disk or socket. Apart from the section names, it does not interpret elements.
+// The package uses no clock, disk or socket. It knows the names of sections and resource elements, and
+// interprets nothing else.
 package document

@@ -10,12 +10,11 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/japanese"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
 
 	"github.com/quorate/quorate/internal/bzip2"
 )
 
-func TestParseSupportsAllEncodings(t *testing.T) {
+func TestEncodingDoesNotChangeTheDocument(t *testing.T) {
 	const body = "\r\n<cib>\r\n<note text=\"café €\"/></cib>"
 	doc := func(enc string) string { return `<?xml version="1.0" encoding="` + enc + `"?>` + body }
 	must := func(s string, err error) string {
@@ -32,15 +31,13 @@ func TestParseSupportsAllEncodings(t *testing.T) {
 	for name, text := range map[string]string{
 		"plain":                      body,
 		"mark":                       "\uFEFF" + doc("UTF-8"),
+		"UTF-8 said to be ASCII":     doc("us-ascii"),
 		"windows-1252":               must(cp1252.String(doc("windows-1252"))),
 		"Windows calling it Latin-1": must(cp1252.String(doc("ISO-8859-1"))),
 		"Latin-9":                    must(charmap.ISO8859_15.NewEncoder().String(doc("iso-8859-15"))),
 		"UTF-16 with mark":           utf16(unicode.LittleEndian, unicode.UseBOM, doc("UTF-16")),
-		"UTF-16 without mark":        utf16(unicode.BigEndian, unicode.IgnoreBOM, doc("utf-16")),
 		"UTF-16 without declaration": utf16(unicode.LittleEndian, unicode.UseBOM, body),
 		"UTF-16 said to be UTF-8":    utf16(unicode.BigEndian, unicode.UseBOM, doc("UTF-8")),
-		"UTF-32":                     must(utf32.UTF32(utf32.LittleEndian, utf32.UseBOM).NewEncoder().String(doc("UTF-32"))),
-		"UTF-8 said to be UTF-16":    doc("utf-16"),
 		"UTF-8 by its mark":          "\uFEFF" + doc("ISO-8859-1"),
 		"packed":                     string(bzip2.Compress([]byte(must(cp1252.String(doc("cp1252")))))),
 	} {
@@ -59,9 +56,6 @@ func TestParseSupportsAllEncodings(t *testing.T) {
 			t.Errorf("%s: the result of Text does not parse: %v", name, err)
 		}
 	}
-	if root, err := Parse([]byte("<?xml version='1.0' encoding='ibm850'?><a b='\x82'/>")); err != nil || Get(root, "b") != "é" {
-		t.Errorf("ibm850: %v, %v", root, err)
-	}
 	jp := must(japanese.ShiftJIS.NewEncoder().String(`<?xml version='1.0' encoding='Shift_JIS'?><a b="設定"/>`))
 	if root, err := Parse([]byte(jp)); err != nil || Get(root, "b") != "設定" {
 		t.Errorf("Shift_JIS: %v, %v", root, err)
@@ -74,7 +68,10 @@ func TestDecodingErrorsExplainTheCause(t *testing.T) {
 		`<?xml version="1.0" encoding="klingon"?><a/>`: `encoding "klingon" is not known`,
 		`<?xml version="1.0" encoding="utf-7"?><a/>`:   `encoding "utf-7" is not known`,
 		"BZh9 no": "damaged bzip2 file",
-		"\xFF\xFE<\x00a\x00 \x00b\x00=\x00\x00\xD8\"\x00": "invalid character for the document's encoding, UTF-16",
+		"\xFF\xFE<\x00a\x00 \x00b\x00=\x00\x00\xD8\"\x00": "invalid character for the document's encoding",
+		`<?xml version="1.0" encoding="utf-16"?><a/>`:     `not in its declared encoding "utf-16"`,
+		"<\x00a\x00/\x00>\x00":                            "UTF-16 without a byte order mark",
+		"\xFF\xFE\x00\x00<\x00\x00\x00":                   "UTF-32",
 	} {
 		if _, err := Parse([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)

@@ -89,7 +89,10 @@ func printParameter(io *cli.IO, name string) error {
 	if err != nil {
 		return fmt.Errorf("cl_status: %w", err)
 	}
-	value := haconf.Parameter(config, name)
+	value, err := haconf.Parameter(config, name)
+	if err != nil {
+		return fmt.Errorf("cl_status: ha.cf: %w", err)
+	}
 	if value == "" {
 		return exit.Errorf(exitBadCommand, "ERROR: ha.cf does not set %s", name)
 	}

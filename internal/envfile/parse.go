@@ -28,8 +28,11 @@ type parser struct {
 // that the text uses without setting them. Parse skips what only a shell can evaluate, such as commands, and returns an
 // error with the line number for each such statement. The errors never contain a value, which might be a password.
 func Parse(data []byte, getenv func(name string) string) (map[string]string, []error) {
-	text, _ := savedtext.Decode(data)
-	return (&parser{rest: string(text), isShell: true, outer: getenv}).parse()
+	text, err := savedtext.Decode(data)
+	if err != nil {
+		return map[string]string{}, []error{fmt.Errorf("line 1: %w", err)}
+	}
+	return (&parser{rest: text, isShell: true, outer: getenv}).parse()
 }
 
 // ParseAsSystemd returns the variables that systemd sets for an EnvironmentFile= with the given text. Unlike a shell,

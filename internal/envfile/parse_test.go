@@ -50,7 +50,6 @@ func TestParseAcceptsFilesForSystemdAndFromOtherEditors(t *testing.T) {
 		"A=/dev/a;/dev/b\nB=-n node1\n",
 		"A = /dev/a;/dev/b \nB= -n node1 # the slot\n",
 		"\ufeffA=\"/dev/a;/dev/b\"\r\nB='-n node1'\r\n",
-		"A=/dev/a;/dev/b\rB=-n node1\r",
 	} {
 		vars, problems := Parse([]byte(text), outer)
 		if diff := cmp.Diff(want, vars); diff != "" || len(problems) > 0 {
@@ -86,6 +85,13 @@ func TestParseAsSystemdKeepsWhatAShellWouldInterpret(t *testing.T) {
 	got := ParseAsSystemd([]byte("; x=1\nexport A=1\nB=$x # y\r\nC=\"a;\nb\"\nD=a;b c=d \n"))
 	if diff := cmp.Diff(map[string]string{"B": "$x # y", "C": "a;\nb", "D": "a;b c=d"}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestCarriageReturnsAsLineEndingsAreReported(t *testing.T) {
+	vars, problems := Parse([]byte("# note\rA=1\r"), outer)
+	if len(vars) != 0 || len(problems) != 1 || !strings.Contains(problems[0].Error(), "carriage returns") {
+		t.Errorf("variables %v, problems %v", vars, problems)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/limitedfile"
+	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/savedtext"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/cmap"
@@ -40,16 +41,15 @@ func Load(path string) (*Config, error) {
 // Read returns the configuration that text describes. The file argument is the file name
 // to use in messages.
 func Read(file string, text []byte) (*Config, error) {
-	text, form := savedtext.Decode(text)
-	root, err := Parse(file, text)
+	root, err := decodeAndParse(file, text)
 	if err != nil {
 		return nil, err
 	}
 	c, err := Build(file, root)
-	if err == nil && form != "" {
+	if err == nil && savedtext.IsUTF16(text) {
 		c.Warnings = append(c.Warnings, Warning{
 			file, 1,
-			"the file was saved " + form + ", which other programs cannot read: save it as UTF-8 with line feeds",
+			"the file was saved as UTF-16, which other programs cannot read: save it as UTF-8",
 		})
 	}
 	return c, err
@@ -138,14 +138,14 @@ func (b *builder) parseSection(s *Section, path, prefix string) {
 			continue
 		}
 		if isMiscapitalized(subPath) {
-			b.addError(sub.Line, "unknown section %q%s", subPath, didYouMean(sub.Name, subsections(path)))
+			b.addError(sub.Line, "unknown section %q%s", subPath, nearest.Aside(sub.Name, subsections(path)))
 			subPath = strings.ToLower(subPath) // use the correct name, to avoid also reporting the section as missing
 		}
 		if _, ok := b.lines[subPath]; !ok {
 			b.lines[subPath] = sub.Line
 		}
 		if _, ok := schema()[subPath]; !ok && !strings.HasPrefix(subPath, "resources.") {
-			b.warn(sub.Line, "unknown section %q%s is stored and otherwise ignored", subPath, didYouMean(sub.Name, subsections(path)))
+			b.warn(sub.Line, "unknown section %q%s is stored and otherwise ignored", subPath, nearest.Aside(sub.Name, subsections(path)))
 		}
 		if why := ignoredSections[subPath]; why != "" {
 			b.warn(sub.Line, "section %s has no effect: %s", subPath, why)
@@ -219,7 +219,7 @@ func (b *builder) parseKey(k Key, path, prefix string) {
 		b.addError(k.Line, "Only memberaddr is allowed in member section")
 		return
 	case !known:
-		b.warn(k.Line, "unknown key %q%s is stored and otherwise ignored", join(path, k.Name), didYouMean(k.Name, keysOf(path)))
+		b.warn(k.Line, "unknown key %q%s is stored and otherwise ignored", join(path, k.Name), nearest.Aside(k.Name, keysOf(path)))
 	default:
 		if fault := r.check(join(path, k.Name), k.Value); fault != "" {
 			b.addError(k.Line, "%s", withHint(fault, typoHint(k.Value)))

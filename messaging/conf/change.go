@@ -36,9 +36,6 @@ func isStartupOnly(path, name string) bool {
 	return false
 }
 
-// Reloadable reports whether a reload applies a change to the key.
-func Reloadable(section, name string) bool { return !isStartupOnly(section, name) }
-
 // A Change is one key that differs between two files. Old or New is "" if the key is
 // absent.
 type Change struct{ Key, Old, New string }

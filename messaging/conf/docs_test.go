@@ -42,7 +42,7 @@ func TestReferencePageMatchesSchema(t *testing.T) {
 		for _, key := range slices.Sorted(maps.Keys(schema()[path])) {
 			full := join(path, key)
 			says, ok := listed[full]
-			want := map[bool]string{true: "yes", false: "no"}[Reloadable(path, key)]
+			want := map[bool]string{true: "yes", false: "no"}[!isStartupOnly(path, key)]
 			switch {
 			case !ok && !strings.Contains(idle, "`"+key+"`"):
 				t.Errorf("%s is not on the page", full)

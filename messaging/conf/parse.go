@@ -4,7 +4,6 @@
 package conf
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 	"unicode/utf8"
@@ -50,19 +49,24 @@ type Key struct {
 // the keys. Unlike [Read], Parse rejects UTF-16, because its callers go on to edit the
 // original text by line number.
 func Parse(file string, text []byte) (*Section, error) {
-	if len(text) > maxFileSize {
+	if savedtext.IsUTF16(text) {
+		return nil, &SyntaxError{file, 1, "The file was saved as UTF-16: save it as UTF-8"}
+	}
+	return decodeAndParse(file, text)
+}
+
+func decodeAndParse(file string, data []byte) (*Section, error) {
+	if len(data) > maxFileSize {
 		return nil, &SyntaxError{file, 1, "File too long"}
 	}
-	text, form := savedtext.Decode(text)
-	if form != "" {
-		return nil, &SyntaxError{file, 1, "The file was saved " + form + ": save it as UTF-8 with line feeds"}
+	text, err := savedtext.Decode(data)
+	if err != nil {
+		return nil, &SyntaxError{file, 1, err.Error()}
 	}
 	p := parser{file: file, stack: []*Section{{}}}
-	for text != nil {
-		var line []byte
-		line, text = cutLine(text)
+	for line := range strings.Lines(text) {
 		p.line++
-		if err := p.parseLine(line); err != nil {
+		if err := p.parseLine([]byte(strings.TrimSuffix(line, "\n"))); err != nil {
 			return nil, err
 		}
 	}
@@ -71,16 +75,6 @@ func Parse(file string, text []byte) (*Section, error) {
 		return nil, p.syntaxError(fmt.Sprintf("Missing closing brace (of section %q, line %d)", top.Name, top.Line))
 	}
 	return p.stack[0], nil
-}
-
-func cutLine(text []byte) (line, rest []byte) {
-	if i := bytes.IndexByte(text, '\n'); i >= 0 {
-		if i+1 == len(text) {
-			return text[:i], nil
-		}
-		return text[:i], text[i+1:]
-	}
-	return text, nil
 }
 
 type parser struct {

@@ -9,6 +9,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/nearest"
 )
 
 // A Rule names a kind of quorum setting or change that is refused, because it would defeat a guarantee. An
@@ -152,7 +154,7 @@ func (b *builder) parseWaivers(k Key) {
 	}
 	for name := range strings.FieldsSeq(strings.ReplaceAll(k.Value, ",", " ")) {
 		if !slices.Contains(known, name) {
-			b.addError(k.Line, "waived_rules: %q is not a rule%s: use any of %s", name, didYouMean(name, known), strings.Join(known, ", "))
+			b.addError(k.Line, "waived_rules: %q is not a rule%s: use any of %s", name, nearest.Aside(name, known), strings.Join(known, ", "))
 		}
 		b.cfg.Quorum.Waived = append(b.cfg.Quorum.Waived, Rule(name))
 	}

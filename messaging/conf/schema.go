@@ -243,7 +243,7 @@ func (r rule) check(key, value string) (fault string) {
 		if slices.Contains(r.enum, value) {
 			return ""
 		}
-		return fmt.Sprintf("%s, but %q was given for key %q%s", r.enumError, value, key, didYouMean(value, r.enum))
+		return fmt.Sprintf("%s, but %q was given for key %q%s", r.enumError, value, key, nearest.Aside(value, r.enum))
 	}
 	if r.max == 0 {
 		return ""
@@ -274,14 +274,4 @@ func subsections(section string) []string {
 		}
 	}
 	return out
-}
-
-// didYouMean returns a "did you mean" hint that suggests the candidate closest to name. It
-// returns "" if no candidate is close.
-func didYouMean(name string, candidates []string) string {
-	best := nearest.Word(strings.ToLower(name), candidates)
-	if best == "" {
-		return ""
-	}
-	return fmt.Sprintf(" (did you mean %q?)", best)
 }

@@ -19,7 +19,7 @@ func TestEncodingAndLineEndingsDoNotChangeMeaning(t *testing.T) {
 		t.Fatal(err)
 	}
 	wide := "\xff\xfe" + strings.Join(strings.Split(validConfig, ""), "\x00") + "\x00"
-	for text, warnings := range map[string]int{"\uFEFF" + validConfig: 0, wide: 1, strings.ReplaceAll(validConfig, "\n", "\r"): 1} {
+	for text, warnings := range map[string]int{"\uFEFF" + validConfig: 0, wide: 1, strings.ReplaceAll(validConfig, "\n", "\r\n"): 0} {
 		got, err := Read("f", []byte(text))
 		if err != nil {
 			t.Fatalf("%q: %v", text, err)
@@ -27,6 +27,10 @@ func TestEncodingAndLineEndingsDoNotChangeMeaning(t *testing.T) {
 		if diff := cmp.Diff(want.Entries, got.Entries); diff != "" || len(got.Warnings) != warnings {
 			t.Errorf("%q: warnings %v\n%s", text, got.Warnings, diff)
 		}
+	}
+	cr := strings.ReplaceAll("# note\n"+validConfig, "\n", "\r")
+	if _, err := Read("f", []byte(cr)); err == nil || !strings.Contains(err.Error(), "carriage returns") {
+		t.Errorf("a file with carriage returns as line endings returns the error %v", err)
 	}
 	if _, err := Parse("f", []byte(wide)); err == nil || !strings.Contains(err.Error(), "UTF-16") {
 		t.Errorf("Parse accepts UTF-16: %v", err)

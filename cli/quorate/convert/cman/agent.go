@@ -15,6 +15,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cli/quorate/convert/plan"
+	"github.com/quorate/quorate/internal/nearest"
 )
 
 // agentMappings maps each rgmanager resource type to an OCF agent and its parameters. For example,
@@ -63,7 +64,7 @@ func (c *converter) convertResource(e *etree.Element, in scope) *plan.Resource {
 	if len(words) == 0 {
 		known := slices.AppendSeq([]string{"ip", "script", "samba", "nfsexport"}, maps.Keys(agentMappings()))
 		c.Errorf(c.locationOf(e), "unknown resource <%s>%s: remove it, and add its agent with crm configure afterwards",
-			e.Tag, plan.Meant(e.Tag, known))
+			e.Tag, nearest.Aside(e.Tag, known))
 		return nil
 	}
 	r := plan.OCF(words[0])

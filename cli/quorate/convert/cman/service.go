@@ -11,6 +11,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cli/quorate/convert/plan"
+	"github.com/quorate/quorate/internal/nearest"
 )
 
 const (
@@ -116,7 +117,7 @@ func (c *converter) convertDomain(s *plan.Service, domain *etree.Element) {
 		same := func(n string) bool { return strings.EqualFold(n, node) }
 		if !slices.ContainsFunc(c.Names(), same) {
 			c.Warnf(c.locationOf(e), "member %q of domain %s is left out, because it is not a clusternode%s",
-				node, name, plan.Meant(node, c.Names()))
+				node, name, nearest.Aside(node, c.Names()))
 			continue
 		}
 		i := slices.IndexFunc(outside, same)

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/quorate/quorate/cli/quorate/convert/plan"
+	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/internal/savedtext"
 	"github.com/quorate/quorate/internal/value"
 )
@@ -60,11 +61,9 @@ func (ds directives) last(names ...string) directive {
 
 // Parameter returns the value of the named directive, given the content of an ha.cf file. It returns "" if the
 // file has no such directive.
-func Parameter(config []byte, name string) string { return parseConfig(lines(config)).last(name).rest }
-
-func lines(data []byte) []string {
-	text, _ := savedtext.Decode(data)
-	return strings.Split(string(text), "\n")
+func Parameter(config []byte, name string) (string, error) {
+	text, err := savedtext.Decode(config)
+	return parseConfig(strings.Split(text, "\n")).last(name).rest, err
 }
 
 func parseConfig(lines []string) directives {
@@ -84,8 +83,13 @@ func (c *converter) read(name string) ([]string, bool) {
 	data, err := fs.ReadFile(c.in.Dir, name)
 	if err != nil {
 		c.Errorf(plan.Place{File: name}, "cannot %v: copy the file from another node, or specify its directory with --from", err)
+		return nil, false
 	}
-	return lines(data), err == nil
+	text, err := savedtext.Decode(data)
+	if err != nil {
+		c.Errorf(plan.Place{File: name}, "%v", err)
+	}
+	return strings.Split(text, "\n"), err == nil
 }
 
 func (c *converter) readConfig() bool {
@@ -94,7 +98,7 @@ func (c *converter) readConfig() bool {
 	for _, d := range parseConfig(text) {
 		switch {
 		case !slices.Contains(known, d.name):
-			c.Errorf(d.at, "illegal directive %q%s", d.name, plan.Meant(d.name, known))
+			c.Errorf(d.at, "illegal directive %q%s", d.name, nearest.Aside(d.name, known))
 		case len(d.args) == 0:
 			c.Errorf(d.at, "%s needs a value", d.name)
 		default:

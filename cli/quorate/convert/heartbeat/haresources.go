@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cli/quorate/convert/plan"
+	"github.com/quorate/quorate/internal/nearest"
 )
 
 // A word is one whitespace-separated field of the haresources file. It names either a service's preferred node or
@@ -47,7 +48,7 @@ func (c *converter) convertServices(failback bool, pings []plan.Location) {
 		at, home := words[0].at, strings.ToLower(words[0].text)
 		if len(c.Nodes) > 0 && !slices.Contains(c.Names(), home) {
 			c.Errorf(at, "bad nodename %q%s: each line must begin with a node listed in ha.cf",
-				words[0].text, plan.Meant(home, c.Names()))
+				words[0].text, nearest.Aside(home, c.Names()))
 			continue
 		}
 		if len(words) == 1 {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cli/quorate/convert/plan"
+	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/messaging/conf"
 )
 
@@ -126,7 +127,7 @@ func (c *converter) convertLogging() {
 		c.Ring.Set("logging.to_syslog", "no", d.withLocation("logfacility none"))
 	} else if d.name != "" {
 		if !slices.Contains(conf.Facilities(), strings.ToLower(d.value())) {
-			c.Errorf(d.at, "logfacility %q is not a syslog facility%s", d.value(), plan.Meant(d.value(), conf.Facilities()))
+			c.Errorf(d.at, "logfacility %q is not a syslog facility%s", d.value(), nearest.Aside(d.value(), conf.Facilities()))
 		}
 		c.Ring.Set("logging.to_syslog", "yes", d.withLocation("logfacility"))
 		c.Ring.Set("logging.syslog_facility", strings.ToLower(d.value()), "")

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cli/quorate/convert/plan"
+	"github.com/quorate/quorate/internal/nearest"
+	"github.com/quorate/quorate/internal/savedtext"
 )
 
 // pluginParameters returns the names of a stonith plugin's parameters, in the order in
@@ -63,11 +65,15 @@ func (c *converter) readStonithFile(d directive, name string) []string {
 			data, err = fs.ReadFile(c.in.Dir, beside)
 		}
 	}
+	var text string
+	if err == nil {
+		text, err = savedtext.Decode(data)
+	}
 	if err != nil {
 		c.Errorf(d.at, "stonith: cannot read the parameter file %s: %v", name, err)
 	}
 	var words []string
-	for _, line := range lines(data) {
+	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(strings.TrimSpace(line), "#") {
 			words = append(words, strings.Fields(line)...)
 		}
@@ -78,7 +84,7 @@ func (c *converter) readStonithFile(d directive, name string) []string {
 func (c *converter) fence(d directive, from, plugin string, words []string) {
 	if from != "*" && !slices.Contains(c.Names(), from) {
 		c.Errorf(d.at, "stonith_host: %q is not a node%s: specify the node that uses the device, or *",
-			from, plan.Meant(from, c.Names()))
+			from, nearest.Aside(from, c.Names()))
 	}
 	f := &plan.Fence{
 		Class:  "stonith",

@@ -6,9 +6,6 @@ package plan
 import (
 	"fmt"
 	"slices"
-	"strings"
-
-	"github.com/quorate/quorate/internal/nearest"
 )
 
 // A Place is a line of a file, or the whole file if Line is 0.
@@ -63,13 +60,4 @@ func (p *Plan) Errorf(at Place, format string, args ...any) {
 // Refused reports whether any message is an error.
 func (p *Plan) Refused() bool {
 	return slices.ContainsFunc(p.Messages, func(m Message) bool { return m.Level == Error })
-}
-
-// Meant suggests a correction for a misspelled word. It returns " (did you mean X?)", where X is
-// the most similar candidate, or "" if no candidate is similar.
-func Meant(word string, candidates []string) string {
-	if best := nearest.Word(strings.ToLower(word), candidates); best != "" {
-		return fmt.Sprintf(" (did you mean %q?)", best)
-	}
-	return ""
 }
