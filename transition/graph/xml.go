@@ -5,12 +5,15 @@ package graph
 
 import (
 	"bytes"
-	"encoding/xml"
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"unicode/utf8"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
 )
 
 // ErrBadGraph is returned for input that is not a valid transition graph.
@@ -197,166 +200,115 @@ func (w *writer) action(a *Action) {
 
 // Parse parses a graph that was written by Marshal or by Pacemaker.
 func Parse(text []byte) (*Graph, error) {
-	if len(text) > MaxSize {
-		return nil, fmt.Errorf("input of %d bytes is too large: %w", len(text), ErrBadGraph)
+	// Parameters become attributes, so the CIB's limits on attributes and names do not apply.
+	root, err := document.ParseString(string(text), document.Limits{
+		Size: MaxSize, Depth: maxDepth, Elements: MaxActions, Attrs: MaxActions, Name: MaxSize, Value: MaxSize,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrBadGraph, err)
 	}
-	p := parser{dec: xml.NewDecoder(bytes.NewReader(text))}
-	for {
-		tok, err := p.dec.Token()
-		if errors.Is(err, io.EOF) {
-			break
-		}
+	if root.Tag != "transition_graph" {
+		return nil, fmt.Errorf("the root element is <%s>: %w", root.Tag, ErrBadGraph)
+	}
+	g := &Graph{Attributes: attrList(root)}
+	for e := range document.Children(root, "synapse") {
+		s, err := parseSynapse(e)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %v", ErrBadGraph, err) //nolint:errorlint // only ErrBadGraph is wrapped
-		}
-		if err := p.token(tok); err != nil {
 			return nil, err
 		}
+		g.Synapses = append(g.Synapses, s)
 	}
-	if p.g == nil {
-		return nil, ErrBadGraph
-	}
-	return p.g, nil
+	return g, nil
 }
 
-type parser struct {
-	dec     *xml.Decoder
-	g       *Graph
-	path    []string
-	synapse *Synapse
-	action  *Action
-	count   int
-}
-
-func (p *parser) token(tok xml.Token) error {
-	switch t := tok.(type) {
-	case xml.StartElement:
-		p.path = append(p.path, t.Name.Local)
-		p.count++
-		if p.count > MaxActions || len(p.path) > maxDepth {
-			return fmt.Errorf("too many elements: %w", ErrBadGraph)
+func parseSynapse(e *etree.Element) (*Synapse, error) {
+	id, err1 := number(document.ID(e))
+	priority, err2 := number(cmp.Or(document.Get(e, "priority"), "0"))
+	if err := errors.Join(err1, err2); err != nil {
+		return nil, err
+	}
+	s := &Synapse{ID: id, Priority: priority}
+	for c := range document.Children(document.Child(e, "action_set"), "") {
+		a, err := parseAction(c)
+		if err != nil {
+			return nil, err
 		}
-		return p.handleStartElement(t)
-	case xml.EndElement:
-		p.path = p.path[:len(p.path)-1]
+		s.Actions = append(s.Actions, a)
 	}
-	return nil
+	for trigger := range document.Children(document.Child(e, "inputs"), "trigger") {
+		for c := range document.Children(trigger, "") {
+			a, err := parseAction(c)
+			if err != nil {
+				return nil, err
+			}
+			s.Inputs = append(s.Inputs, Input{
+				ActionID:     a.ID,
+				Kind:         a.Kind,
+				Operation:    a.Operation,
+				OperationKey: a.OperationKey,
+				InternalKey:  a.InternalKey,
+				OnNode:       a.OnNode,
+				OnNodeUUID:   a.OnNodeUUID,
+				RouterNode:   a.RouterNode,
+			})
+		}
+	}
+	return s, nil
 }
 
-// handleStartElement handles an XML start tag. The meaning of the tag depends on the enclosing element.
-func (p *parser) handleStartElement(e xml.StartElement) error {
-	attrs := attrMap(e)
-	parent := ""
-	if n := len(p.path); n > 1 {
-		parent = p.path[n-2]
+func parseAction(e *etree.Element) (*Action, error) {
+	kind := Kind(e.Tag)
+	if kind != RscOp && kind != CrmEvent && kind != PseudoEvent {
+		return nil, fmt.Errorf("unknown kind of action <%s>: %w", e.Tag, ErrBadGraph)
 	}
-	switch {
-	case len(p.path) == 1:
-		if e.Name.Local != "transition_graph" {
-			return fmt.Errorf("the root element is <%s>: %w", e.Name.Local, ErrBadGraph)
-		}
-		p.g = &Graph{Attributes: attrList(e)}
-	case parent == "transition_graph" && e.Name.Local == "synapse":
-		id, err1 := number(attrs["id"], true)
-		prio, err2 := number(attrs["priority"], false)
-		if err := errors.Join(err1, err2); err != nil {
-			return err
-		}
-		p.synapse = &Synapse{ID: id, Priority: prio}
-		p.g.Synapses = append(p.g.Synapses, p.synapse)
-	case parent == "action_set" && p.synapse != nil:
-		return p.newAction(e.Name.Local, attrs)
-	case parent == "trigger" && p.synapse != nil:
-		return p.newInput(e.Name.Local, attrs)
-	case p.action != nil:
-		p.detail(parent, e, attrs)
-	}
-	return nil
-}
-
-func (p *parser) newAction(tag string, at map[string]string) error {
-	kind, err := kindOf(tag)
+	id, err := number(document.ID(e))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	id, err := number(at["id"], true)
-	if err != nil {
-		return err
-	}
-	p.action = &Action{
+	a := &Action{
 		Kind:         kind,
 		ID:           id,
-		Operation:    at["operation"],
-		OperationKey: at["operation_key"],
-		InternalKey:  at["internal_operation_key"],
-		OnNode:       at["on_node"],
-		OnNodeUUID:   at["on_node_uuid"],
-		RouterNode:   at["router_node"],
-		Mode:         at["mode"],
-		ShutdownLock: at["shutdown-lock"],
+		Operation:    document.Get(e, "operation"),
+		OperationKey: document.Get(e, "operation_key"),
+		InternalKey:  document.Get(e, "internal_operation_key"),
+		OnNode:       document.Get(e, "on_node"),
+		OnNodeUUID:   document.Get(e, "on_node_uuid"),
+		RouterNode:   document.Get(e, "router_node"),
+		Mode:         document.Get(e, "mode"),
+		ShutdownLock: document.Get(e, "shutdown-lock"),
 	}
-	p.synapse.Actions = append(p.synapse.Actions, p.action)
-	return nil
+	a.parseDetails(e)
+	return a, nil
 }
 
-func (p *parser) newInput(tag string, at map[string]string) error {
-	kind, err := kindOf(tag)
-	if err != nil {
-		return err
-	}
-	id, err := number(at["id"], true)
-	if err != nil {
-		return err
-	}
-	p.action = nil
-	p.synapse.Inputs = append(p.synapse.Inputs, Input{
-		ActionID:     id,
-		Kind:         kind,
-		Operation:    at["operation"],
-		OperationKey: at["operation_key"],
-		InternalKey:  at["internal_operation_key"],
-		OnNode:       at["on_node"],
-		OnNodeUUID:   at["on_node_uuid"],
-		RouterNode:   at["router_node"],
-	})
-	return nil
-}
-
-func (p *parser) detail(parent string, e xml.StartElement, at map[string]string) {
-	a := p.action
-	switch {
-	case parent == "attributes" && e.Name.Local == "param":
-		a.Params = append(a.Params, Attr{at["name"], at["value"]})
-	case e.Name.Local == "attributes":
-		a.Attributes = attrList(e)
-	case e.Name.Local == "primitive":
+// parseDetails reads the children of an action's element.
+func (a *Action) parseDetails(e *etree.Element) {
+	if p := document.Child(e, "primitive"); p != nil {
 		a.Primitive = &Primitive{
-			ID:       at["id"],
-			LongID:   at["long-id"],
-			Class:    at["class"],
-			Provider: at["provider"],
-			Type:     at["type"],
+			ID:       document.ID(p),
+			LongID:   document.Get(p, "long-id"),
+			Class:    document.Get(p, "class"),
+			Provider: document.Get(p, "provider"),
+			Type:     document.Get(p, "type"),
 		}
-	case parent == "downed":
-		a.Downed = append(a.Downed, Downed{Node: at["id"]})
-	case parent == "maintenance":
-		a.Maintenance = append(a.Maintenance, at["id"])
-		a.MaintenanceNodes = append(a.MaintenanceNodes, MaintenanceNode{at["id"], at["node_in_maintenance"] == "1"})
+	}
+	if attrs := document.Child(e, "attributes"); attrs != nil {
+		a.Attributes = attrList(attrs)
+		for p := range document.Children(attrs, "param") {
+			a.Params = append(a.Params, Attr{document.Get(p, "name"), document.Get(p, "value")})
+		}
+	}
+	for n := range document.Children(document.Child(e, "downed"), "") {
+		a.Downed = append(a.Downed, Downed{Node: document.ID(n)})
+	}
+	for n := range document.Children(document.Child(e, "maintenance"), "") {
+		node := MaintenanceNode{document.ID(n), document.Get(n, "node_in_maintenance") == "1"}
+		a.Maintenance = append(a.Maintenance, node.Node)
+		a.MaintenanceNodes = append(a.MaintenanceNodes, node)
 	}
 }
 
-func kindOf(tag string) (Kind, error) {
-	switch k := Kind(tag); k {
-	case RscOp, CrmEvent, PseudoEvent:
-		return k, nil
-	}
-	return "", fmt.Errorf("unknown kind of action <%s>: %w", tag, ErrBadGraph)
-}
-
-func number(s string, required bool) (int, error) {
-	if s == "" && !required {
-		return 0, nil
-	}
+func number(s string) (int, error) {
 	n, err := strconv.ParseInt(s, 10, 32)
 	if err != nil {
 		return 0, fmt.Errorf("%q is not a number: %w", s, ErrBadGraph)
@@ -364,18 +316,12 @@ func number(s string, required bool) (int, error) {
 	return int(n), nil
 }
 
-func attrMap(e xml.StartElement) map[string]string {
-	m := make(map[string]string, len(e.Attr))
-	for _, a := range e.Attr {
-		m[a.Name.Local] = a.Value
-	}
-	return m
-}
-
-func attrList(e xml.StartElement) []Attr {
+func attrList(e *etree.Element) []Attr {
 	out := make([]Attr, 0, len(e.Attr))
 	for _, a := range e.Attr {
-		out = append(out, Attr{a.Name.Local, a.Value})
+		if a.Space == "" { // a name with a namespace prefix is not a parameter
+			out = append(out, Attr{a.Key, a.Value})
+		}
 	}
 	return out
 }

@@ -6,6 +6,9 @@ package graph
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -50,6 +53,20 @@ func TestGraphRoundTrip(t *testing.T) {
 	}
 	if diff := cmp.Diff(small, string(Marshal(g))); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestUnusualParametersSurviveTheRoundTrip(t *testing.T) {
+	attrs := []Attr{{"xmlns", ""}, {"größe", "\t"}, {strings.Repeat("n", 1000), strings.Repeat("v", 2<<20)}}
+	for i := range 1000 {
+		attrs = append(attrs, Attr{"p" + strconv.Itoa(i), "x"})
+	}
+	g, err := Parse(Marshal(&Graph{Synapses: []*Synapse{{Actions: []*Action{{Kind: RscOp, Attributes: attrs}}}}}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(g.Synapses[0].Actions[0].Attributes, attrs) {
+		t.Error("the parameters have changed")
 	}
 }
 
