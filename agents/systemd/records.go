@@ -5,9 +5,10 @@ package systemd
 
 import (
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
+
+	"github.com/quorate/quorate/internal/atomicfile"
 )
 
 // The functions in this file keep one record per unit in a directory, so that the records survive a restart of this
@@ -26,10 +27,8 @@ func saveRecord(dir, name string, record any) {
 	if dir == "" {
 		return
 	}
-	path := filepath.Join(dir, name)
-	text, err := json.Marshal(record)
-	if errors.Join(err, os.MkdirAll(dir, 0o700), os.WriteFile(path+"~", text, 0o600)) == nil {
-		_ = os.Rename(path+"~", path)
+	if text, err := json.Marshal(record); err == nil && os.MkdirAll(dir, 0o700) == nil {
+		_ = atomicfile.WriteUnsynced(filepath.Join(dir, name), text)
 	}
 }
 

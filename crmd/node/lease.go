@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/atomicfile"
 )
 
 // A leaseFile stores the watchdog lease, which is the period in which the node may feed its watchdog. If the
@@ -40,10 +41,7 @@ func (f *leaseFile) load() step.Lease {
 
 func (f *leaseFile) store(l step.Lease) {
 	text, _ := json.Marshal(storedLease{f.boot, l}) // cannot fail for strings and numbers
-	err := os.WriteFile(f.path+".new", text, 0o600)
-	if err == nil {
-		err = os.Rename(f.path+".new", f.path)
-	}
+	err := atomicfile.WriteUnsynced(f.path, text)
 	if err != nil && !f.failing {
 		f.log.Warn("cannot save the watchdog lease; if the controller restarts, the watchdog may reset this node",
 			"error", err.Error())

@@ -9,42 +9,62 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
+
+	"github.com/google/renameio/v2"
 )
 
-// WriteFile atomically replaces the file at path with data. It writes a temporary file in
-// the same directory, syncs it, renames it to path and syncs the directory. The mode is
-// perm, regardless of the umask. The owner and group of an existing file are preserved if
-// the caller has permission.
+// WriteFile atomically replaces the file at path with data, and syncs the file and its directory. The mode is perm,
+// regardless of the umask. The owner and group of an existing file are preserved if the caller has permission.
 //
 // After an error, the file is normally unchanged. But if only the directory sync failed,
 // the new content is visible and may not survive a power loss.
 func WriteFile(path string, data []byte, perm fs.FileMode) error {
-	dir := filepath.Dir(path)
-	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*")
+	return write(path, data, perm, func(f *renameio.PendingFile) error {
+		var old syscall.Stat_t
+		if syscall.Stat(path, &old) == nil {
+			_ = f.Chown(int(old.Uid), int(old.Gid)) // without permission, the file belongs to the caller
+		}
+		return commit(f)
+	})
+}
+
+// WritePrivate is like [WriteFile], but only the caller can read the file, whoever owned the previous one.
+func WritePrivate(path string, data []byte) error { return write(path, data, 0o600, commit) }
+
+// WriteUnsynced is like [WritePrivate], but does not sync. It is for state that a reboot makes obsolete: after a power
+// loss, the file may be old or empty.
+func WriteUnsynced(path string, data []byte) error {
+	return write(path, data, 0o600, func(f *renameio.PendingFile) error {
+		if err := f.Close(); err != nil {
+			return err
+		}
+		return os.Rename(f.Name(), path) // renameio would sync first
+	})
+}
+
+// write writes data to a temporary file beside path, and calls finish to rename it. The temporary file's name is a dot,
+// the base name of path and a number.
+func write(path string, data []byte, perm fs.FileMode, finish func(*renameio.PendingFile) error) error {
+	f, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(perm))
 	if err != nil {
 		return fmt.Errorf("atomicfile: create a temporary file for %s: %w", path, err)
 	}
-	tmp := f.Name()
-	if err := writeAndClose(f, data, perm, path); err != nil {
-		return errors.Join(fmt.Errorf("atomicfile: write %s: %w", path, err), os.Remove(tmp))
+	if _, err = f.Write(data); err == nil {
+		err = finish(f)
 	}
-	if err := os.Rename(tmp, path); err != nil {
-		return errors.Join(fmt.Errorf("atomicfile: replace %s: %w", path, err), os.Remove(tmp))
+	if err != nil {
+		_ = f.Cleanup() // the first error is the one that matters
+		return fmt.Errorf("atomicfile: write %s: %w", path, err)
 	}
-	return SyncDir(dir)
+	return nil
 }
 
-// writeAndClose writes and syncs f. It always closes f.
-func writeAndClose(f *os.File, data []byte, perm fs.FileMode, old string) error {
-	_, err := f.Write(data)
-	if err == nil {
-		err = f.Chmod(perm)
+func commit(f *renameio.PendingFile) error {
+	if err := f.CloseAtomicallyReplace(); err != nil {
+		return err
 	}
-	if err == nil {
-		keepOwner(f, old)
-		err = f.Sync()
-	}
-	return errors.Join(err, f.Close())
+	return SyncDir(filepath.Dir(f.Name()))
 }
 
 // SyncDir syncs a directory, which makes the creation, renaming and removal of its files

@@ -4,8 +4,10 @@
 package atomicfile
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 )
 
@@ -40,8 +42,34 @@ func TestWriteFileLeavesNothingBehindOnError(t *testing.T) {
 	if err := WriteFile(target, []byte("x"), 0o600); err == nil {
 		t.Fatal("a directory was replaced by a file")
 	}
+	if err := WriteUnsynced(target, []byte("x")); err == nil {
+		t.Fatal("a directory was replaced by an unsynced file")
+	}
 	entries, _ := os.ReadDir(dir)
 	if len(entries) != 1 {
 		t.Errorf("%d entries in the directory, want only the old one", len(entries))
+	}
+}
+
+func TestOnlyWriteFileKeepsTheOwner(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	self, other := os.Geteuid(), os.Geteuid()
+	if self == 0 {
+		other = 12345
+	}
+	for name, c := range map[string]struct {
+		write func(string, []byte) error
+		owner int
+	}{
+		"WriteFile":     {func(path string, data []byte) error { return WriteFile(path, data, 0o600) }, other},
+		"WritePrivate":  {WritePrivate, self},
+		"WriteUnsynced": {WriteUnsynced, self},
+	} {
+		var st syscall.Stat_t
+		err := errors.Join(
+			os.WriteFile(path, nil, 0o644), os.Chown(path, other, -1), c.write(path, []byte("new")), syscall.Stat(path, &st))
+		if err != nil || int(st.Uid) != c.owner || st.Mode&0o777 != 0o600 || st.Size != 3 {
+			t.Errorf("%s: owner %d, mode %o, size %d, error %v; want owner %d", name, st.Uid, st.Mode, st.Size, err, c.owner)
+		}
 	}
 }
