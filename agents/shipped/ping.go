@@ -7,17 +7,13 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
-	"golang.org/x/net/icmp"
-	"golang.org/x/net/ipv4"
-	"golang.org/x/net/ipv6"
-
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/icmpecho"
 )
 
 // pingActions returns the actions of the ping agent, which reports how many of the
@@ -147,60 +143,21 @@ func (p pinger) ping(ctx context.Context, host string) error {
 	if err != nil {
 		return err
 	}
-	ip := addrs[0].Unmap()
-	proto, network, any, request := 1, "ip4:icmp", "0.0.0.0", icmp.Type(ipv4.ICMPTypeEcho)
-	var reply icmp.Type = ipv4.ICMPTypeEchoReply
-	if ip.Is6() {
-		proto, network, any = 58, "ip6:ipv6-icmp", "::"
-		request, reply = ipv6.ICMPTypeEchoRequest, ipv6.ICMPTypeEchoReply
+	conn, err := icmpecho.Open(addrs[0])
+	if err != nil {
+		return err
 	}
-	conn, err := icmp.ListenPacket(network, any)
-	var to net.Addr = &net.IPAddr{IP: ip.AsSlice(), Zone: ip.Zone()}
-	if err != nil { // raw sockets are not permitted, so try a datagram socket
-		network = map[int]string{1: "udp4", 58: "udp6"}[proto]
-		if conn, err = icmp.ListenPacket(network, any); err != nil {
-			return err
-		}
-		to = &net.UDPAddr{IP: ip.AsSlice(), Zone: ip.Zone()}
-	}
-	defer func() { _ = conn.Close() }()
-	buf := make([]byte, 1500)
-	payload := strconv.Itoa(os.Getpid()) + " " + host
-	for seq := 1; seq <= p.attempts && ctx.Err() == nil; seq++ {
-		msg := icmp.Message{Type: request, Body: &icmp.Echo{ID: os.Getpid() & 0xffff, Seq: seq, Data: []byte(payload)}}
-		b, err := msg.Marshal(nil)
-		if err != nil {
-			return err
-		}
-		if _, err := conn.WriteTo(b, to); err != nil {
-			continue // the host may be reachable on the next attempt
-		}
-		if err := conn.SetReadDeadline(time.Now().Add(p.timeout)); err != nil {
-			return err
-		}
-		if awaitReply(conn, buf, proto, reply, payload) {
+	defer conn.Close()
+	for range p.attempts {
+		// After an error, the host may be reachable on the next attempt.
+		if answered, _ := conn.Echo(ctx, p.timeout); answered {
 			return nil
+		}
+		if ctx.Err() != nil {
+			break
 		}
 	}
 	return fmt.Errorf("the host did not answer %d echo requests", p.attempts)
-}
-
-// awaitReply reads until the echo reply arrives or the deadline passes. The reply is
-// recognized by its payload, because the kernel may change the ID.
-func awaitReply(conn *icmp.PacketConn, buf []byte, proto int, want icmp.Type, payload string) bool {
-	for {
-		n, _, err := conn.ReadFrom(buf)
-		if err != nil {
-			return false
-		}
-		m, err := icmp.ParseMessage(proto, buf[:n])
-		if err != nil || m.Type != want {
-			continue
-		}
-		if e, ok := m.Body.(*icmp.Echo); ok && string(e.Data) == payload {
-			return true
-		}
-	}
 }
 
 func (c *Call) pingState() string { return c.param("state", c.stateFile("state")) }
