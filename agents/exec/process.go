@@ -5,6 +5,7 @@ package exec
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -72,7 +73,7 @@ func KillOrphans(p agents.Process, mark string) bool {
 		return false
 	}
 	marked := hasMember(p, func(pid int) bool {
-		return slices.Contains(readNULSeparated("/proc/"+strconv.Itoa(pid)+"/environ"), mark)
+		return slices.Contains(readStrings(pid, "environ"), mark)
 	})
 	if !marked || !killSession(p.PID) {
 		return false
@@ -91,31 +92,25 @@ func KillOrphans(p agents.Process, mark string) bool {
 // If a marked process starts a daemon, the daemon inherits the marker. The callback must therefore return false
 // for daemons.
 func FindMarked(mark string, match func(args, env []string) bool) []agents.Process {
-	names, err := os.ReadDir("/proc")
-	if err != nil {
-		return nil
-	}
 	var found []agents.Process
-	for _, n := range names {
-		pid, err := strconv.Atoi(n.Name())
-		if err != nil || pid <= 1 {
+	processes := procstate.All()
+	for _, pid := range slices.Sorted(maps.Keys(processes)) {
+		st := processes[pid]
+		if pid <= 1 || st.Session != pid || st.State == "Z" {
 			continue
 		}
-		st, err := procstate.ReadStat(pid)
-		if err != nil || st.Session != pid || st.State == 'Z' {
-			continue
-		}
-		env := readNULSeparated("/proc/" + n.Name() + "/environ")
-		if slices.Contains(env, mark) && match(readNULSeparated("/proc/"+n.Name()+"/cmdline"), env) {
+		env := readStrings(pid, "environ")
+		if slices.Contains(env, mark) && match(readStrings(pid, "cmdline"), env) {
 			found = append(found, agents.Process{PID: pid, Start: st.Start})
 		}
 	}
 	return found
 }
 
-// readNULSeparated reads a file of NUL-terminated strings.
-func readNULSeparated(file string) []string {
-	b, err := os.ReadFile(file)
+// readStrings reads the arguments or the environment of a process. It does not use procfs, which silently stops after
+// 1 MiB: an agent with large parameters could then lose its marker and be overlooked.
+func readStrings(pid int, file string) []string {
+	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/" + file)
 	if err != nil || len(b) == 0 {
 		return nil
 	}
@@ -157,7 +152,7 @@ func GroupSurvives(p agents.Process) bool { return hasMember(p, procstate.IsKill
 // reads the process table only once.
 func SurvivingGroups() map[int]bool {
 	groups := map[int]bool{}
-	for pid, st := range readProcesses() {
+	for pid, st := range procstate.All() {
 		if st.IsAlive() && procstate.IsKilled(pid) {
 			groups[st.Group], groups[st.Session] = true, true
 		}
@@ -171,7 +166,7 @@ func hasMember(p agents.Process, match func(pid int) bool) bool {
 	if p.PID <= 1 {
 		return false
 	}
-	for pid, st := range readProcesses() {
+	for pid, st := range procstate.All() {
 		if (st.Group == p.PID || st.Session == p.PID) && st.IsAlive() && match(pid) {
 			return true
 		}

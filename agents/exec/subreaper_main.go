@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/procstate"
 )
 
 // canServe is set once the program has called [ServeSubreaper]. That call shows that the executable can be started as
@@ -191,7 +192,7 @@ func (s *supervisor) linger(killsAtOnce bool) {
 // children returns the PIDs of this process's children, including zombies.
 func children() (pids []int) {
 	self := os.Getpid()
-	for pid, st := range readProcesses() {
+	for pid, st := range procstate.All() {
 		if st.Parent == self {
 			pids = append(pids, pid)
 		}

@@ -5,9 +5,7 @@ package exec
 
 import (
 	"maps"
-	"os"
 	"slices"
-	"strconv"
 	"syscall"
 
 	"github.com/quorate/quorate/internal/procstate"
@@ -19,7 +17,7 @@ import (
 func killTree(leader int) []int {
 	// Find all groups before killing any. Once a process's parent has died, the process can no longer be
 	// traced back to the leader.
-	return killGroups(groupsOf(leader, readProcesses()))
+	return killGroups(groupsOf(leader, procstate.All()))
 }
 
 // killSession kills every process group of a session, and reports whether at least one group existed.
@@ -27,7 +25,7 @@ func killSession(leader int) bool { return len(killGroupsOfSession(leader)) > 0 
 
 // killGroupsOfSession kills every process group of a session, and returns those groups.
 func killGroupsOfSession(leader int) []int {
-	processes := readProcesses()
+	processes := procstate.All()
 	maps.DeleteFunc(processes, func(_ int, p procstate.Stat) bool { return p.Session != leader })
 	return killGroups(groupsOf(leader, processes))
 }
@@ -61,20 +59,4 @@ func groupsOf(leader int, processes map[int]procstate.Stat) []int {
 		}
 	}
 	return groups
-}
-
-// readProcesses returns the state of all processes by PID.
-func readProcesses() map[int]procstate.Stat {
-	processes := map[int]procstate.Stat{}
-	names, _ := os.ReadDir("/proc")
-	for _, n := range names {
-		pid, err := strconv.Atoi(n.Name())
-		if err != nil {
-			continue
-		}
-		if st, err := procstate.ReadStat(pid); err == nil {
-			processes[pid] = st
-		}
-	}
-	return processes
 }

@@ -8,11 +8,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
+	"math"
 	osexec "os/exec"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // A color is a node's health as node-health-strategy interprets it. Larger values are
@@ -48,13 +50,8 @@ func (c *Call) parseIntParams(into map[string]*int) (err error) {
 	return nil
 }
 
-// These constants describe the columns in the first line of /proc/stat. Only the first eight columns are used. The
-// CPU times in the remaining columns are already counted in those eight.
-const (
-	idleColumn   = 3
-	ioWaitColumn = 4
-	cpuColumns   = 8
-)
+// A cpuShare holds the percentages of CPU time between two readings.
+type cpuShare struct{ idle, ioWait int }
 
 const cpuSample = time.Second
 
@@ -63,8 +60,8 @@ func cpuHealth() sensor {
 	return sensor{state: state, dampen: "30s", prepare: func(c *Call) (measurement, error) {
 		warn, fail := 50, 10
 		return func(ctx context.Context) (map[string]string, error) {
-			idle, err := cpuPercent(ctx, idleColumn)
-			return map[string]string{"#health-cpu": colorOf(idle < warn, idle < fail).String()}, err
+			cpu, err := measureCPU(ctx)
+			return map[string]string{"#health-cpu": colorOf(cpu.idle < warn, cpu.idle < fail).String()}, err
 		}, c.parseIntParams(map[string]*int{"yellow_limit": &warn, "red_limit": &fail})
 	}}
 }
@@ -74,43 +71,42 @@ func ioWaitHealth() sensor {
 	return sensor{state: state, dampen: "5s", prepare: func(c *Call) (measurement, error) {
 		warn, fail := 10, 15
 		return func(ctx context.Context) (map[string]string, error) {
-			wait, err := cpuPercent(ctx, ioWaitColumn)
-			return map[string]string{"#health-iowait": colorOf(wait > warn, wait > fail).String()}, err
+			cpu, err := measureCPU(ctx)
+			return map[string]string{"#health-iowait": colorOf(cpu.ioWait > warn, cpu.ioWait > fail).String()}, err
 		}, c.parseIntParams(map[string]*int{"yellow_limit": &warn, "red_limit": &fail})
 	}}
 }
 
-func cpuPercent(ctx context.Context, column int) (int, error) {
-	before, err := os.ReadFile("/proc/stat")
+func measureCPU(ctx context.Context) (cpuShare, error) {
+	proc, err := procfs.NewDefaultFS()
 	if err != nil {
-		return 0, err
+		return cpuShare{}, err
+	}
+	before, err := proc.Stat()
+	if err != nil {
+		return cpuShare{}, err
 	}
 	select {
 	case <-time.After(cpuSample):
 	case <-ctx.Done():
-		return 0, ctx.Err()
+		return cpuShare{}, ctx.Err()
 	}
-	after, err := os.ReadFile("/proc/stat")
+	after, err := proc.Stat()
 	if err != nil {
-		return 0, err
+		return cpuShare{}, err
 	}
-	return percentBetween(string(before), string(after), column)
+	return shareBetween(before.CPUTotal, after.CPUTotal)
 }
 
-func percentBetween(before, after string, column int) (int, error) {
-	a, b := strings.Fields(before), strings.Fields(after)
-	var spent [cpuColumns]int64
-	var total int64
-	for i := range min(cpuColumns, len(a)-1, len(b)-1) {
-		from, _ := strconv.ParseInt(a[i+1], 10, 64)
-		to, _ := strconv.ParseInt(b[i+1], 10, 64)
-		spent[i] = max(0, to-from) // the kernel's iowait counter can decrease
-		total += spent[i]
-	}
+func shareBetween(a, b procfs.CPUStat) (cpuShare, error) {
+	// The time of guests is already counted in User and Nice.
+	busy := func(s procfs.CPUStat) float64 { return s.User + s.Nice + s.System + s.IRQ + s.SoftIRQ + s.Steal }
+	idle, ioWait := max(0, b.Idle-a.Idle), max(0, b.Iowait-a.Iowait) // the kernel's iowait counter can decrease
+	total := max(0, busy(b)-busy(a)) + idle + ioWait
 	if total == 0 {
-		return 0, errors.New("cannot measure CPU usage, because the counters in /proc/stat did not advance between two readings")
+		return cpuShare{}, errors.New("cannot measure CPU usage, because the counters in /proc/stat did not advance between two readings")
 	}
-	return int(100 * spent[column] / total), nil
+	return cpuShare{idle: int(math.Round(100 * idle / total)), ioWait: int(math.Round(100 * ioWait / total))}, nil
 }
 
 const smartAttribute = "#health-smart"

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/procfs"
+
 	"github.com/quorate/quorate/agents"
 )
 
@@ -84,10 +86,9 @@ func TestAttributeAgentReflectsResourceState(t *testing.T) {
 }
 
 func TestCPUUsageCalculation(t *testing.T) {
-	for column, want := range map[int]int{idleColumn: 30, ioWaitColumn: 20} {
-		if got, err := percentBetween("cpu 10 0 0 900 0 0 0 0 0 0", "cpu 110 0 0 960 40 0 0 0 100 0", column); got != want {
-			t.Errorf("column %d: %d, want %d; %v", column, got, want, err)
-		}
+	got, err := shareBetween(procfs.CPUStat{User: 10, Idle: 900}, procfs.CPUStat{User: 110, Idle: 960, Iowait: 40, Guest: 100})
+	if want := (cpuShare{idle: 30, ioWait: 20}); got != want || err != nil {
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
@@ -74,22 +75,26 @@ func systemAttributes() map[string]string {
 	if unix.Uname(&u) == nil {
 		values["arch"], values["os"] = unix.ByteSliceToString(u.Machine[:]), "Linux-"+unix.ByteSliceToString(u.Release[:])
 	}
-	if load := strings.Fields(readText("/proc/loadavg")); len(load) > 2 {
-		values["cpu_load"] = load[2]
+	proc, err := procfs.NewDefaultFS()
+	if err != nil {
+		return values
 	}
-	facts, cores := map[string]string{}, 0
-	for line := range strings.Lines(readText("/proc/cpuinfo") + "\n" + readText("/proc/meminfo")) {
-		key, v, _ := strings.Cut(line, ":")
-		key = strings.ToLower(strings.TrimSpace(key))
-		facts[key] = strings.TrimSpace(v)
-		if key == "processor" {
-			cores++
+	if load, err := proc.LoadAvg(); err == nil {
+		values["cpu_load"] = fmt.Sprintf("%.2f", load.Load15)
+	}
+	if cpus, err := proc.CPUInfo(); err == nil && len(cpus) > 0 {
+		last := cpus[len(cpus)-1]
+		values["cpu_info"], values["cpu_cores"] = last.ModelName, strconv.Itoa(len(cpus))
+		if last.BogoMips > 0 {
+			values["cpu_speed"] = fmt.Sprintf("%.2f", last.BogoMips)
 		}
 	}
-	values["cpu_info"], values["cpu_speed"], values["cpu_cores"] = facts["model name"], facts["bogomips"], strconv.Itoa(cores)
-	for name, key := range map[string]string{"ram_total": "memtotal", "ram_free": "memavailable", "free_swap": "swapfree"} {
-		if n, ok := parseSize(facts[key], 1); ok {
-			values[name] = fmt.Sprint(int64(math.Ceil(n/(memoryStep<<20))) * memoryStep)
+	memory, _ := proc.Meminfo() // after an error, all fields are nil
+	for name, size := range map[string]*uint64{
+		"ram_total": memory.MemTotalBytes, "ram_free": memory.MemAvailableBytes, "free_swap": memory.SwapFreeBytes,
+	} {
+		if size != nil {
+			values[name] = fmt.Sprint(int64(math.Ceil(float64(*size)/(memoryStep<<20))) * memoryStep)
 		}
 	}
 	maps.DeleteFunc(values, func(_, v string) bool { return v == "" })

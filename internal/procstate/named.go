@@ -4,9 +4,8 @@
 package procstate
 
 import (
-	"os"
+	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 )
 
@@ -17,21 +16,13 @@ const maxNameLength = 15
 // because anyone can give a process any name.
 func Named(name string, uid int) []int {
 	name = name[:min(len(name), maxNameLength)]
-	entries, _ := os.ReadDir("/proc") // an error leaves no process to find
 	var pids []int
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil {
-			continue
-		}
-		if comm, _ := os.ReadFile("/proc/" + e.Name() + "/comm"); strings.TrimSuffix(string(comm), "\n") != name {
-			continue
-		}
+	for pid, s := range All() {
 		var dir syscall.Stat_t
-		stat, err := ReadStat(pid)
-		if err == nil && stat.IsAlive() && syscall.Stat("/proc/"+e.Name(), &dir) == nil && int(dir.Uid) == uid {
+		if s.Name == name && s.IsAlive() && syscall.Stat("/proc/"+strconv.Itoa(pid), &dir) == nil && int(dir.Uid) == uid {
 			pids = append(pids, pid)
 		}
 	}
+	slices.Sort(pids)
 	return pids
 }

@@ -6,6 +6,8 @@ package procstate
 import (
 	"math"
 	"os"
+	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 )
@@ -23,20 +25,12 @@ func TestReadStatReportsThatMissingProcessIsGone(t *testing.T) {
 	}
 }
 
-func TestProgramNameMayContainParentheses(t *testing.T) {
-	got, err := parseStat([]byte("7 (a) S 1 (b) Z 2 3 4 0 -1 0 0 0 0 0 0 0 0 0 20 0 5 0 600 0 0\n"))
-	if want := (Stat{State: 'Z', Parent: 2, Group: 3, Session: 4, Threads: 5, Start: 600}); got != want || err != nil {
-		t.Errorf("parseStat() = %+v, %v; want %+v", got, err, want)
+func TestNamedFindsOnlyProcessesOfTheGivenUser(t *testing.T) {
+	name := filepath.Base(os.Args[0])
+	if pids := Named(name, os.Geteuid()); !slices.Contains(pids, os.Getpid()) {
+		t.Errorf("Named(%q) = %v, which lacks this process", name, pids)
 	}
-}
-
-func FuzzParseStat(f *testing.F) {
-	b, _ := os.ReadFile("/proc/self/stat")
-	f.Add(b)
-	f.Add([]byte("1 (a) b) c) S 1 1 1"))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		if s, err := parseStat(b); err == nil && s.State == 0 {
-			t.Errorf("no process state was found in %q", b)
-		}
-	})
+	if pids := Named(name, os.Geteuid()+1); slices.Contains(pids, os.Getpid()) {
+		t.Errorf("Named(%q) = %v, which has a process of another user", name, pids)
+	}
 }
