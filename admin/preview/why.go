@@ -4,7 +4,6 @@
 package preview
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -70,21 +69,4 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 		out = append(out, answer.Text())
 	}
 	return out, nil
-}
-
-// ExitReasons formats the exit reasons that agents reported for a resource's failed operations. If the resource is
-// in a group, the failed operations of the other group members are included.
-func ExitReasons(c *status.Cluster, id string) string {
-	r := c.FindResource(id, status.MatchBasename)
-	var lines []string
-	for _, f := range c.Failed {
-		if r != nil && f.Rsc != nil && f.Rsc.Top(true) == r.Top(true) && f.Reason != "" {
-			lines = append(lines, fmt.Sprintf("  * %s: %s of %s: %q\n", f.Node.Name, f.Task, f.Rsc.ID, f.Reason))
-		}
-	}
-	if len(lines) == 0 {
-		return ""
-	}
-	slices.Sort(lines)
-	return "Exit reasons reported by the agents:\n" + strings.Join(slices.Compact(lines), "")
 }

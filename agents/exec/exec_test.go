@@ -21,6 +21,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/clock/clocktest"
 	"github.com/quorate/quorate/internal/testkit"
 )
 
@@ -268,7 +269,7 @@ func TestUnkillableProcessIsAbandoned(t *testing.T) {
 		agent = p
 		cancel()
 	}
-	ck := pausedClock{clock.NewManual(time.Now())}
+	ck := pausedClock{clocktest.NewManual(time.Now())}
 	o := runChild(ctx, ck, c, func(int) []int { return nil }) // the kill has no effect
 	if !o.Cancelled || !o.Stuck || ck.Now() != UnkillableAfter {
 		t.Errorf("%+v after %v", o, ck.Now())

@@ -12,12 +12,13 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/clock/clocktest"
 	"github.com/quorate/quorate/internal/procstate"
 )
 
 // A pausedClock is a clock that simulates a long pause of the calling process. Each timer has already expired when
 // AfterFunc returns it.
-type pausedClock struct{ *clock.Manual }
+type pausedClock struct{ *clocktest.Manual }
 
 func (c pausedClock) AfterFunc(d time.Duration, f func()) clock.Timer {
 	t := c.Manual.AfterFunc(d, f)
@@ -34,7 +35,7 @@ func awaitZombie(p agents.Process) { _, _ = peekExit(p.PID, 0) }
 func TestPausedCallerDoesNotCauseProgramTimeout(t *testing.T) {
 	c := sh("sleep 1000 & echo $!; exit 7")
 	c.Timeout, c.Started = time.Minute, awaitZombie
-	o := Runner{Clock: pausedClock{clock.NewManual(time.Now())}}.Run(t.Context(), c)
+	o := Runner{Clock: pausedClock{clocktest.NewManual(time.Now())}}.Run(t.Context(), c)
 	service, err := strconv.Atoi(strings.TrimSpace(string(o.Stdout)))
 	if err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/clock/clocktest"
 )
 
 func TestMetadataIsCachedUntilFileChanges(t *testing.T) {
@@ -19,7 +19,7 @@ func TestMetadataIsCachedUntilFileChanges(t *testing.T) {
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := NewCache(clock.NewManual(time.Unix(0, 0)))
+	c := NewCache(clocktest.NewManual(time.Unix(0, 0)))
 	asked := 0
 	ask := func(context.Context) (string, error) { asked++; return "x", nil }
 	for range 3 {
@@ -43,7 +43,7 @@ func TestMetadataErrorIsCachedTemporarily(t *testing.T) {
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ck := clock.NewManual(time.Unix(0, 0))
+	ck := clocktest.NewManual(time.Unix(0, 0))
 	c := NewCache(ck)
 	asked, broken := 0, errors.New("broken")
 	ask := func(context.Context) (string, error) { asked++; return "", broken }

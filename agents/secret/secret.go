@@ -44,17 +44,6 @@ func ForAction(dir, resource, action string, params map[string]string) (map[stri
 	return nil, &r
 }
 
-// Resolve returns a resource's parameters with secrets substituted. If there are no
-// secrets, it returns params itself. dir is the directory of the secrets, or "" for the
-// default.
-func Resolve(dir, resource string, params map[string]string) (map[string]string, error) {
-	all, err := resolveAvailable(dir, resource, params)
-	if err != nil {
-		return nil, err
-	}
-	return all, nil
-}
-
 // resolveAvailable returns the parameters with all readable secrets filled in. A secret that cannot be read keeps
 // its placeholder. If any secrets cannot be read, resolveAvailable also returns one of the read errors.
 func resolveAvailable(dir, resource string, params map[string]string) (out map[string]string, failure error) {

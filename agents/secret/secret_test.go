@@ -35,7 +35,7 @@ func TestSecretsReplacePlaceholders(t *testing.T) {
 	dir := t.TempDir()
 	put(t, dir, "db", "passwd", "geheim", md5sum("geheim"))
 	params := map[string]string{"passwd": "lrm://", "user": "root"}
-	got, err := Resolve(dir, "db:1", params)
+	got, err := resolveAvailable(dir, "db:1", params)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func TestSecretsReplacePlaceholders(t *testing.T) {
 	if params["passwd"] != "lrm://" {
 		t.Error("the caller's parameters were changed")
 	}
-	if got, err := Resolve(dir, "web", map[string]string{"ip": "192.0.2.1"}); err != nil || got["ip"] != "192.0.2.1" {
+	if got, err := resolveAvailable(dir, "web", map[string]string{"ip": "192.0.2.1"}); err != nil || got["ip"] != "192.0.2.1" {
 		t.Error(got, err)
 	}
 }
@@ -55,7 +55,7 @@ func TestMissingAndCorruptSecretsAreErrors(t *testing.T) {
 	put(t, dir, "db", "bad", "geheim", md5sum("other"))
 	put(t, dir, "db", "huge", strings.Repeat("x", maxSecret+1), "")
 	for _, c := range [][2]string{{"db", "bad"}, {"db", "huge"}, {"db", "none"}, {"..", "db"}, {"db", "../db/bad"}} {
-		if got, err := Resolve(dir, c[0], map[string]string{c[1]: "lrm://"}); !errors.Is(err, ErrMissing) {
+		if got, err := resolveAvailable(dir, c[0], map[string]string{c[1]: "lrm://"}); !errors.Is(err, ErrMissing) {
 			t.Errorf("%v: %v, %v", c, got, err)
 		}
 	}

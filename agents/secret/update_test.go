@@ -20,7 +20,7 @@ func TestSecretStaysReadableDuringUpdate(t *testing.T) {
 		go func() { done <- Folder(dir).Set(key, strconv.Itoa(i)) }()
 		var failed error
 		for len(done) == 0 && failed == nil {
-			_, failed = Resolve(dir, "db", map[string]string{"password": Placeholder})
+			_, failed = resolveAvailable(dir, "db", map[string]string{"password": Placeholder})
 		}
 		if err := <-done; err != nil || failed != nil {
 			t.Fatalf("writing: %v; reading: %v", err, failed)

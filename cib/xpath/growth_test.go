@@ -41,7 +41,7 @@ func TestReplaceAndStringJoinWorkOnALargeDocument(t *testing.T) {
 		`/*/group[8][replace(string(7 * 2), '1', '') = '4']/*[last()]`:            "db-7",
 		`//*[replace(@id, 'x', 'yes') = 'db-7' or replace(@id, 'z', 'no') = 'x']`: "db-7",
 	} {
-		found, err := Elements(root, expr)
+		found, err := selectElements(root, expr)
 		if err != nil || len(found) != 1 || document.ID(found[0]) != want {
 			t.Errorf("%s selects %d elements (error: %v), want only %s", expr, len(found), err, want)
 		}
@@ -57,7 +57,7 @@ func TestMatchesWorksOnALargeDocument(t *testing.T) {
 		`//*[matches(replace(@id, '-', ''), '(?i)^WEB7$')]`:       1,
 		`//group[matches(string-join(*/@id, ' '), '^web-7 .*7')]`: 1,
 	} {
-		if found, err := Elements(root, expr); err != nil || len(found) != want {
+		if found, err := selectElements(root, expr); err != nil || len(found) != want {
 			t.Errorf("%s selects %d elements (error: %v), want %d", expr, len(found), err, want)
 		}
 	}

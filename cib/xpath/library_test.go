@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 )
 
@@ -28,7 +30,7 @@ func TestResultsAreThoseOfXPath1(t *testing.T) {
 		`//a/node()[1]`:                      "a2 1",
 		`//op[@name=')[' or @id='[not(1)]']`: "",
 	} {
-		found, err := Elements(root, expr)
+		found, err := selectElements(root, expr)
 		var ids []string
 		for _, e := range found {
 			ids = append(ids, document.ID(e))
@@ -46,7 +48,7 @@ func TestPathToSelectsOnlyItsElement(t *testing.T) {
 	root := parse(t, `<cib><s/><s><x id="a"/><x id="a"/><x/><y id="it's"/><y id="b"><z/></y></s></cib>`)
 	all, _ := Trails(root, "//*")
 	for _, trail := range all {
-		if found, err := Elements(root, PathTo(trail)); err != nil || len(found) != 1 || found[0] != trail.End() {
+		if found, err := selectElements(root, PathTo(trail)); err != nil || len(found) != 1 || found[0] != trail.End() {
 			t.Errorf("%s selects %d elements with error %v", PathTo(trail), len(found), err)
 		}
 	}
@@ -76,4 +78,19 @@ func TestCommonExpressionsTakeLinearTime(t *testing.T) {
 			t.Errorf("%s: %d matches, error %v", expr, len(found), err)
 		}
 	}
+}
+
+// selectElements returns the elements that an expression selects, ignoring other kinds of nodes.
+func selectElements(root *etree.Element, expr string) ([]*etree.Element, error) {
+	matches, err := Select(root, expr)
+	if err != nil {
+		return nil, err
+	}
+	var found []*etree.Element
+	for _, m := range matches {
+		if m.Attr == "" && !m.Text && m.Element != nil {
+			found = append(found, m.Element)
+		}
+	}
+	return found, nil
 }

@@ -49,22 +49,7 @@ func Select(root *etree.Element, expr string) ([]Match, error) {
 	return selectBounded(root, expr, MaxSteps)
 }
 
-// Elements returns the elements that an expression selects, ignoring other kinds of nodes.
-func Elements(root *etree.Element, expr string) ([]*etree.Element, error) {
-	matches, err := Select(root, expr)
-	if err != nil {
-		return nil, err
-	}
-	var found []*etree.Element
-	for _, m := range matches {
-		if m.Attr == "" && !m.Text && m.Element != nil {
-			found = append(found, m.Element)
-		}
-	}
-	return found, nil
-}
-
-// Owners is like [Elements], but also handles other kinds of matches. For an attribute or
+// Owners returns the elements that an expression selects. For an attribute or
 // text node it returns the containing element, and for the document node it returns the
 // root. It returns each element once.
 func Owners(root *etree.Element, expr string) ([]*etree.Element, error) {

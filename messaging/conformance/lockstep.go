@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/clock/clocktest"
 )
 
 // lockstepTick is how far the clock of [Lab.StartInLockstep] advances at a time.
@@ -24,7 +24,7 @@ const lockstepTick = 10 * time.Millisecond
 // real clock, a busy machine could stall one node for longer than the token timeout, and the ring would split.
 func (l *Lab) StartInLockstep() {
 	l.t.Helper()
-	shared := clock.NewManual(time.Now())
+	shared := clocktest.NewManual(time.Now())
 	l.clock = shared
 	l.StartAll()
 	nodes := slices.Collect(maps.Values(l.Nodes))

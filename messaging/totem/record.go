@@ -28,13 +28,7 @@ const (
 	kindExclude        = 12
 )
 
-// AppendEvent appends the encoding of ev to b. DecodeEvent decodes it.
-func AppendEvent(b []byte, ev Event) []byte {
-	b, body := AppendEventHead(b, ev)
-	return append(b, body...)
-}
-
-// AppendEventHead is like [AppendEvent], but does not copy the event's packet or message. It
+// AppendEventHead appends the encoding of ev to b, except for the event's packet or message. It
 // returns that data as the second result, which the caller must not modify. The full encoding is
 // the first result followed by the second.
 func AppendEventHead(b []byte, ev Event) (head, body []byte) {
@@ -80,7 +74,7 @@ func AppendEventHead(b []byte, ev Event) (head, body []byte) {
 	return a.b, body
 }
 
-// DecodeEvent decodes an event encoded by AppendEvent. It copies packets and bodies.
+// DecodeEvent decodes an event encoded by [AppendEventHead]. It copies packets and bodies.
 func DecodeEvent(b []byte) (Event, error) {
 	if len(b) == 0 {
 		return nil, ErrArchive

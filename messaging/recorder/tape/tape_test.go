@@ -9,6 +9,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -424,7 +425,8 @@ func checkDecodeEvent(t testing.TB, b []byte) {
 	if err != nil {
 		return
 	}
-	again, err := totem.DecodeEvent(totem.AppendEvent(nil, ev))
+	head, body := totem.AppendEventHead(nil, ev)
+	again, err := totem.DecodeEvent(slices.Concat(head, body))
 	if err != nil || totem.EventString(again) != totem.EventString(ev) {
 		t.Errorf("%s comes back as %v, %v", totem.EventString(ev), again, err)
 	}

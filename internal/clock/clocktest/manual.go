@@ -1,11 +1,13 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package clock
+package clocktest
 
 import (
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/internal/clock"
 )
 
 // A Manual clock moves only when Advance is called. It is meant for tests and
@@ -21,25 +23,25 @@ type Manual struct {
 // NewManual returns a clock that reads 0 and shows the given calendar time.
 func NewManual(wall time.Time) *Manual { return &Manual{wall: wall} }
 
-// Now implements Clock.
+// Now implements [clock.Clock].
 func (m *Manual) Now() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.now
 }
 
-// Wall implements Clock.
+// Wall implements [clock.Clock].
 func (m *Manual) Wall() time.Time { return m.wall.Add(m.Now()) }
 
-// AfterFunc implements Clock.
-func (m *Manual) AfterFunc(d time.Duration, f func()) Timer {
+// AfterFunc implements [clock.Clock].
+func (m *Manual) AfterFunc(d time.Duration, f func()) clock.Timer {
 	t := &manualTimer{m: m, f: f}
 	t.Reset(d)
 	return t
 }
 
-// NewTimer implements Clock.
-func (m *Manual) NewTimer(d time.Duration) ChanTimer {
+// NewTimer implements [clock.Clock].
+func (m *Manual) NewTimer(d time.Duration) clock.ChanTimer {
 	ch := make(chan time.Time, 1)
 	t := &manualTimer{m: m, ch: ch}
 	t.f = func() {
