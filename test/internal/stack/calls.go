@@ -113,7 +113,7 @@ type job func(*executor) (step.Event, error)
 
 func (c *controller) execute(a step.Execute) {
 	if a.On != 0 {
-		c.w.onRemoteOrder(c.m, a.Op)
+		c.w.onRemoteOrder(a.Op)
 	}
 	c.enqueue(jobKey{a.On, a.Op.Resource}, func(e *executor) (step.Event, error) {
 		if e == nil {

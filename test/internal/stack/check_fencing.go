@@ -23,9 +23,6 @@ const causeExpiry = 15 * time.Second
 // have merged.
 const maxJoinTime = time.Second
 
-// orderlyShutdown is the value of fencingStatus.downBy for a machine that left the cluster cleanly.
-const orderlyShutdown = "it was shut down in an orderly way"
-
 // A fencingStatus holds the facts that decide whether the cluster may fence a machine.
 type fencingStatus struct {
 	cause         string        // why the machine may be fenced; "" if it is a healthy member
@@ -34,16 +31,11 @@ type fencingStatus struct {
 	lastingCause  string        // a cause for fencing that lasts until a reset or a cleanup, such as a failed stop
 	requests      int           // the number of unanswered administrator requests to fence the machine
 	mustTerminate bool          // the administrator has set "terminate", and the machine has not gone down since
-	recoveredAt   time.Duration // when the machine last became healthy
 	falselyFenced bool          // a device has falsely reported fencing the machine since it booted
-	deception     deception     // whether the cluster may believe the latest false report
 	unplugged     bool          // a fence device cannot power the machine on
 	// fatalFailures maps each resource to the time of its latest fatal failure. A failure is fatal if it justifies
 	// fencing, and therefore sets the field lastingCause.
 	fatalFailures map[string]time.Duration
-	// hasUnaccountedServices is set when the machine goes down with active services. It is
-	// cleared when the machine is fenced or probed.
-	hasUnaccountedServices bool
 	// needsTicket is set if a resource with loss-policy=fence has run or failed on the
 	// machine since it booted.
 	needsTicket bool
@@ -58,58 +50,45 @@ type fencingStatus struct {
 	// member. Only then can the partition with quorum learn that the watchdog is armed again.
 	leftUnarmed bool
 
-	// requested describes the last time that a fence agent ran against this machine at an administrator's request. It
-	// covers only the machine's current boot.
-	requested requestedFencing
+	// hasFailedRequest is set if an administrator's request to fence the machine has failed in this boot. The fencing
+	// may still go on in another partition.
+	hasFailedRequest bool
+	// hasStoppedCleanly is set if the machine has left the cluster with nothing running, and the others have had
+	// quorum ever since.
+	hasStoppedCleanly bool
+	failedRuns        int  // how many fence agents for this machine have met a faulty device
+	isVoter           bool // the node's disk has been in a cluster at rest
 
-	// incoming tracks the resources that are migrating to this machine. It maps each resource to the resource's latest
-	// migrate_to action. Once that action has ended, a successful probe, stop or migrate_from on this machine removes
-	// the entry.
-	incoming map[string]*agentRun
 	// inDoubt is the set of resources that may or may not be running on the machine. A resource is
 	// added when its agent fails, hangs or is interrupted, and is removed by a successful stop or
-	// probe, or by a reboot. A migrating resource also stays in doubt on the source until migrate_from
+	// probe, or by a reboot. A migrating resource is in doubt on both ends until migrate_from
 	// succeeds, because some agents move the service only in migrate_from.
 	inDoubt map[string]bool
 
-	mergedAt      time.Duration              // when the machine's ring last gained a member
-	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
-	peerChangedAt map[*machine]time.Duration // when each peer last entered or left this machine's ring
-
-	// The next three fields are used if a machine is known to be safely down. knownDownBy lists the controllers
-	// that know that the machine is down, downBy says why the machine is down, and downSince is the time at which
-	// the controllers found out.
-	knownDownBy []*controller
-	downBy      string
-	downSince   time.Duration
-	claims      int // how often a cluster node has connected to the remote machine
+	mergedAt  time.Duration // when the machine's ring last gained a member
+	startedAt time.Duration // when the machine's stack was last started
+	memberAt  time.Duration // when the machine was last a member
+	claims    int           // how often a cluster node has connected to the remote machine
 	// lostServices holds the services that were running when the machine was lost. They are kept
 	// until the machine is fenced or rejoins the cluster.
 	lostServices map[string]*service
 }
 
-// A requestedFencing describes a run of a fence agent. The run began while an administrator's fencing request was
-// pending.
-type requestedFencing struct {
-	op     string // the ID of the fencing operation
-	runner *machine
-	// outlivesAnswer is set if the fencing might continue after the administrator's request has been answered with an
-	// error. That happens if the fence agent ran in a different partition from the administrator's node. The partition
-	// that ran the agent does not know that the request has already been answered.
-	outlivesAnswer bool
-}
-
 // noteFencingCause records a fault for which the cluster may fence a machine.
 func (w *world) noteFencingCause(m *machine, cause string) {
-	m.fencingStatus.cause, m.fencingStatus.healthySince = cause, 0
+	st := &m.fencingStatus
+	st.cause, st.healthySince, st.hasStoppedCleanly = cause, 0, false
+}
+
+func (m *machine) noteStackStart() {
+	m.fencingStatus.startedAt, m.fencingStatus.hasStoppedCleanly = m.w.now, false
 }
 
 func (w *world) onBoot(m *machine) {
 	st := &m.fencingStatus
 	st.lostServices, st.lastingCause, st.falselyFenced, st.needsTicket = nil, "", false, false
-	st.deception, st.inDoubt, st.armed = undeceived, map[string]bool{}, false
-	st.requested, st.fatalFailures = requestedFencing{}, map[string]time.Duration{}
-	st.probedAt, st.peerChangedAt = map[string]time.Duration{}, map[*machine]time.Duration{}
+	st.inDoubt, st.fatalFailures = map[string]bool{}, map[string]time.Duration{}
+	st.armed, st.hasFailedRequest = false, false
 	w.activeAt = w.now
 }
 
@@ -117,7 +96,7 @@ func (w *world) onPowerLoss(m *machine, why string) {
 	w.noteNewWork()
 	w.noteFencingCause(m, why)
 	m.fencingStatus.lost, m.fencingStatus.mustTerminate = true, false
-	m.fencingStatus.hasUnaccountedServices = m.fencingStatus.hasUnaccountedServices || len(m.services) > 0
+	w.widenScope()
 	for _, s := range m.services {
 		s.spec.endedWithoutStop = true
 	}
@@ -132,26 +111,22 @@ func (w *world) onPowerLoss(m *machine, why string) {
 // onRingFormed records which nodes a new ring has separated or brought together.
 func (w *world) onRingFormed(r *ring, previous map[*bus]*ring) {
 	w.activeAt = w.now
-	w.noteMinority(r)
-	w.noteReturns(r, previous)
 	for _, b := range r.members {
 		old := previous[b]
 		if old == nil {
-			b.m.fencingStatus.knownDownBy = nil
 			w.noteFencingCause(b.m, "it has not joined yet")
 			continue
 		}
 		for _, o := range old.members {
 			if !slices.Contains(r.members, o) && !o.left {
 				w.noteNewWork()
-				w.noteFencingCause(o.m, "it left the ring")
+				for _, m := range []*machine{o.m, b.m} {
+					if !m.isMember() && !m.fencingStatus.hasStoppedCleanly {
+						w.noteFencingCause(m, "it left the ring")
+					}
+				}
 				o.m.fencingStatus.lost = true
 				w.rememberServices(o.m)
-			}
-		}
-		for _, o := range slices.Concat(old.members, r.members) {
-			if slices.Contains(old.members, o) != slices.Contains(r.members, o) {
-				b.m.fencingStatus.peerChangedAt[o.m] = w.now
 			}
 		}
 		if slices.ContainsFunc(r.members, func(o *bus) bool { return !slices.Contains(old.members, o) }) {
@@ -178,39 +153,22 @@ func (w *world) rememberServices(m *machine) {
 	}
 }
 
-// controllersOf returns the controllers that are in the same ring as the given messaging daemon. It omits
-// controllers that have not joined the controllers' process group.
-func controllersOf(b *bus) []*controller {
-	var list []*controller
-	if b == nil || b.ring == nil {
-		return nil
-	}
-	for _, o := range b.ring.members {
-		if o.m.bus == o && o.m.inGroup() {
-			list = append(list, o.m.controller)
-		}
-	}
-	return list
-}
-
 // onCleanLeave records that a controller has left the controllers' process group in an orderly way.
 func (w *world) onCleanLeave(b *bus) {
-	m := b.m
-	w.noteFencingCause(m, "its controller has left")
-	m.fencingStatus.exposeLie()
-	m.fencingStatus.lostServices = nil
-	// Check whether the node still runs a connection to a remote node. Such a connection is a resource too, and stays
-	// active if the node leaves in maintenance mode.
+	m, st := b.m, &b.m.fencingStatus
+	// A connection to a remote node is a resource too, and stays active if the node leaves in maintenance mode.
 	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })
-	// The other nodes know the state of this node's resources only under two conditions. The node's
-	// CIB daemon must have been running, so that it could report the last stops. The node must also
-	// have finished joining before it left.
+	st.lostServices, st.leftUnarmed = nil, st.leftUnarmed || !st.armed && m.mayHaveServices()
+	w.noteDeparture(m, !connected)
+}
+
+// noteDeparture records the end of a shutdown. A machine that no fault has hit, and that leaves nothing behind, must not
+// be fenced afterward.
+func (w *world) noteDeparture(m *machine, isClean bool) {
 	st := &m.fencingStatus
-	reported := m.procs[cibDaemon].running() && w.now > st.mergedAt+maxJoinTime && !st.hasUnaccountedServices
-	st.leftUnarmed = st.leftUnarmed || !st.armed && m.mayHaveServices()
-	if !m.mayHaveServices() && !connected && st.lastingCause == "" && reported {
-		w.recordKnownDown(m, b, orderlyShutdown)
-	}
+	isClean = isClean && st.cause == "" && st.lastingCause == "" && !m.mayHaveServices()
+	w.noteFencingCause(m, "it has left")
+	st.hasStoppedCleanly = isClean
 }
 
 // mayHaveServices reports whether a machine runs a service, or might run one because an agent's
@@ -225,26 +183,11 @@ func (m *machine) mayRun(r *resource) bool {
 	return slices.ContainsFunc(instances, func(name string) bool { return m.w.cfg.resource(name) == r })
 }
 
-// onMigrationBegun records that a migrating resource may become active on the target node. It ignores targets that
-// are remote nodes.
+// onMigrationBegun records that a migrating resource may become active on the target node.
 func (w *world) onMigrationBegun(r *agentRun) {
-	target := w.machine(r.op.Params["CRM_meta_migrate_target"])
-	if target == nil || target.remote != nil {
-		return
-	}
-	if target.fencingStatus.incoming == nil {
-		target.fencingStatus.incoming = map[string]*agentRun{}
-	}
-	target.fencingStatus.incoming[r.op.Resource] = r
-}
-
-// settleMigration stops tracking a migration to this machine once its outcome is known. That requires a successful
-// probe, stop or migrate_from on this machine after migrate_to has ended.
-func (st *fencingStatus) settleMigration(op lrmd.Op) {
-	run := st.incoming[op.Resource]
-	if run != nil && (run.over || !run.m.on || run.m.bootedAt > run.began) &&
-		slices.Contains([]string{"probe", "stop", "migrate_from"}, actionName(op)) {
-		delete(st.incoming, op.Resource)
+	w.widenScope()
+	if target := w.machine(r.op.Params["CRM_meta_migrate_target"]); target != nil && target.on {
+		target.fencingStatus.inDoubt[r.op.Resource], target.fencingStatus.hasStoppedCleanly = true, false
 	}
 }
 
@@ -260,22 +203,16 @@ func (w *world) updateDoubts(m *machine, op lrmd.Op) {
 			m.fencingStatus.inDoubt[op.Resource] = true
 		}
 	case "migrate_from":
+		delete(m.fencingStatus.inDoubt, op.Resource)
 		if source := w.machine(op.Params["CRM_meta_migrate_source"]); source != nil {
 			delete(source.fencingStatus.inDoubt, op.Resource)
 		}
 	}
 }
 
-func (w *world) onRemoteCleanLeave(m, holder *machine) {
-	w.noteFencingCause(m, "it has left")
-	if !m.mayHaveServices() && m.fencingStatus.lastingCause == "" && holder.procs[controllerDaemon].running() {
-		w.recordKnownDown(m, holder.bus, orderlyShutdown)
-	}
-}
-
 // onRemoteConnected records that a cluster node has connected to a remote machine.
 func (w *world) onRemoteConnected(m *machine) {
-	m.fencingStatus.knownDownBy = nil
+	m.fencingStatus.hasStoppedCleanly = false
 	m.fencingStatus.claims++
 }
 
@@ -283,36 +220,14 @@ func (w *world) onRemoteConnected(m *machine) {
 func (w *world) onFenced(target *machine) {
 	target.fencingStatus.lostServices = nil
 	target.fencingStatus.resets++
+	w.promise.isAssumptionBroken = w.promise.isAssumptionBroken || target.fencingStatus.falselyFenced
 }
 
-// onFencingProved records that the cluster knows for certain that a machine is down, because a fence agent has
-// succeeded.
-func (w *world) onFencingProved(by *controller, target *machine) {
-	target.fencingStatus.hasUnaccountedServices = false
-	if by.running() {
-		w.recordKnownDown(target, by.m.bus, "it has been fenced already")
+// onFenceRun is called when a fence agent starts.
+func (w *world) onFenceRun(run agentStart) {
+	if run.fault != "" {
+		run.target.fencingStatus.failedRuns++
 	}
-}
-
-// recordKnownDown records that the controllers in a ring know that a machine is down. The news needs time to reach the
-// controllers. The function therefore waits one second, and makes the record only if the ring is still intact.
-func (w *world) recordKnownDown(m *machine, via *bus, why string) {
-	present, boots, plans := controllersOf(via), m.boots, m.bus
-	claims, since := m.fencingStatus.claims, w.now
-	w.after(time.Second, func() {
-		if m.boots != boots || m.bus != plans || m.fencingStatus.claims != claims {
-			return
-		}
-		if via.m != m && !via.m.inGroup() {
-			return // Only one node knew that the machine was down, and it lost messagingd before telling the others.
-		}
-		for _, c := range present {
-			if c.m != m && !(c.running() && c.m.allDaemonsRunning() && c.m.bus.ring == present[0].m.bus.ring) && present[0].m != m {
-				return
-			}
-		}
-		m.fencingStatus.knownDownBy, m.fencingStatus.downBy, m.fencingStatus.downSince = present, why, since
-	})
 }
 
 // onResult records the resource failures that an executor reports.
@@ -322,11 +237,7 @@ func (w *world) onResult(m *machine, res lrmd.Result) {
 	delete(w.recovery.unanswered, op.UserData)
 	ok := res.ExitCode == outcome.OK || res.ExitCode == outcome.RunningPromoted ||
 		res.ExitCode == outcome.NotRunning && actionName(op) == "probe"
-	if actionName(op) == "probe" {
-		m.fencingStatus.probedAt[op.Resource], m.fencingStatus.hasUnaccountedServices = w.now, false
-	}
 	if ok && res.Status == lrmd.StatusDone {
-		m.fencingStatus.settleMigration(op)
 		w.updateDoubts(m, op)
 	}
 	r := w.cfg.resource(op.Resource)
@@ -364,32 +275,52 @@ func (m *machine) isHealthy() bool {
 	return m.inGroup() && m.bus.isWorking() && m.bus.quorate()
 }
 
+// isMember is like isHealthy, but also accepts a machine whose ring has stalled through the fault of another node. The
+// machine must be on the larger side of any partition.
+func (m *machine) isMember() bool {
+	if !m.on || !m.allDaemonsRunning() {
+		return false
+	}
+	if m.remote != nil {
+		holder := m.managingNode()
+		return holder != nil && holder.isMember()
+	}
+	together, apart := 0, 0
+	for _, o := range m.w.nodes {
+		if o.on && o.side == m.side {
+			together++
+		} else if o.on {
+			apart++
+		}
+	}
+	return m.inGroup() && m.bus.quorate() && (apart == 0 || m.w.isMajority(together))
+}
+
 func (w *world) updateFencingStatus() {
+	hasQuorum := slices.ContainsFunc(w.nodes, func(m *machine) bool { return m.inGroup() && m.bus.quorate() })
 	for _, m := range w.machines {
 		st := &m.fencingStatus
 		if m.isHealthy() || m.on && !m.enabled {
 			st.lostServices = nil
 		}
-		if m.remote == nil && m.inGroup() {
-			// Forget that the machine was down. Check the controllers' process group rather than the ring, because a
-			// controller can leave and rejoin that group while its node stays in the ring.
-			st.knownDownBy = nil
+		st.hasStoppedCleanly = st.hasStoppedCleanly && hasQuorum
+		if m.isMember() {
+			st.memberAt = w.now
+		} else if st.cause == "" {
+			st.cause = "it is not a working member of a partition with quorum"
 		}
 		switch {
 		case !m.isHealthy() || m.remote == nil && w.isSplit():
-			st.healthySince = 0
-			if st.cause == "" {
-				st.cause = "it is not a working member of a partition with quorum"
-			}
-			st.lost = true
+			st.healthySince, st.lost = 0, true
 		case st.healthySince == 0:
-			st.healthySince, st.recoveredAt = w.now, w.now
+			st.healthySince = w.now
 		case w.now >= st.healthySince+causeExpiry && !st.falselyFenced:
 			st.cause = ""
 		case w.now >= st.healthySince+2*time.Second:
 			st.lost = false
 		}
 	}
+	w.widenScope()
 }
 
 // causeToFence returns why a machine may be fenced, or "".
@@ -400,9 +331,9 @@ func (w *world) causeToFence(m *machine) string {
 		return st.cause
 	case st.lastingCause != "":
 		return st.lastingCause
-	case st.requests > 0, st.mustTerminate:
+	case st.requests > 0, st.mustTerminate, st.hasFailedRequest:
 		return "the administrator asked for it"
-	case !m.isHealthy():
+	case !m.isMember():
 		return "it is not a working member"
 	case st.needsTicket && (w.ledger.revoked || w.ledger.ticket == 0):
 		return "it has run a resource whose ticket is not granted"
@@ -427,21 +358,12 @@ func (w *world) isStranded(m *machine) bool {
 
 // checkFencing checks that fencing is justified. It runs just as the fence agent starts, after any delay. That moment
 // is the cluster's last chance to cancel the fencing.
-func (w *world) checkFencing(by, target *machine, op string) {
+func (w *world) checkFencing(by, target *machine) {
 	st := &target.fencingStatus
-	if st.requests > 0 {
-		st.requested = requestedFencing{op: op, runner: by}
+	if st.requests > 0 || st.hasFailedRequest {
 		return
 	}
-	// If at least one current controller knows that the target is down, the whole cluster counts as informed. A
-	// controller that started later can read the target's state from the CIB.
-	present := controllersOf(by.bus)
-	isInformed := func(c *controller) bool { return slices.Contains(st.knownDownBy, c) }
-	isUnsure := func(c *controller) bool { return isInformed(c) && c.knowledge.unsureUntil[target] > st.downSince }
-	known := slices.ContainsFunc(present, isInformed) && !slices.ContainsFunc(present, isUnsure)
-	// A clean shutdown does not prove that the node runs no resources if a resource was migrating to the node. This
-	// holds even if the resource never arrived, because the cluster cannot know whether it did.
-	known = known && (st.downBy != orderlyShutdown || len(st.incoming) == 0 && !st.mustTerminate)
+	w.checkFencingLogged(target)
 	noun := "a node"
 	if target.remote != nil {
 		noun = "a remote node"
@@ -449,10 +371,9 @@ func (w *world) checkFencing(by, target *machine, op string) {
 	switch {
 	case w.cfg.isFaultless:
 		w.fail("G3", noun+" was fenced although nothing had failed", "%s by %s", target.name, by.name)
-	case known:
-		w.failWithin(w.limitOfSecondFencing(by, target), "G3", noun+" was fenced although "+st.downBy, "%s by %s", target.name, by.name)
-	case st.requested.outlivesAnswer && st.requested.op == op:
-	case w.causeToFence(target) == "" && inSameGroup(by, target):
+	case st.hasStoppedCleanly && !st.mustTerminate && w.isPromised("G3"):
+		w.fail("G3", noun+" was fenced after a clean shutdown", "%s by %s", target.name, by.name)
+	case w.causeToFence(target) == "":
 		w.fail("G3", noun+" was fenced without a cause", "%s by %s", target.name, by.name)
 	}
 }
@@ -463,6 +384,7 @@ func (w *world) checkTerminations() bool {
 	i := slices.IndexFunc(w.machines, func(m *machine) bool { return m.fencingStatus.mustTerminate })
 	if i >= 0 && w.now > w.faultsUntil+recoveryTime {
 		w.fail("G4", "a requested fencing was dropped", "%s", w.machines[i].name)
+		return false
 	}
 	return i >= 0
 }
@@ -480,6 +402,7 @@ func (w *world) checkReset(m *machine) {
 func (w *world) onFencingRequested(via, target *machine) func(error) {
 	st := &target.fencingStatus
 	st.requests++
+	w.promise.noteLogged(placement{m: target}) // The request is the cause.
 	boots, resets := target.boots, st.resets
 	var shared *ring
 	if via != nil && via.bus != nil && target.bus != nil && via.bus.ring == target.bus.ring {
@@ -490,9 +413,7 @@ func (w *world) onFencingRequested(via, target *machine) func(error) {
 		// example, the target might have stopped feeding its watchdog.
 		w.noteFencingCause(target, "the administrator asked for it")
 		st.requests--
-		if r := &st.requested; err != nil && r.runner != nil && !sameRing(via, r.runner) {
-			r.outlivesAnswer = true
-		}
+		st.hasFailedRequest = st.hasFailedRequest || err != nil && target.boots == boots
 		hasStayed := shared != nil && via.bus != nil && via.bus.ring == shared && target.bus != nil && target.bus.ring == shared
 		if err == nil && hasStayed && !slices.ContainsFunc(w.cfg.circuits, (*circuit).isStorage) {
 			w.fail("G2", "a client is told of a fencing whose target has not left the ring", "%s", target.name)

@@ -3,11 +3,120 @@
 
 package stack
 
+import (
+	"slices"
+	"strings"
+)
+
+// This file decides which guarantees apply to a run. It follows docs/operations/guarantees.md.
+
+// A class is a set of configurations for which the same is promised.
+type class string
+
+const (
+	coreClass        class = "core"
+	extendedClass    class = "extended"
+	unprotectedClass class = "unprotected"
+)
+
+func (c *config) class() class {
+	isExtended := func(r *resource) bool { return r.guest != "" || r.line.has("ticket") }
+	sharesLevel := func(d *device) bool { return !c.beginsLevel(d) }
+	switch {
+	case c.fencing == "none", c.line.text("no-quorum-policy", "") == "ignore" && !c.twoNode():
+		return unprotectedClass
+	case len(c.remotes) > 0, slices.ContainsFunc(c.resources, isExtended), c.hasStorage(),
+		slices.ContainsFunc(c.devices, sharesLevel), c.line.has("auto-tie-breaker"), c.line.text("qdevice", "") == "lms":
+		return extendedClass
+	}
+	return coreClass
+}
+
+// isPinned reports whether the scenario expects all five guarantees whatever happens in it. That is the default for
+// written scenarios, which can therefore pin better behavior than is promised.
+func (c *config) isPinned() bool { return c.line.text("check", "") != "promised" }
+
 // A promise holds the facts that decide which guarantees apply to a run.
-type promise struct{}
+type promise struct {
+	episode
+	mostFaults int // the highest number of faults in any episode
+	// isAssumptionBroken is set once a device has falsely reported a fencing, or most nodes have lost their disks.
+	isAssumptionBroken bool
+	waived             map[string]bool // the guarantees that the run has violated while they did not apply
+}
 
-// waives reports whether the run may violate a guarantee. So far, every run must keep all of them.
-func (w *world) waives(string) bool { return false }
+// An episode is the time since the cluster was last whole and at rest.
+type episode struct {
+	faults, commands int
+	scope            scope
+	logged           map[placement]bool // the fencings and stops whose cause has been logged; see check_log.go
+}
 
-// onFenceRun is called when a fence agent starts.
-func (w *world) onFenceRun(agentStart) {}
+// isPromised reports whether a guarantee applies at this point of the run.
+func (w *world) isPromised(guarantee string) bool {
+	p, class := &w.promise, w.cfg.class()
+	switch {
+	case class == unprotectedClass || p.isAssumptionBroken:
+		return false
+	case guarantee == "G3":
+		return p.faults == 0 || p.faults == 1 && p.commands <= 1
+	case class == coreClass:
+		return true
+	case guarantee == "G4":
+		return p.faults <= 1
+	}
+	return p.mostFaults <= 2 // The damage of a third fault might show only in a later episode.
+}
+
+// waives is called for each violation. It reports whether the run may go on, because the guarantee does not apply.
+func (w *world) waives(checker string) bool {
+	if w.cfg.isPinned() || !strings.HasPrefix(checker, "G") || w.isPromised(checker) {
+		return false
+	}
+	if w.promise.waived == nil {
+		w.promise.waived = map[string]bool{}
+	}
+	w.promise.waived[checker] = true
+	return true
+}
+
+// commandVerbs lists the steps that are an administrator's commands. All other steps inject faults.
+var commandVerbs = strings.Fields(`add-node attribute ban cleanup clear-history confirm connection delete disable edit fence
+	maintenance move option refresh remove-node rename restart-lrmd set shutdown standby terminate ticket unfence unmanage write`)
+
+// countStep adds a step to the episode. A command and its later reversal count as one command.
+func (w *world) countStep(l Line) {
+	p := &w.promise
+	if w.isWhole() && w.isAtRest() {
+		if p.faults+p.commands == 0 {
+			for _, m := range w.machines {
+				m.fencingStatus.cause = "" // Every node has joined, and nothing else has happened yet.
+			}
+		}
+		p.episode = episode{faults: len(w.agentFaults) + len(w.defects) + len(w.badPaths), scope: scope{isLimited: true}}
+	} else if p.faults+p.commands == 0 && w.cfg.line.has("unplugged") {
+		p.faults++
+	}
+	switch {
+	case slices.Contains(commandVerbs, l.Verb), l.Verb == "cold-start" && l.has("orderly"):
+		p.commands++
+	case l.Verb == "power-off":
+		p.faults += len(w.pickAll(l.text("node", "dc")))
+	case l.Verb == "fill-disk":
+		p.faults += len(w.pickAll(l.text("node", "all")))
+	default:
+		p.faults += l.number("times", 1)
+	}
+	if l.has("disk") || l.has("empty") || w.cfg.line.text("evidence", "") == "wrong" && p.faults > 0 {
+		p.faults++
+	}
+	p.mostFaults = max(p.mostFaults, p.faults)
+}
+
+// isWhole reports whether all faults have ended, and every machine that ought to run is a healthy member.
+func (w *world) isWhole() bool {
+	return w.now > w.faultsUntil && !slices.ContainsFunc(w.machines, func(m *machine) bool {
+		isExpected := m.configured || m.remote != nil && (m.on || m.remote.container == "")
+		return isExpected && (!m.isHealthy() || !m.hasDisks() || m.fencingStatus.lastingCause != "")
+	})
+}

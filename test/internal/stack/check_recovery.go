@@ -4,21 +4,16 @@
 package stack
 
 import (
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd"
-	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This file checks that the cluster recovers resources in time (guarantee G4). It also
-// decides when the cluster has no cause to stop a healthy service.
+// This file checks that the cluster recovers resources in time (guarantee G4).
 
 // recoveryTime is how long a recovery may take if no new fault occurs. Time spent in resource agents
 // and fence devices is excluded. The checker allows extra time for the ring's timeouts and for
@@ -34,11 +29,12 @@ type recovery struct {
 	failures map[placement]int
 	anyFault bool // some operation has failed
 	// isDisturbed is set by the first scenario step that is neither harmless nor a change of the configuration.
-	isDisturbed bool
-	causeAt     time.Duration // the time of the latest scenario step that might be a reason to stop a service
-	// changedUntil is the time of the latest change to a resource or a placement rule. For a temporary change, it is
-	// the time at which the change will be undone.
-	changedUntil time.Duration
+	isDisturbed  bool
+	causeAt      time.Duration // the time of the latest scenario step that might be a reason to stop a service
+	wasUnmanaged bool          // a step has begun maintenance or made a resource unmanaged
+	blockedFor   time.Duration // how long a block has held up the pending recovery
+	remedied     []string      // the blocks whose remedy has been applied since the last step or recovery
+	remedies     int           // the number of remedies that the run has applied
 	// The field "unanswered" tracks the operations that are pending on remote nodes. It maps the transition key of
 	// each operation to the deadline for the result.
 	unanswered map[string]time.Duration
@@ -86,128 +82,69 @@ func (rc *recovery) stopRequested(m *machine) { rc.stopping = append(rc.stopping
 // deadline and allows healthy services to be stopped again.
 func (w *world) noteNewWork() {
 	w.noCauseToStop, w.recovery.settled = false, false
-	w.recovery.waited = 0
+	w.recovery.waited, w.recovery.blockedFor = 0, 0
 }
 
-// beforeStep decides whether a scenario step gives the cluster a valid reason to stop a healthy service. Some
-// steps, such as a refresh, are harmless. If all resources were running as configured before a harmless step, the
-// cluster must not stop any of them.
-func (w *world) beforeStep(l Line) {
-	harmless := slices.Contains([]string{"write", "refresh", "cleanup", "clear-history", "step-clock"}, l.Verb)
-	w.recovery.isDisturbed = w.recovery.isDisturbed || !harmless && !slices.Contains(changes, l.Verb)
-	if l.Verb == "kill" && !l.has("for") {
-		m, d := w.pickDaemon(l)
-		harmless = d != messagingDaemon && m.remote == nil && w.isQuietFor(restTime)
-	}
-	rc := &w.recovery
-	harmless = harmless && !slices.ContainsFunc(w.nodes, w.mayReturnFromCrashLoop)
-	idle := rc.settled && w.isQuietFor(restTime) && !w.hasAgentSince(rc.causeAt) && !w.awaitsRemoteResult() && !w.isConnecting()
-	calm := harmless && !rc.anyFault && (w.noCauseToStop || idle)
-	if slices.Contains(changes, l.Verb) {
-		rc.changedUntil = max(rc.changedUntil, w.now+l.duration("for", 0))
-	}
-	if !harmless {
-		rc.causeAt = w.now
-	}
-	w.noteNewWork()
-	w.noCauseToStop, w.activeAt = calm, w.now
-	w.faultsUntil = max(w.faultsUntil, w.now)
-}
-
-// onRemoteOrder records that a cluster node has sent an operation to a remote node. The
-// operation may arrive much later, or not at all.
-func (w *world) onRemoteOrder(holder *machine, op lrmd.Op) {
-	if op.Interval > 0 {
-		return
-	}
-	if w.recovery.unanswered == nil {
-		w.recovery.unanswered = map[string]time.Duration{}
-	}
-	const clusterDelay = time.Minute
-	w.recovery.unanswered[op.UserData] = w.now + op.Timeout + clusterDelay
-	if op.Action == "start" || op.Action == "promote" {
-		w.waiveDeceivedCopies(holder, op.Resource)
-	}
-}
-
-// awaitsRemoteResult reports whether the cluster may still be waiting for the result of an operation on a remote
-// node. The cluster looks idle during that wait, but may still have resources to stop afterward.
-func (w *world) awaitsRemoteResult() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(w.recovery.unanswered)), func(until time.Duration) bool { return w.now < until })
-}
-
-// isConnecting reports whether a node is trying to connect to a remote node. During that attempt, the cluster
-// might postpone moving resources, even if an earlier scenario step requires the move.
-func (w *world) isConnecting() bool {
-	return slices.ContainsFunc(w.nodes, func(m *machine) bool {
-		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.op.Agent.IsConnection() && r.op.Interval == 0 })
-	})
-}
-
-// hasAgentSince reports whether any agent has been running since the given time or longer. Such an agent might be a
-// hung monitor. Stop actions from an earlier scenario step might be queued behind that monitor, so the cluster can look
-// idle although it still has work to do.
-func (w *world) hasAgentSince(at time.Duration) bool {
-	return slices.ContainsFunc(w.machines, func(m *machine) bool {
-		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.began <= at })
-	})
-}
-
-// probationTime is how long a controller must stay up after a crash loop before its node may run
-// resources again. The value includes a margin for joining the cluster.
-const probationTime = 11 * time.Second
-
-// mayReturnFromCrashLoop reports whether a node may still be waiting for readmission after its
-// controller crashed repeatedly. The cluster looks idle during that wait, but may legitimately move
-// resources once it readmits the node.
-func (w *world) mayReturnFromCrashLoop(m *machine) bool {
-	loop := m.looping[controllerDaemon]
-	return w.cfg.fencing == "none" && loop.until > 0 && w.now < loop.until+loop.lives+loop.down+probationTime
-}
-
-// checkRecovery reports whether the cluster has an outstanding recovery that it is able to perform. It records a
-// violation of guarantee G4 if that recovery is overdue.
+// checkRecovery reports whether the run has to wait for a recovery. It records a violation of guarantee G4 if that
+// recovery is overdue and nothing blocks it.
 func (w *world) checkRecovery() bool {
 	rc := &w.recovery
 	rc.stopping = slices.DeleteFunc(rc.stopping, func(m *machine) bool { return !m.stopping })
 	rc.settled = false
+	able := w.healthyQuorateNodes()
 	kind, what := "", ""
-	if able := w.healthyQuorateNodes(); len(able) > 0 {
+	if len(able) > 0 {
 		root := able[0].cib.core.Root()
 		rc.indexSettings(root)
-		rc.settled = len(rc.stopping) == 0 && !slices.ContainsFunc(w.machines, func(m *machine) bool {
-			return m.enabled && m.fencingStatus.lost
-		})
-		switch {
-		case w.isRecoveryBlocked(able):
-		case w.waitsForCurrentCIB(able):
-			rc.settled = false
-			kind, what = w.missingStop(able)
-		default:
-			kind, what = w.missingRecovery(root, able)
+		if !w.owesRecovery(able) {
+			rc.since, rc.waited = 0, 0
+			return false
 		}
-		for _, m := range able {
-			if kind == "" && rc.settled {
-				m.disk.replaced, m.disk.isNew = false, false
-			}
-		}
+		kind, what = w.missingRecovery(root, able)
 	}
-	if kind == "" {
+	if b := w.findBlock(able); b != nil || kind == "" {
 		rc.since, rc.waited = 0, 0
+		if b != nil && (kind != "" || len(able) == 0) {
+			return w.checkBlock(b)
+		}
+		if b == nil && len(able) > 0 {
+			w.onRecovered(able)
+		}
 		return false
 	}
-	rc.settled = false
 	if rc.since == 0 {
 		rc.since = w.now
 	}
 	if w.now > w.busyUntil {
 		rc.waited += tickInterval
 	}
-	limit := recoveryTime + 5*w.cfg.token + time.Duration(len(w.remotes)*len(w.nodes))*time.Minute
-	if rc.waited > limit {
+	if rc.waited > w.recoveryLimit() {
 		w.fail("G4", kind, "%s, for %v", what, w.now-rc.since)
+		rc.since = 0 // If the violation is waived, the scenario goes on.
+		return false
 	}
 	return true
+}
+
+func (w *world) recoveryLimit() time.Duration {
+	return recoveryTime + 5*w.cfg.token + time.Duration(len(w.remotes)*len(w.nodes))*time.Minute
+}
+
+// onRecovered records that no recovery is outstanding.
+func (w *world) onRecovered(able []*machine) {
+	rc := &w.recovery
+	rc.blockedFor, rc.remedied = 0, nil
+	rc.settled = len(rc.stopping) == 0 && !slices.ContainsFunc(w.machines, func(m *machine) bool {
+		return m.enabled && m.fencingStatus.lost
+	})
+	if !rc.settled {
+		return
+	}
+	for _, m := range w.nodes {
+		if slices.Contains(able, m) || !m.configured {
+			m.disk.replaced, m.fencingStatus.isVoter = false, m.configured
+		}
+	}
 }
 
 // healthyQuorateNodes returns the healthy nodes of the partition with quorum. If a two-node cluster is split, it
@@ -222,38 +159,22 @@ func (w *world) healthyQuorateNodes() []*machine {
 	return able
 }
 
-// isRecoveryBlocked reports whether something beyond the cluster's control keeps it from
-// recovering.
-func (w *world) isRecoveryBlocked(able []*machine) bool {
+// owesRecovery reports whether the administrator wants the cluster to recover anything. That is not the case in
+// maintenance mode, with an empty configuration, or if a node that has not simply gone away needs a disabled fencing.
+func (w *world) owesRecovery(able []*machine) bool {
 	if w.recovery.setting("option-maintenance-mode") == "true" || w.recovery.settings["defaults"] == nil {
-		w.recovery.settled = false
-		return true
+		return false
 	}
-	if w.waitsForUnfencing(able) {
-		w.recovery.settled = false
-		return true
-	}
-	for _, m := range w.machines {
-		troubled := m.fencingStatus.lastingCause != "" || !m.isHealthy() && (m.configured || m.remote != nil)
-		troubled = troubled || w.hasLostTicket(m, able[0].cib.core.Root())
-		troubled = troubled || w.isSplit() && m.remote == nil && !slices.Contains(able, m)
+	return w.cfg.fencing != "none" || !slices.ContainsFunc(w.machines, func(m *machine) bool {
 		gone := m.remote == nil && (!m.on || !m.enabled || m.side != able[0].side)
-		// A node is detached if it has shut down its stack while unmanaged services keep running. Such a node has
-		// disarmed its watchdog, so watchdog fencing cannot reset it.
-		detached := m.on && !m.enabled && m.mayHaveServices()
-		switch {
-		case !troubled:
-		case w.cfg.fencing == "none" && m.fencingStatus.lastingCause == "" && gone:
-			// Without fencing, the cluster assumes that a lost node has stopped its
-			// resources.
-		case !w.canFence(able, m), w.cfg.fencing == "watchdog" && (m.remote != nil || detached),
-			w.showsMissingWatchdogRecord(m, able), showsUnarmedWatchdog(m, able),
-			hasGivenUpFencing(able, m):
-			w.recovery.settled = false
-			return true
-		}
-	}
-	return false
+		return w.mayNeedFencing(m, able) && (!gone || m.fencingStatus.lastingCause != "")
+	})
+}
+
+// mayNeedFencing reports whether the given nodes may have to fence a machine before they recover its resources.
+func (w *world) mayNeedFencing(m *machine, able []*machine) bool {
+	return m.fencingStatus.lastingCause != "" || !m.isHealthy() && (m.configured || m.remote != nil) ||
+		w.hasLostTicket(m, able[0].cib.core.Root()) || w.isSplit() && m.remote == nil && !slices.Contains(able, m)
 }
 
 // hasLostTicket reports whether a machine must be fenced because of a ticket. That is the case if the
@@ -268,43 +189,6 @@ func (w *world) hasLostTicket(m *machine, root *etree.Element) bool {
 		}
 	}
 	return false
-}
-
-// showsMissingWatchdogRecord reports whether watchdog fencing of a node failed because the CIB has no record of the
-// node's watchdog. The checker accepts such a failure, provided that the fencing history states the reason.
-//
-// The record can be missing if the node never armed its watchdog while it had quorum, or if a disk was replaced.
-// Without the record, the cluster must not consider the node fenced, because the node might be running services
-// without a watchdog.
-func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
-	hasRecord := func(o *machine) bool {
-		node := document.ChildWith(document.Section(o.disk.stored, "nodes"), "node", "uname", m.name)
-		for pair := range document.All(node, "nvpair") {
-			if document.Get(pair, "name") == "self-fence-watchdog" {
-				return true
-			}
-		}
-		return false
-	}
-	mayBeMissing := w.ledger.wiped || !m.fencingStatus.armedWithQuorum
-	if w.cfg.fencing != "watchdog" || !mayBeMissing || slices.ContainsFunc(able, hasRecord) {
-		return false
-	}
-	return showsFencingFailure(able[0], m, "no record that "+m.name+" arms a watchdog")
-}
-
-// showsUnarmedWatchdog reports whether fencing of a node failed because the node's watchdog was last known to be
-// unarmed. The fencing history must state that reason. The cluster cannot rely on a watchdog to reset such a node.
-func showsUnarmedWatchdog(m *machine, able []*machine) bool {
-	return m.fencingStatus.leftUnarmed && showsFencingFailure(able[0], m, m.name+" does not appear to have an armed watchdog")
-}
-
-// showsFencingFailure reports whether the latest completed fencing of the target has the given text in
-// its failure reason. It reads the fencing history of the node "on".
-func showsFencingFailure(on, target *machine, reason string) bool {
-	history := on.controller.core.FenceHistory(target.name)
-	last := slices.IndexFunc(history, func(e crmd.FenceEvent) bool { return e.State != fencing.StatePending })
-	return last >= 0 && strings.Contains(history[last].Reason, reason)
 }
 
 // indexSettings builds the settings map, which finds configuration elements by ID. It does nothing if
@@ -337,20 +221,29 @@ func (w *world) isUnmanaged(r *resource, m *machine) bool {
 // resource or node. It returns empty strings if nothing is outstanding.
 func (w *world) missingRecovery(root *etree.Element, able []*machine) (kind, what string) {
 	rc := &w.recovery
-	if slices.ContainsFunc(w.cfg.resources, w.isLeftFailed) {
-		return "", "" // a blocked resource can also block any resource that is ordered before or after it
-	}
 	for _, r := range w.cfg.resources {
-		if kind := w.missingRecoveryOf(r, root, able); kind != "" {
+		if kind := w.missingRecoveryOf(r, root, able); kind != "" && !w.isRelatedTo(r, w.isLeftFailed) {
 			return kind, r.name
 		}
 	}
+	isLeftAlone := func(r *resource) bool {
+		return w.isLeftFailed(r) || slices.ContainsFunc(w.machines, func(m *machine) bool { return w.isUnmanaged(r, m) && m.mayRun(r) })
+	}
 	for _, m := range rc.stopping {
-		if slices.Contains(able, m) {
+		mustStay := func(r *resource) bool { return m.mayRun(r) && w.isRelatedTo(r, isLeftAlone) }
+		if slices.Contains(able, m) && !slices.ContainsFunc(w.cfg.resources, mustStay) {
 			return "a shutdown does not end", m.name
 		}
 	}
 	return "", ""
+}
+
+// isRelatedTo reports whether a resource, or one that can hold it up, satisfies f. A resource can be held up through
+// orders, and by a container in whose guest it might run.
+func (w *world) isRelatedTo(r *resource, f func(*resource) bool) bool {
+	return slices.ContainsFunc(w.cfg.resources, func(o *resource) bool {
+		return (o.root() == r.root() || o.guest != "" || r.guest != "") && f(o)
+	})
 }
 
 // isLeftFailed reports whether the resource has failed and cannot be recovered because of its on-fail setting.

@@ -15,22 +15,21 @@ import (
 
 // This file checks that acknowledged configuration writes are never lost (guarantee G5).
 
-// A writeLog records each CIB write of the administrator that a partition with quorum has acknowledged.
+// A writeLog records each CIB write of the administrator that the cluster has acknowledged.
 type writeLog struct {
 	last    int // the serial number of the last write
 	notes   []*note
 	ticket  int  // the serial number of the last change of the ticket
 	revoked bool // the administrator has tried to revoke the ticket, and has not granted it again
 	wiped   bool // a disk was replaced
-	rival   bool // the administrator wrote to an empty CIB, creating a competing configuration
 
 	revocation int // the serial number of the last attempt to revoke the ticket
 }
 
 type note struct {
 	id string
-	// mayBeLost is set if the cluster is allowed to lose the write. That is the case after the administrator has
-	// replaced disks or changed the set of nodes, because nodes without the write can then form a majority.
+	// mayBeLost is set if the cluster is allowed to lose the write. That is the case if it was made to an empty CIB,
+	// or if most of the disks that had it were replaced.
 	mayBeLost bool
 }
 
@@ -57,15 +56,9 @@ func (w *world) hasQuorum(m *machine) bool {
 	return m.bus.isWorking() && w.isMajority(len(m.bus.ring.membersOf(cibGroup)))
 }
 
+// onWriteAcknowledged records a write. Forced writes are not recorded.
 func (w *world) onWriteAcknowledged(m *machine, id string) {
-	if w.hasQuorum(m) {
-		// The cluster is allowed to lose a write to an empty CIB. Such a write creates a second configuration,
-		// which competes with the cluster's existing configuration.
-		w.ledger.notes = append(w.ledger.notes, &note{id: id, mayBeLost: !isConfigured(m.cib.core.Root())})
-	}
-	if !isConfigured(m.cib.core.Root()) {
-		w.ledger.rival = true
-	}
+	w.ledger.notes = append(w.ledger.notes, &note{id: id, mayBeLost: !isConfigured(m.cib.core.Root())})
 }
 
 func (w *world) ticketAcknowledged(m *machine, serial int) {
@@ -75,17 +68,16 @@ func (w *world) ticketAcknowledged(m *machine, serial int) {
 	}
 }
 
-func (l *writeLog) weakenAll() {
-	for _, n := range l.notes {
-		n.mayBeLost = true
-	}
-}
+func (*writeLog) weakenAll() {}
 
 // replaceDisk replaces a machine with a new machine that has an empty disk.
 func (w *world) replaceDisk(m *machine) {
 	m.powerOff("it is replaced")
 	m.disk = cibDisk{replaced: true}
-	w.ledger.wiped = true
+	w.ledger.wiped, m.fencingStatus.isVoter = true, false
+	if replaced := slices.DeleteFunc(slices.Clone(w.nodes), func(o *machine) bool { return !o.disk.replaced }); w.isMajority(len(replaced)) {
+		w.promise.isAssumptionBroken = true
+	}
 	for _, n := range w.ledger.notes {
 		holders := 0
 		for _, o := range w.nodes {
@@ -103,7 +95,7 @@ func (w *world) onPublish(m *machine, p *replica.Publish) {
 	if document.Child(p.Old, "configuration") != document.Child(p.New, "configuration") {
 		w.activeAt = w.now
 	}
-	if !p.Whole || w.ledger.rival {
+	if !p.Whole {
 		return
 	}
 	if isConfigured(p.Old) && !isConfigured(p.New) {
@@ -124,7 +116,7 @@ func (w *world) onPublish(m *machine, p *replica.Publish) {
 // all nodes are in one partition with quorum.
 func (w *world) checkWritesAtEnd() {
 	away := func(m *machine) bool { return m.configured && !m.isHealthy() }
-	if w.ledger.rival || slices.ContainsFunc(w.nodes, away) {
+	if slices.ContainsFunc(w.nodes, away) {
 		return
 	}
 	for _, m := range w.nodes {

@@ -29,9 +29,6 @@ type cibDisk struct {
 	// The replaced field is set when the disk is replaced, and cleared once the node has rejoined and the cluster has
 	// settled.
 	replaced bool
-	// The field isNew is set for a machine that is powered off when the cluster first forms. The checkers treat a
-	// new disk like a replaced disk, because the other nodes cannot tell the two apart.
-	isNew bool
 
 	stored    *etree.Element // nil on an empty disk
 	mark      replica.Mark

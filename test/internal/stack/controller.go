@@ -46,7 +46,6 @@ type controller struct {
 	// cancelCompute ends the scheduler run in progress.
 	cancelCompute func()
 	run           *transitionRun
-	knowledge     knowledge
 }
 
 type timer struct{ at time.Duration }
@@ -63,8 +62,6 @@ func startController(p *process) *controller {
 	}
 	c.writer = writer{c: c, run: p.w.newID()}
 	p.m.controllerBoot = p.m.bootID()
-	p.m.noteControllerChange()
-	p.onExit(p.m.noteControllerChange)
 	c.connect(messagingDaemon, 0, func() {
 		cfg := view.DefaultConfig(c.m.id, c.m.name, c.w.newID)
 		cfg.Cluster, cfg.NodeLimit = "stack", 2*c.m.cpus
@@ -98,10 +95,7 @@ func (c *controller) connect(d daemon, attempt int, then func()) {
 func (c *controller) watchQuorum() {
 	c.connect(messagingDaemon, 0, func() {
 		b := c.m.bus
-		b.watch(c.process, func(v messaging.QuorumView) {
-			c.knowledge.onQuorumView(v.Quorate, c.w.now)
-			c.step(step.Quorum{View: v})
-		})
+		b.watch(c.process, func(v messaging.QuorumView) { c.step(step.Quorum{View: v}) })
 		c.watchSilence(b)
 		b.onExit(func() { c.retry(0, c.watchQuorum) })
 	})
@@ -115,7 +109,6 @@ func (c *controller) watchCIB() {
 		s.watcher = func(p *replica.Publish) {
 			version := operation.VersionOf(p.New)
 			if p.Whole {
-				c.w.onCIBReplaced(&c.knowledge, p.New)
 				c.deliver(cibStream, step.CIBSnapshot{Root: p.New, Version: version})
 			} else if diff := c.patches.Make(p.Old, p.New); diff != nil {
 				c.deliver(cibStream, step.CIBChanged{Root: p.New, Version: version, Patch: diff})

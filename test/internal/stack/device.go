@@ -105,26 +105,6 @@ func describeFenceAgent(agent string) fence.Info {
 	return fence.Info{Actions: []string{"on", "off", "reboot", "status"}, OnAutomatic: reserves, OnTarget: reserves}
 }
 
-// A sightings map records how recently the nodes have seen each other in the controllers' process group. The key names
-// the observing node and the observed node. The value is the observed node's boot count when that node was last seen.
-type sightings map[sighting]int
-
-// A sighting is a pair of nodes. The field "by" is the observing node, and the field "of" is the node that was
-// seen in the controllers' process group.
-type sighting struct{ by, of *machine }
-
-// noteControllers records that all members of the controllers' process group have seen each other, and stores each
-// member's current boot count.
-func (s sightings) noteControllers(members []*member) {
-	for _, by := range members {
-		for _, of := range members {
-			if of.client.alive() {
-				s[sighting{by.bus.m, of.bus.m}] = of.bus.m.boots
-			}
-		}
-	}
-}
-
 // runFence runs the fence agent after the delay that the request specifies. Once the agent has started, the
 // fencing takes effect even if the controller dies.
 func (c *controller) runFence(a step.RunFence) {
@@ -145,8 +125,8 @@ func (c *controller) runFence(a step.RunFence) {
 			return
 		}
 		run := agentStart{
-			by: c.m, target: target, at: w.now, controller: target.controller, seenBoot: w.seenBoots[sighting{c.m, target}],
-			device: d, op: a.Run.Op, action: a.Run.Action, fault: cmp.Or(c.pathFault(d.name), d.faultAt(w.now)),
+			by: c.m, target: target, device: d, op: a.Run.Op, action: a.Run.Action,
+			fault: cmp.Or(c.pathFault(d.name), d.faultAt(w.now)),
 		}
 		w.onFenceAgentStart(run)
 		takes := d.circuit.line.duration("time", w.cfg.fenceTime) + w.randomBetween(0, 300*time.Millisecond)
@@ -217,11 +197,8 @@ func (w *world) onFenceAgentStart(run agentStart) {
 		w.trigger(moment{kind: "unfence", node: m, peer: run.by})
 		return
 	}
-	if circuit.isStorage() {
-		m.storage.disturbedAt = w.now
-	}
 	if !slices.Contains(w.begunLevels, run.level()) && (!circuit.isStorage() || m.hasDisks()) {
-		w.checkFencing(run.by, m, run.op)
+		w.checkFencing(run.by, m)
 	}
 	w.trigger(moment{kind: "fence", node: m, peer: run.by})
 }
@@ -244,35 +221,13 @@ func (c *controller) actOnDevice(run agentStart) (result error) {
 	if len(w.cfg.devicesOfLevel(d.circuit.level)) > 1 {
 		w.begunLevels = append(w.begunLevels, run.level())
 	}
-	conclusive, boots := result == nil && w.provesDown(run), m.boots
-	m.limits.isAnswerLate = m.bootedAt > run.at && w.cfg.fenceLag > maxAnswerDelay
 	if w.switchOff(run) {
 		w.script.fenced = m
 		w.record.noteFenced(m)
 		w.onFenced(m)
 	}
-	w.whenAgentEnds(run, func() {
-		if conclusive && m.boots == boots {
-			w.onFencingProved(c, m)
-		}
-	})
 	w.trigger(moment{kind: "switched", node: m, peer: c.m})
 	return result
-}
-
-// provesDown reports whether the cluster can be certain that the target is down if the given fence agent succeeds. The
-// device must be a power switch, and must be the only device in its fencing level. In any other configuration, the
-// success of one agent does not immediately complete the fencing operation.
-func (w *world) provesDown(run agentStart) bool {
-	circuit := run.device.circuit
-	if len(w.cfg.devicesOfLevel(circuit.level)) > 1 || circuit.kind != "switch" || run.fault == "lies" {
-		return false
-	}
-	// In a cluster with storage fencing, the agent's success also proves nothing if the target returned from a network
-	// split while the agent was running. The target might then have become the DC. A DC accepts an agent's result only
-	// if the DC is sure that it has had quorum ever since the fencing was requested. The returning target might
-	// therefore discard the result.
-	return !w.isFencingInconclusive(run) && (!w.cfg.hasStorage() || run.target.limits.splitEndedAt < run.at)
 }
 
 // A levelRun identifies one level of one fencing operation.
@@ -289,55 +244,11 @@ func (run agentStart) level() levelRun {
 // An agentStart records the situation at the start of a fence agent.
 type agentStart struct {
 	by, target *machine
-	at         time.Duration
-	controller *controller // the target's controller at that moment
-	seenBoot   int         // the target's boot count as last seen by the fencing node
 	device     *device
 	op         string // the ID of the fencing operation
 	action     string
 	fault      string // the device's fault at that moment
 	timesOut   bool   // the agent will time out after the device has acted
-}
-
-// isFencingInconclusive reports whether the cluster is allowed to doubt that the target is
-// down, even though the fence agent succeeded.
-//
-// Doubt is allowed only if the target rejoined after the agent started. (A rebooted target has
-// rejoined once its controller is in the controllers' process group, even if other daemons are
-// still starting.) In addition, one of the following must be true:
-//   - Other nodes have also joined or left. The current DC might then never have seen the
-//     fencing operation, or might have abandoned it.
-//   - The target's controller has restarted, so the target might have booted after the
-//     fence agent acted. The cluster must then fence the target again.
-//
-// A restart of the target's controller is not a reason for doubt if the cluster has since probed every resource on the
-// target successfully, and is still in contact with the target. However, doubt is allowed despite such probes if quorum
-// depends on the vote of a node whose controller is down.
-func (w *world) isFencingInconclusive(run agentStart) bool {
-	const bootToJoin = 10 * time.Second
-	m, st := run.target, &run.target.fencingStatus
-	returned := st.recoveredAt > run.at || st.healthySince == 0 && m.isHealthy()
-	metNewBoot := w.seenBoots[sighting{run.by, m}] != run.seenBoot
-	if m.remote != nil || !returned && !metNewBoot {
-		return false
-	}
-	for peer, at := range run.by.fencingStatus.peerChangedAt {
-		if peer != m && at > run.at {
-			return true
-		}
-	}
-	if m.controller == run.controller && m.bootedAt <= run.at-bootToJoin {
-		return false
-	}
-	for resource := range run.by.fencingStatus.probedAt {
-		if at := st.probedAt[resource]; at <= run.at || w.now <= at+time.Second || st.inDoubt[resource] {
-			return true
-		}
-	}
-	if b := run.by.bus; b != nil && b.ring != nil && len(controllersOf(b)) < len(b.ring.members) && !w.isMajority(len(controllersOf(b))-1) {
-		return true
-	}
-	return !m.isHealthy() || len(run.by.fencingStatus.probedAt) == 0
 }
 
 // switchOff applies the fence action "off" or "reboot", and reports whether the target now counts as fenced. The
@@ -346,7 +257,7 @@ func (w *world) switchOff(run agentStart) bool {
 	w.noteNewWork()
 	switch d, target := run.device, run.target; {
 	case run.fault == "lies":
-		target.fencingStatus.falselyFenced, target.fencingStatus.deception = true, lieTold
+		target.fencingStatus.falselyFenced = true
 		w.noteFencingCause(target, "a device claimed to have fenced it")
 	case d.circuit.kind != "switch":
 		return w.switchOutletOff(d, target)
@@ -366,7 +277,6 @@ func (w *world) switchOff(run agentStart) bool {
 func (w *world) switchOutletOff(d *device, m *machine) bool {
 	d.outlets[m] = false
 	w.logf(m, "%s is off", d.name)
-	m.storage.disturbedAt = w.now
 	switch {
 	case d.circuit.supplies(m):
 		return false

@@ -25,7 +25,7 @@ func GenerateEvidence(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 26))} //nolint:gosec // a seed must be repeatable
 	s := oneOf(g, Generate, GenerateFencing, GenerateFencing, GenerateLateAnswers)(seed)
 	s[0].Args = slices.DeleteFunc(slices.Clone(s[0].Args), func(a Arg) bool { return a.Name == "token" })
-	s[0] = s[0].withArg("token", g.word("3s 10s 30s")).withArg("evidence", g.word("true late wrong wrong"))
+	s[0] = s[0].withArg("token", g.word("3s 10s 30s")).withArg("evidence", g.word("true true late late wrong"))
 	return s
 }
 

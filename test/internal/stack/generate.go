@@ -56,7 +56,7 @@ func Generate(seed uint64) Scenario {
 var features = []string{
 	"slow", "slow", "slow", "promotable", "promotable", "vm", "vm", "remote", "remote", "guest", "clone", "unique",
 	"group", "order", "order", "priority", "on-fail", "failure-timeout", "ticket", "limits", "many", "watchdog",
-	"watchdog", "no-fencing", "no-fencing", "token", "timing", "policy", "plain", "plain",
+	"watchdog", "no-fencing", "token", "timing", "policy", "plain", "plain",
 }
 
 func oneOf[T any](g *generator, choices ...T) T { return choices[g.rng.IntN(len(choices))] }

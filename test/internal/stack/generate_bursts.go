@@ -11,7 +11,7 @@ import (
 
 // burstTheme holds the features and steps of the scenarios that [GenerateBursts] creates.
 var burstTheme = theme{
-	features: "vm vm promotable promotable remote guest clone unique group group order order order limits watchdog no-fencing",
+	features: "vm vm promotable promotable remote guest clone unique group group order order order limits watchdog",
 	daemons:  "crmd lrmd cibd pengined transitiond",
 	work:     "move move move ban ban standby standby disable disable disable refresh cleanup set set crash-service crash-service",
 }

@@ -238,7 +238,7 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 		if len(g.devices) > 0 {
 			return g.drawDeviceFault(l)
 		}
-		return l.withArg("how", oneOf(g, "fails", "fails", "hangs", "hangs", "lies")).withArg("for", oneOf(g, "20s", "1m", "3m"))
+		return l.withArg("how", g.word("fails fails fails hangs hangs hangs lies")).withArg("for", oneOf(g, "20s", "1m", "3m"))
 	}
 	return g.drawCommand(l, atMoment).withArg("via", g.maybeOneOf(50, g.machine, g.node()))
 }

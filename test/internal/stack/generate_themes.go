@@ -43,7 +43,7 @@ var themes = []theme{
 		interferences: "kill kill kill hang refresh standby ban",
 	},
 	{ // the replication and storage of the CIB
-		features:      "plain no-fencing",
+		features:      "plain plain plain no-fencing",
 		daemons:       "cibd cibd messagingd",
 		conditions:    "write write write fill-disk step-clock",
 		work:          "shutdown shutdown partition partition power-off cold-start cold-start",

@@ -66,9 +66,6 @@ func (m *member) multicast(body []byte) {
 		return
 	}
 	m.bus.deliverInOrder(func() {
-		if m.group == controllerGroup {
-			m.bus.ring.noteAnnouncedLies(body)
-		}
 		for _, b := range m.bus.ring.members {
 			if to := b.groups[m.group]; to != nil {
 				to.client.post(groupStream, func() { to.deliver(m.id, body) })
@@ -95,7 +92,6 @@ func (r *ring) membersOf(g group) []*member {
 func (r *ring) announce(g group, previous map[*bus]*ring, left *messaging.MemberChange) {
 	members := r.membersOf(g)
 	if g == controllerGroup && len(members) > 0 {
-		members[0].bus.w.seenBoots.noteControllers(members)
 		for _, m := range members {
 			delete(r.unused, m.bus.m.id)
 		}

@@ -70,7 +70,6 @@ type machine struct {
 	holds            map[string]bool // the remote connections and fence devices that were started here
 	fencingStatus    fencingStatus
 	storage          storageStatus
-	limits           limitStatus
 }
 
 // A crashLoop describes a daemon that crashes repeatedly. The daemon is killed a fixed time after each start, and

@@ -11,7 +11,16 @@ type edit struct{ file, old, replacement string }
 // These edits are shared by several mutants. The product has more than one safeguard against some faults, and a
 // mutant must disable all of those safeguards.
 var (
-	ignoreTerms     = edit{"cib/replica/sync.go", "var ch choice\n\tif c.hasTerms()", "$0 && !MUTANT"}
+	ignoreTerms = edit{
+		"cib/replica/rank.go", "rank(members []messaging.MemberID) choice {",
+		`$0
+if MUTANT {
+	best := slices.MaxFunc(members, func(a, b messaging.MemberID) int {
+		return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.compareByVersion(a, b))
+	})
+	return choice{config: best, status: s.bestStatus(members, best)}
+}`,
+	}
 	trustQuorumFlag = edit{
 		"cib/replica/sync.go", "c.claimsQuorum(sameGroup)",
 		`$0 || MUTANT && c.lineage != "" && !c.minority && c.root.SelectAttrValue("have-quorum", "0") == "1"`,

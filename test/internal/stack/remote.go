@@ -176,13 +176,12 @@ func (r *agentRun) askRemote() (code lrmd.ExitCode, answered bool) {
 }
 
 func (r *remoteSide) release(reconnects bool) {
-	holder := r.holder
 	r.holder, r.session = nil, nil
 	r.m.executor.forget("")
 	r.expectsClaim = reconnects && len(r.m.executor.core.Snapshot().Strays) > 0
 	if r.m.stopping {
 		if !r.expectsClaim {
-			r.m.w.onRemoteCleanLeave(r.m, holder)
+			r.m.w.noteDeparture(r.m, true)
 		}
 		r.stopUnlessClaimed()
 	}

@@ -4,11 +4,11 @@
 package stack
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
 	"os"
-	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -18,177 +18,134 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 var (
-	seedCount = flag.Int("seeds", 0, "how many seeds to run; 0 runs the default number")
+	seedCount = flag.Int("seeds", 0, "how many seeds of each family to run; 0 runs the tier's number")
 	firstSeed = flag.Uint64("first", 1, "the first seed")
-	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
-	only      = flag.String("only", "", "run only scenarios that match this `regexp`; a dot matches newlines too")
-	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplayScenarioFromCommandLine runs with a trace; "+
-		"a prefix, as in fencing:SEED, names another generator")
+	replay    = flag.String("replay", "", "run this `scenario` with a trace: FAMILY:SEED, the name of a stored scenario, or a file")
 )
 
-// A family is a scenario generator together with the default number of seeds to test. The number is in the field
-// "short" if the tests run with the -short flag, and in the field "quick" otherwise.
+// A family is a generator of scenarios, with the number of seeds that each tier runs.
 type family struct {
-	generate     func(seed uint64) Scenario
-	quick, short int
+	name        string
+	generate    func(seed uint64) Scenario
+	quick, full int
 }
 
-type failedSeed struct {
-	seed    uint64
-	failure *Failure
+var families = []family{
+	{"general", Generate, 80, 6000},
+	{"routine", GenerateRoutine, 15, 600},
+	{"bursts", GenerateBursts, 15, 600},
+	{"faulty-bursts", GenerateFaultyBursts, 10, 500},
+	{"options", GenerateOptions, 15, 700},
+	{"unmanaged", GenerateUnmanaged, 10, 500},
+	{"failures", GenerateFailures, 15, 700},
+	{"restarts", GenerateRestarts, 8, 300},
+	{"degraded", GenerateDegraded, 8, 300},
+	{"delays", GenerateDelays, 8, 400},
+	{"deletions", GenerateDeletions, 8, 400},
+	{"full-disks", GenerateFullDisks, 4, 100},
+	{"fencing", GenerateFencing, 15, 800},
+	{"late-answers", GenerateLateAnswers, 12, 600},
+	{"evidence", GenerateEvidence, 8, 300},
+	{"power", generatePowerFencing, 12, 600},
+	{"shutdowns", generateShutdownsAndLoss, 12, 600},
+	{"hypervisors", generateHypervisors, 12, 600},
+	{"remote-nodes", generateRemoteEvents, 15, 700},
+	{"remote-storage", GenerateRemoteStorage, 8, 300},
+	{"failed-guests", generateFailedGuestStarts, 10, 400},
 }
 
+func (f family) seeds() int {
+	if tier.IsFull() {
+		return f.full
+	}
+	return f.quick
+}
+
+// scenario returns the scenario of a seed, in which only the promised guarantees are checked.
+func (f family) scenario(seed uint64) Scenario {
+	s := f.generate(seed)
+	s[0] = s[0].withArg("check", "promised")
+	return s
+}
+
+// A seedRun is the outcome of one seed.
+type seedRun struct {
+	id       string // FAMILY:SEED
+	scenario Scenario
+	failure  *Failure
+	traits   []string // what the summary counts
+}
+
+const unpromised = "nothing promised"
+
+// Each family is a subtest. A seed may fail only if it is listed in testdata/unfixed/seeds.txtar with that signature.
 func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
-	family{generate: Generate, quick: 450, short: 20}.test(t)
-}
-
-// The names of the following tests contain "Random" on purpose, so that a long run with "-run Random" covers all
-// families of scenarios.
-func TestRandomFencingScenariosKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateFencing, quick: 35, short: 4}.test(t)
-}
-
-func TestRandomRoutineScenariosKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateRoutine, quick: 100, short: 4}.test(t)
-}
-
-func TestRandomLateFencingResultsKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateLateAnswers, quick: 35, short: 4}.test(t)
-}
-
-func TestRandomOptionsKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateOptions, quick: 60, short: 4}.test(t)
-}
-
-func TestRandomRemoteStorageFencingKeepsTheGuarantees(t *testing.T) {
-	family{generate: GenerateRemoteStorage, quick: 30, short: 4}.test(t)
-}
-
-func TestRandomUnmanagedResourcesKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateUnmanaged, quick: 40, short: 4}.test(t)
-}
-
-func TestRandomFailuresKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateFailures, quick: 60, short: 4}.test(t)
-}
-
-func TestRandomExecutorRestartsKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateRestarts, quick: 20, short: 4}.test(t)
-}
-
-func TestRandomDegradedServicesKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateDegraded, quick: 30, short: 4}.test(t)
-}
-
-func TestRandomStartDelaysKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateDelays, quick: 40, short: 4}.test(t)
-}
-
-func TestRandomDeletionsKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateDeletions, quick: 40, short: 4}.test(t)
-}
-
-func TestRandomBurstsKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateBursts, quick: 60, short: 4}.test(t)
-}
-
-func TestRandomFaultyBurstsKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateFaultyBursts, quick: 40, short: 4}.test(t)
-}
-
-func TestRandomFullDisksKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateFullDisks, quick: 40, short: 4}.test(t)
-}
-
-func TestRandomEvidenceKeepsTheGuarantees(t *testing.T) {
-	family{generate: GenerateEvidence, quick: 40, short: 4}.test(t)
-}
-
-func (fam family) test(t *testing.T) {
-	t.Helper()
-	count := *seedCount
-	switch {
-	case count > 0:
-	case testing.Short():
-		count = fam.short
-	default:
-		count = fam.quick
-	}
-	began := cpuTime(t)
-	failed := fam.runSeeds(fam.chooseSeeds(t, count))
-	perSeed := (cpuTime(t) - began) / time.Duration(count)
-	groups := map[string][]failedSeed{}
-	for _, f := range failed {
-		groups[f.failure.Signature()] = append(groups[f.failure.Signature()], f)
-	}
-	t.Logf("%d seeds from %d, %d failed, %v of CPU time per seed",
-		count, *firstSeed, len(failed), perSeed.Round(100*time.Microsecond))
-	for _, signature := range slices.Sorted(maps.Keys(groups)) {
-		if group := groups[signature]; group[0].failure.Limit != "" {
-			t.Logf("%s\n%d seeds, such as %d", signature, len(group), group[0].seed)
-			continue
-		}
-		t.Errorf("%s\n%s", signature, fam.describeFailures(groups[signature]))
-	}
-}
-
-func (fam family) chooseSeeds(t *testing.T, count int) []uint64 {
-	t.Helper()
-	const maxSkipped = 1_000_000
-	wanted, err := regexp.Compile("(?s)" + *only)
-	if err != nil {
-		t.Fatalf("-only: %v", err)
-	}
-	var seeds []uint64
-	for seed, skipped := *firstSeed, 0; len(seeds) < count; seed++ {
-		switch {
-		case *only == "" || wanted.MatchString(fam.generate(seed).String()):
-			seeds, skipped = append(seeds, seed), 0
-		case skipped == maxSkipped:
-			t.Fatalf("-only: %d scenarios in a row do not match %s", maxSkipped, *only)
-		default:
-			skipped++
-		}
-	}
-	return seeds
-}
-
-// runSeeds runs the scenario of each seed, using all processors. It returns the seeds that failed.
-func (fam family) runSeeds(seeds []uint64) []failedSeed {
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	results := make([]failedSeed, len(seeds))
-	for range runtime.GOMAXPROCS(0) {
-		workers.Go(func() {
-			for i := next.Add(1) - 1; i < int64(len(seeds)); i = next.Add(1) - 1 {
-				f := Run(fam.generate(seeds[i]), nil)
-				results[i] = failedSeed{seeds[i], f}
-				if f != nil && testing.Verbose() {
-					fmt.Printf("seed %d: %v\n", seeds[i], f)
+	known := readKnownFailures(t)
+	total, counts := 0, map[string]int{}
+	for _, f := range families {
+		t.Run(f.name, func(t *testing.T) {
+			began := cpuTime(t)
+			runs := f.run(cmp.Or(*seedCount, f.seeds()))
+			t.Logf("%d seeds, %v of processor time each", len(runs), ((cpuTime(t) - began) / time.Duration(len(runs))).Round(time.Millisecond))
+			total += len(runs)
+			for _, r := range runs {
+				known.judge(t, r)
+				for _, trait := range r.traits {
+					counts[trait]++
 				}
 			}
 		})
 	}
-	workers.Wait()
-	return slices.DeleteFunc(results, func(f failedSeed) bool { return f.failure == nil })
+	for _, trait := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%s: %d of %d runs", trait, counts[trait], total)
+	}
+	if total >= 100 && 5*counts[unpromised] > total {
+		t.Errorf("%d of %d runs lack fencing or break an assumption; make the generators do that less often", counts[unpromised], total)
+	}
 }
 
-// describeFailures lists the seeds that failed with the same signature, and shrinks the scenarios of the first few
-// seeds.
-func (fam family) describeFailures(group []failedSeed) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%d seeds:", len(group))
-	for _, f := range group {
-		fmt.Fprintf(&b, " %d", f.seed)
+// run runs a number of seeds on all processors.
+func (f family) run(count int) []seedRun {
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	runs := make([]seedRun, count)
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for i := next.Add(1) - 1; i < int64(count); i = next.Add(1) - 1 {
+				runs[i] = f.runSeed(*firstSeed + uint64(i)) //nolint:gosec // i is not negative
+			}
+		})
 	}
-	for _, f := range group[:min(len(group), *toShrink)] {
-		s := Shrink(fam.generate(f.seed), f.failure.Signature())
-		fmt.Fprintf(&b, "\n# seed %d, shrunk: %v\n%v", f.seed, Run(s, nil), s)
+	workers.Wait()
+	return runs
+}
+
+func (f family) runSeed(seed uint64) seedRun {
+	r := seedRun{id: fmt.Sprint(f.name, ":", seed), scenario: f.scenario(seed)}
+	w := newWorld(r.scenario, nil)
+	r.failure = w.run()
+	r.traits = append(r.traits, "class "+string(w.cfg.class()))
+	for guarantee := range w.promise.waived {
+		r.traits = append(r.traits, "waived a violation of "+guarantee)
 	}
-	return b.String()
+	for trait, applies := range map[string]bool{
+		unpromised:                         w.cfg.class() == unprotectedClass || w.promise.isAssumptionBroken,
+		"broke an assumption":              w.promise.isAssumptionBroken,
+		"G1, G2 and G5 applied at the end": w.isPromised("G1"),
+		"G3 applied at the end":            w.isPromised("G3"),
+		"G4 applied at the end":            w.isPromised("G4"),
+		"applied a remedy":                 w.recovery.remedies > 0,
+	} {
+		if applies {
+			r.traits = append(r.traits, trait)
+		}
+	}
+	return r
 }
 
 func cpuTime(t *testing.T) time.Duration {
@@ -204,17 +161,11 @@ func TestReplayScenarioFromCommandLine(t *testing.T) {
 	if *replay == "" {
 		t.Skip("-replay is not set")
 	}
-	generators := map[string]func(uint64) Scenario{
-		"": Generate, "fencing:": GenerateFencing, "routine:": GenerateRoutine, "late:": GenerateLateAnswers,
-		"options:": GenerateOptions, "remote:": GenerateRemoteStorage, "unmanaged:": GenerateUnmanaged,
-		"failures:": GenerateFailures, "degraded:": GenerateDegraded, "restarts:": GenerateRestarts,
-		"delays:": GenerateDelays, "deletions:": GenerateDeletions, "bursts:": GenerateBursts,
-		"faulty:": GenerateFaultyBursts, "full:": GenerateFullDisks, "evidence:": GenerateEvidence,
-	}
 	var s Scenario
-	prefix := strings.TrimRight(*replay, "0123456789")
-	if seed, err := strconv.ParseUint((*replay)[len(prefix):], 10, 64); err == nil && generators[prefix] != nil {
-		s = generators[prefix](seed)
+	name, number, _ := strings.Cut(*replay, ":")
+	i := slices.IndexFunc(families, func(f family) bool { return f.name == name })
+	if seed, err := strconv.ParseUint(number, 10, 64); err == nil && i >= 0 {
+		s = families[i].scenario(seed)
 	} else {
 		s = loadScenario(t, *replay)
 	}

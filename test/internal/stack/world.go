@@ -32,8 +32,6 @@ type Failure struct {
 	Detail string
 	// At is the virtual time since the start of the run.
 	At time.Duration
-	// Limit describes the known limitation that explains the failure. It is "" if no known limitation applies.
-	Limit string
 }
 
 // Signature returns a key for grouping similar failures.
@@ -53,7 +51,6 @@ type world struct {
 	network  network
 	script   script
 
-	seenBoots   sightings
 	begunLevels []levelRun // the multi-device fencing levels in which at least one device has acted
 
 	agentFaults []agentFault
@@ -99,7 +96,7 @@ func (w *world) run() (failure *Failure) {
 }
 
 func newWorld(s Scenario, trace io.Writer) *world {
-	w := &world{cfg: readConfig(s), trace: trace, seenBoots: sightings{}}
+	w := &world{cfg: readConfig(s), trace: trace}
 	w.rng = rand.New(rand.NewPCG(uint64(w.cfg.line.number("timing", 0)), 1)) //nolint:gosec // a run must be repeatable
 	w.now = time.Second                                                      // the state machines use time 0 for "never"
 	w.network.w, w.script.labels = w, map[string]*machine{}
@@ -138,7 +135,7 @@ func (w *world) begin() {
 		if m.name != w.cfg.line.text("unplugged", "") {
 			m.powerOn()
 		} else {
-			m.fencingStatus.unplugged, m.disk.isNew = true, true
+			m.fencingStatus.unplugged = true
 			w.afterFault(5*time.Minute, m.restorePower)
 		}
 	}
@@ -214,13 +211,7 @@ func (w *world) fail(checker, kind, format string, args ...any) {
 	}
 }
 
-// failWithin is like fail, but does nothing if a known limit explains the failure.
-func (w *world) failWithin(limit, checker, kind, format string, args ...any) {
-	if limit == "" {
-		w.fail(checker, kind, format, args...)
-	}
-}
-
+// failAlways ends the run with a failure.
 func (w *world) failAlways(checker, kind, format string, args ...any) {
 	if w.failure == nil {
 		w.failure = &Failure{Checker: checker, Kind: kind, Detail: fmt.Sprintf(format, args...), At: w.now}
