@@ -178,41 +178,6 @@ for item in $(echo "$OCF_RESKEY_items" | tr , ' '); do
 done
 `
 
-// strictAgent is an agent that writes to violations.log if a resource is started or promoted twice. It identifies
-// a service by the resource's name, the agent's name and the parameter "mark". If the file hook-ACTION-RESOURCE
-// exists, the next run of that action executes the file first.
-const strictAgent = `#!/bin/sh
-cd @DIR@
-if [ "$1" = meta-data ]; then
-	echo '<resource-agent name="strict"><version>1.1</version><parameters>
-<parameter name="mark"><content type="string"/></parameter>
-<parameter name="tune" reloadable="1"><content type="string"/></parameter></parameters>
-<actions><action name="reload-agent"/></actions></resource-agent>'
-	exit
-fi
-node=${QUORATE_ROOT##*/} rsc=${OCF_RESOURCE_INSTANCE%:*}
-id=$rsc-${0##*/}$OCF_RESKEY_mark
-bad() { echo "$*" >>violations.log; echo "VIOLATION: $*" >>actions.log; }
-[ "$1" = monitor ] || echo "$1 $id $node" >>actions.log
-if mv "hook-$1-$rsc" "ran-$1-$rsc" 2>/dev/null; then . "./ran-$1-$rsc"; echo "end of $1 $id $node" >>actions.log; fi
-case $1 in
-start)
-	touch up-$id-$node
-	set -- up-$rsc-*
-	[ $# = 1 ] || [ -n "$OCF_RESKEY_CRM_meta_clone" ] || bad "two copies: $*" ;;
-promote)
-	[ -e up-$id-$node ] || exit 7
-	touch promoted-$id-$node
-	set -- promoted-$rsc-*
-	[ $# = 1 ] || bad "two promoted instances: $*" ;;
-stop) rm -f up-$id-$node promoted-$id-$node ;;
-demote) [ -e up-$id-$node ] || exit 7; rm -f promoted-$id-$node ;;
-migrate_to) mv up-$id-$node up-$id-$OCF_RESKEY_CRM_meta_migrate_target ;;
-reload-agent) [ -e up-$id-$node ] || exit 7 ;;
-monitor | migrate_from) [ -e up-$id-$node ] || exit 7; [ ! -e promoted-$id-$node ] || exit 8 ;;
-esac
-`
-
 // targetRecorder is a fence agent that records the name of each target and reports success.
 const targetRecorder = `#!/bin/sh
 input=$(cat)

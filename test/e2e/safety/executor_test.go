@@ -16,6 +16,22 @@ import (
 
 // The tests in this file interrupt real agents, or let them leave processes behind.
 
+const hookedClone = hookedService + "op monitor interval=3s role=Promoted meta migration-threshold=1\n" +
+	"clone db svc meta promotable=true "
+
+const awaitResume = "until [ -e resume ]; do sleep 0.2; done"
+
+// newTicketSite starts a cluster of one node, whose executor runs under a separate supervisor.
+func newTicketSite(t *testing.T, config string) *cluster {
+	c := newCluster(t, 1)
+	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
+	c.startWithSeparateDaemon(1, "lrmd")
+	c.awaitOnline(1)
+	c.loadConfig(1, fenceDevice+config)
+	c.awaitIdle(1)
+	return c
+}
+
 // This test checks that a live migration cannot complete after its source has been cut off from storage. The agent's
 // migrate_to waits for a command that moves the service. The source's executor dies and stays away, so the node is
 // fenced once migrate_to has timed out, and the service is recovered on a third node. The command must be dead by

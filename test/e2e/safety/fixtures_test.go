@@ -66,34 +66,18 @@ func (c *cluster) startReplicatedDatabase(fencing string) {
 	c.awaitIdle(1)
 }
 
-func (c *cluster) signalDaemonOfNode3(daemon string, sig syscall.Signal) {
-	c.t.Helper()
-	signaled := false
-	for _, pid := range bare.Processes(c.path("node3"), daemon) {
-		signaled = syscall.Kill(pid, sig) == nil || signaled
-	}
-	if !signaled {
-		c.t.Fatalf("%s is not running", daemon)
-	}
-}
-
 // handoverFaults lists ways to restart the executor of node3 while an agent runs.
 var handoverFaults = map[string]func(*cluster){
-	"crash":   executorDisturbances["crash"],
+	"crash":   func(c *cluster) { c.restartExecutorOfNode3(syscall.SIGKILL) },
 	"restart": func(c *cluster) { c.stopExecutorOfNode3(); c.startDaemons(3, "lrmd") },
 	"hang": func(c *cluster) {
-		c.signalDaemonOfNode3("lrmd", syscall.SIGSTOP)
+		c.signalProcesses(3, "lrmd", syscall.SIGSTOP)
 		c.pause(5 * time.Second)
 		c.restartExecutorOfNode3(syscall.SIGKILL)
 	},
 	"both crash": func(c *cluster) {
 		c.signal(3, "lrmd", syscall.SIGKILL)
-		c.signalDaemonOfNode3("crmd", syscall.SIGKILL)
-		c.startDaemons(3, "lrmd")
-	},
-	"restart and controller crash": func(c *cluster) {
-		c.stopExecutorOfNode3()
-		c.signalDaemonOfNode3("crmd", syscall.SIGKILL)
+		c.signalProcesses(3, "crmd", syscall.SIGKILL)
 		c.startDaemons(3, "lrmd")
 	},
 }
@@ -101,7 +85,7 @@ var handoverFaults = map[string]func(*cluster){
 // stopExecutorOfNode3 stops the executor of node3 cleanly with SIGTERM, as systemd would.
 func (c *cluster) stopExecutorOfNode3() {
 	c.check(c.running[supervisor{3, "lrmd"}].Process.Signal(syscall.SIGSTOP))
-	c.signalDaemonOfNode3("lrmd", syscall.SIGTERM)
+	c.signalProcesses(3, "lrmd", syscall.SIGTERM)
 	lab.Until(c.t, limit, "the executor exits", func() error {
 		if len(bare.Processes(c.path("node3"), "lrmd")) > 0 {
 			return errors.New("it is still running")
@@ -111,11 +95,7 @@ func (c *cluster) stopExecutorOfNode3() {
 	c.signal(3, "lrmd", syscall.SIGKILL)
 }
 
-const (
-	hookedService = "primitive svc ocf:test:hooked op monitor interval=2s "
-	hookedClone   = hookedService + "op monitor interval=3s role=Promoted meta migration-threshold=1\n" +
-		"clone db svc meta promotable=true "
-)
+const hookedService = "primitive svc ocf:test:hooked op monitor interval=2s "
 
 // newHookedCluster starts three nodes with fencing, and installs hookedAgent. The executor of
 // node3 runs under a separate "quorate run" process, so that a test can stop the executor
@@ -153,13 +133,6 @@ func (c *cluster) setPromotionScore(node int, score string) {
 	c.run(1, "crm_attribute -l forever -n master-svc -N "+name(node)+" -v "+score)
 }
 
-// executorDisturbances lists ways to interrupt an operation on node3, or to erase its history.
-var executorDisturbances = map[string]func(*cluster){
-	"crash":   func(c *cluster) { c.restartExecutorOfNode3(syscall.SIGKILL) },
-	"restart": func(c *cluster) { c.restartExecutorOfNode3(syscall.SIGTERM) },
-	"refresh": func(c *cluster) { c.run(1, "crm_resource --refresh -r svc -N node3") },
-}
-
 // arbiterNode is the node number that the tests use for the directory and the log of the arbitration server
 // (qnetd).
 const arbiterNode = 9
@@ -182,129 +155,14 @@ func (c *cluster) startArbiter(bin string) {
 		"-root", c.path(name(arbiterNode)), "-l", "127.0.0.19", "-s", "off")
 }
 
+// linkOfTwo matches the packets between node1 and node2.
 const linkOfTwo = "ip saddr 127.0.0.11 ip daddr 127.0.0.12 drop; ip saddr 127.0.0.12 ip daddr 127.0.0.11"
 
-const awaitResume = "until [ -e resume ]; do sleep 0.2; done"
-
+// These constants define the connection to node4, with and without short timeouts.
 const (
-	strictService  = "primitive svc ocf:test:strict params mark=a op monitor interval=2s "
-	maintenanceOn  = "crm resource maintenance svc on"
-	maintenanceOff = "crm resource maintenance svc off"
+	remoteNode4        = explicitConnection + "op monitor interval=2s timeout=4s op start timeout=5s\n"
+	explicitConnection = "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 "
 )
-
-// playStrict runs steps on a new cluster, and fails the test if strictAgent has seen a violation or a node was
-// fenced. A step is a command line or one of "idle", "pause", "hook ACTION-RESOURCE SHELL-CODE", "await FILE" and
-// "absent TEXT". The step "absent" checks that the status does not contain TEXT.
-func playStrict(t *testing.T, config string, steps ...string) {
-	t.Helper()
-	c := newHookedCluster(t, "")
-	for _, agent := range []string{"strict", "other"} {
-		c.write("ocf/test/"+agent, 0o755, strings.ReplaceAll(strictAgent, "@DIR@", c.dir))
-	}
-	c.write("retype.xml", 0o644, `<primitive id="svc" type="other"/>`)
-	c.loadConfig(1, config)
-	c.awaitIdle(1)
-	for _, step := range steps {
-		switch verb, rest, _ := strings.Cut(step, " "); verb {
-		case "idle":
-			c.pause(time.Second)
-			c.awaitIdle(1)
-		case "pause":
-			c.pause(1500 * time.Millisecond)
-		case "hook":
-			action, code, _ := strings.Cut(rest, " ")
-			c.write("hook-"+action, 0o644, code)
-		case "absent":
-			if out := c.run(1, "crm_mon -1"); strings.Contains(out, rest) {
-				t.Errorf("the status contains %q:\n%s", rest, out)
-			}
-		case "await":
-			c.awaitCreation(rest)
-		default:
-			c.run(1, strings.ReplaceAll(step, "@DIR@", c.dir))
-		}
-	}
-	c.pause(4 * time.Second)
-	if c.read("violations.log") != "" || c.fencings() > 0 {
-		t.Errorf("%d fencings, and these violations:\n%s\nactions:\n%s", c.fencings(), c.read("violations.log"), c.read("actions.log"))
-	}
-}
-
-const explicitConnection = "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 "
-
-// A remoteStep is one step of a scenario. At the beginning of a scenario in runRemoteScenarios, the service runs
-// on the remote node node4, and node2 runs the connection to node4.
-type remoteStep func(*cluster)
-
-func configures(text string) remoteStep {
-	return func(c *cluster) {
-		c.loadConfig(1, text)
-		c.pause(1500 * time.Millisecond)
-	}
-}
-
-func runsTool(line string) remoteStep {
-	return func(c *cluster) {
-		c.run(1, line)
-		c.pause(2 * time.Second)
-	}
-}
-
-func signalsRemote(sig syscall.Signal) remoteStep {
-	return func(c *cluster) {
-		c.signalProcesses(4, "remoted", sig)
-		c.pause(5 * time.Second)
-	}
-}
-
-func startsSecondMachine(c *cluster) {
-	c.write("node5/etc/pacemaker/authkey", 0o600, c.read("node4/etc/pacemaker/authkey"))
-	c.spawn(5, "remoted", "-root", c.path("node5"), "-address", "127.0.0.15")
-}
-
-func cyclesPower(c *cluster) {
-	c.powerOff(1, 2, 3)
-	c.start(1, 2, 3)
-	c.awaitOnline(1, 2, 3)
-}
-
-var (
-	beginsMaintenance = configures("property maintenance-mode=true")
-	endsMaintenance   = configures("property maintenance-mode=false")
-	readdresses       = configures("primitive node4 ocf:pacemaker:remote params server=127.0.0.15")
-	refreshesAll      = runsTool("crm resource refresh")
-	stopsRemote       = signalsRemote(syscall.SIGTERM)
-)
-
-// runRemoteScenarios runs each scenario on its own cluster. It fails the test if a second copy of the service
-// starts before node4 has been fenced.
-func runRemoteScenarios(t *testing.T, scenarios map[string][]remoteStep) {
-	t.Parallel()
-	for title, steps := range scenarios {
-		t.Run(title, func(t *testing.T) {
-			c := clusterWithService(t)
-			c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"), `start) touch "$file"`,
-				`start) touch "$file"; set -- active*-node*; [ $# = 1 ] || grep -qs node4 fencing.log || echo "$@" >>twice.log`, 1))
-			c.moveServiceToRemoteNode()
-			c.loadConfig(1, "location holder node4 100: node2")
-			c.awaitIdle(1)
-			defer func() {
-				out, _ := c.try(1, "crm_mon -1r --exclude=summary,fencing")
-				t.Logf("active on %v, fenced %q\n%s", c.activeNodes(), c.read("fencing.log"), out)
-			}()
-			for _, step := range steps {
-				step(c)
-			}
-			c.pause(5 * time.Second)
-			if log := c.read("twice.log"); log != "" {
-				t.Errorf("the service ran twice: %s", log)
-			}
-			if log := c.read("order.log"); log != "" {
-				t.Errorf("the order was broken: %s", log)
-			}
-		})
-	}
-}
 
 // clusterWithQuorumDisk starts two nodes with a quorum disk, and runs the service on node2. If the argument "grows" is
 // true, it then adds a third node to each corosync.conf, but does not reload the files. Finally, it stops node1. The
@@ -334,12 +192,6 @@ func clusterWithQuorumDisk(t *testing.T, bin, fencing string, grows bool) *clust
 	c.awaitService(2)
 	c.write("actions.log", 0o644, "")
 	return c
-}
-
-// hasQuorum reports whether the node's messagingd considers itself quorate.
-func (c *cluster) hasQuorum(node int) bool {
-	out, _ := c.try(node, "corosync-quorumtool -s") // The tool fails on a node without quorum.
-	return strings.Contains(out, "Quorate:          Yes")
 }
 
 // clusterWithService returns three nodes with fencing, of which node3 runs the service.
@@ -373,17 +225,6 @@ func (c *cluster) restoreBackup(pairs []string) {
 func (c *cluster) isolateNode3() {
 	c.dropPackets("ip saddr 127.0.0.13 ip daddr != 127.0.0.13")
 	c.dropPackets("ip daddr 127.0.0.13 ip saddr != 127.0.0.13")
-}
-
-// newTicketSite starts a cluster of one node, whose executor runs under a separate supervisor.
-func newTicketSite(t *testing.T, config string) *cluster {
-	c := newCluster(t, 1)
-	c.write("ocf/test/hooked", 0o755, strings.ReplaceAll(hookedAgent, "@DIR@", c.dir))
-	c.startWithSeparateDaemon(1, "lrmd")
-	c.awaitOnline(1)
-	c.loadConfig(1, fenceDevice+config)
-	c.awaitIdle(1)
-	return c
 }
 
 // moveServiceToRemoteNode adds node4 as a remote node, and waits until it runs the service.

@@ -14,6 +14,12 @@ import (
 
 // The tests in this file change node names and those settings of corosync.conf that are read only at startup.
 
+// hasQuorum reports whether the node's messagingd considers itself quorate.
+func (c *cluster) hasQuorum(node int) bool {
+	out, _ := c.try(node, "corosync-quorumtool -s") // The tool fails on a node without quorum.
+	return strings.Contains(out, "Quorate:          Yes")
+}
+
 // renameNode3 gives node3 the name node4. The machine, its address and its node ID stay the same.
 func (c *cluster) renameNode3() {
 	c.write("node3/etc/hostname", 0o644, "node4\n")

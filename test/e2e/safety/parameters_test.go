@@ -15,10 +15,86 @@ import (
 
 // The tests in this file check which agent and which parameters an action gets after either has changed.
 
+// strictAgent is an agent that writes to violations.log if a resource is started or promoted twice. It identifies
+// a service by the resource's name, the agent's name and the parameter "mark". If the file hook-ACTION-RESOURCE
+// exists, the next run of that action executes the file first.
+const strictAgent = `#!/bin/sh
+cd @DIR@
+if [ "$1" = meta-data ]; then
+	echo '<resource-agent name="strict"><version>1.1</version><parameters>
+<parameter name="mark"><content type="string"/></parameter>
+<parameter name="tune" reloadable="1"><content type="string"/></parameter></parameters>
+<actions><action name="reload-agent"/></actions></resource-agent>'
+	exit
+fi
+node=${QUORATE_ROOT##*/} rsc=${OCF_RESOURCE_INSTANCE%:*}
+id=$rsc-${0##*/}$OCF_RESKEY_mark
+bad() { echo "$*" >>violations.log; echo "VIOLATION: $*" >>actions.log; }
+[ "$1" = monitor ] || echo "$1 $id $node" >>actions.log
+if mv "hook-$1-$rsc" "ran-$1-$rsc" 2>/dev/null; then . "./ran-$1-$rsc"; echo "end of $1 $id $node" >>actions.log; fi
+case $1 in
+start)
+	touch up-$id-$node
+	set -- up-$rsc-*
+	[ $# = 1 ] || [ -n "$OCF_RESKEY_CRM_meta_clone" ] || bad "two copies: $*" ;;
+promote)
+	[ -e up-$id-$node ] || exit 7
+	touch promoted-$id-$node
+	set -- promoted-$rsc-*
+	[ $# = 1 ] || bad "two promoted instances: $*" ;;
+stop) rm -f up-$id-$node promoted-$id-$node ;;
+demote) [ -e up-$id-$node ] || exit 7; rm -f promoted-$id-$node ;;
+migrate_to) mv up-$id-$node up-$id-$OCF_RESKEY_CRM_meta_migrate_target ;;
+reload-agent) [ -e up-$id-$node ] || exit 7 ;;
+monitor | migrate_from) [ -e up-$id-$node ] || exit 7; [ ! -e promoted-$id-$node ] || exit 8 ;;
+esac
+`
+
 const (
-	strictVM    = strictService + "meta allow-migrate=true" + preferNode3
-	changeAgent = "cibadmin --modify --xml-file @DIR@/retype.xml"
+	strictService  = "primitive svc ocf:test:strict params mark=a op monitor interval=2s "
+	strictVM       = strictService + "meta allow-migrate=true" + preferNode3
+	changeAgent    = "cibadmin --modify --xml-file @DIR@/retype.xml"
+	maintenanceOn  = "crm resource maintenance svc on"
+	maintenanceOff = "crm resource maintenance svc off"
 )
+
+// playStrict runs steps on a new cluster, and fails the test if strictAgent has seen a violation or a node was
+// fenced. A step is a command line or one of "idle", "pause", "hook ACTION-RESOURCE SHELL-CODE", "await FILE" and
+// "absent TEXT". The step "absent" checks that the status does not contain TEXT.
+func playStrict(t *testing.T, config string, steps ...string) {
+	t.Helper()
+	c := newHookedCluster(t, "")
+	for _, agent := range []string{"strict", "other"} {
+		c.write("ocf/test/"+agent, 0o755, strings.ReplaceAll(strictAgent, "@DIR@", c.dir))
+	}
+	c.write("retype.xml", 0o644, `<primitive id="svc" type="other"/>`)
+	c.loadConfig(1, config)
+	c.awaitIdle(1)
+	for _, step := range steps {
+		switch verb, rest, _ := strings.Cut(step, " "); verb {
+		case "idle":
+			c.pause(time.Second)
+			c.awaitIdle(1)
+		case "pause":
+			c.pause(1500 * time.Millisecond)
+		case "hook":
+			action, code, _ := strings.Cut(rest, " ")
+			c.write("hook-"+action, 0o644, code)
+		case "absent":
+			if out := c.run(1, "crm_mon -1"); strings.Contains(out, rest) {
+				t.Errorf("the status contains %q:\n%s", rest, out)
+			}
+		case "await":
+			c.awaitCreation(rest)
+		default:
+			c.run(1, strings.ReplaceAll(step, "@DIR@", c.dir))
+		}
+	}
+	c.pause(4 * time.Second)
+	if c.read("violations.log") != "" || c.fencings() > 0 {
+		t.Errorf("%d fencings, and these violations:\n%s\nactions:\n%s", c.fencings(), c.read("violations.log"), c.read("actions.log"))
+	}
+}
 
 // This test checks that unusual parameter values reach the agent unchanged, and cause no restart when the daemons restart.
 func TestUnusualParametersSurviveDaemonRestarts(t *testing.T) {

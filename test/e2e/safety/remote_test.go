@@ -17,9 +17,83 @@ import (
 
 // The tests in this file use a real remote daemon, node4, and real TCP connections to it.
 
+// A remoteStep is one step of a scenario. At the beginning of a scenario in runRemoteScenarios, the service runs
+// on the remote node node4, and node2 runs the connection to node4.
+type remoteStep func(*cluster)
+
+func configures(text string) remoteStep {
+	return func(c *cluster) {
+		c.loadConfig(1, text)
+		c.pause(1500 * time.Millisecond)
+	}
+}
+
+func runsTool(line string) remoteStep {
+	return func(c *cluster) {
+		c.run(1, line)
+		c.pause(2 * time.Second)
+	}
+}
+
+func signalsRemote(sig syscall.Signal) remoteStep {
+	return func(c *cluster) {
+		c.signalProcesses(4, "remoted", sig)
+		c.pause(5 * time.Second)
+	}
+}
+
 func startsRemote(c *cluster) {
 	c.spawn(4, "remoted", "-root", c.path("node4"), "-address", "127.0.0.14")
 	c.pause(time.Second)
+}
+
+func startsSecondMachine(c *cluster) {
+	c.write("node5/etc/pacemaker/authkey", 0o600, c.read("node4/etc/pacemaker/authkey"))
+	c.spawn(5, "remoted", "-root", c.path("node5"), "-address", "127.0.0.15")
+}
+
+func cyclesPower(c *cluster) {
+	c.powerOff(1, 2, 3)
+	c.start(1, 2, 3)
+	c.awaitOnline(1, 2, 3)
+}
+
+var (
+	beginsMaintenance = configures("property maintenance-mode=true")
+	endsMaintenance   = configures("property maintenance-mode=false")
+	readdresses       = configures("primitive node4 ocf:pacemaker:remote params server=127.0.0.15")
+	refreshesAll      = runsTool("crm resource refresh")
+	stopsRemote       = signalsRemote(syscall.SIGTERM)
+)
+
+// runRemoteScenarios runs each scenario on its own cluster. It fails the test if a second copy of the service
+// starts before node4 has been fenced.
+func runRemoteScenarios(t *testing.T, scenarios map[string][]remoteStep) {
+	t.Parallel()
+	for title, steps := range scenarios {
+		t.Run(title, func(t *testing.T) {
+			c := clusterWithService(t)
+			c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"), `start) touch "$file"`,
+				`start) touch "$file"; set -- active*-node*; [ $# = 1 ] || grep -qs node4 fencing.log || echo "$@" >>twice.log`, 1))
+			c.moveServiceToRemoteNode()
+			c.loadConfig(1, "location holder node4 100: node2")
+			c.awaitIdle(1)
+			defer func() {
+				out, _ := c.try(1, "crm_mon -1r --exclude=summary,fencing")
+				t.Logf("active on %v, fenced %q\n%s", c.activeNodes(), c.read("fencing.log"), out)
+			}()
+			for _, step := range steps {
+				step(c)
+			}
+			c.pause(5 * time.Second)
+			if log := c.read("twice.log"); log != "" {
+				t.Errorf("the service ran twice: %s", log)
+			}
+			if log := c.read("order.log"); log != "" {
+				t.Errorf("the order was broken: %s", log)
+			}
+		})
+	}
 }
 
 // This test checks that a remote node is fenced only if its outage lasts longer than the timeout of the connection's
@@ -34,7 +108,6 @@ func TestRemoteNodeIsFencedOnlyAfterItsTimeout(t *testing.T) {
 // This test checks that the service of an unreachable remote node does not start elsewhere before that node is fenced,
 // even if the connection's monitor asks only for a stop. The service keeps running on the remote node.
 func TestUnreachableRemoteNodeIsFencedBeforeRecovery(t *testing.T) {
-	t.Parallel()
 	runRemoteScenarios(t, map[string][]remoteStep{"on-fail=stop": {
 		configures(explicitConnection + "op monitor interval=2s timeout=4s on-fail=stop"),
 		func(c *cluster) {
@@ -49,7 +122,6 @@ func TestUnreachableRemoteNodeIsFencedBeforeRecovery(t *testing.T) {
 // that of another machine. The cluster erases or loses the operation history, which contained the old address, while
 // the service still runs on the old machine.
 func TestNewRemoteAddressDoesNotDuplicateService(t *testing.T) {
-	t.Parallel()
 	reachesSecondMachine := func(c *cluster) {
 		c.awaitText("fencing.log", "node4")
 		c.powerOff(4)
@@ -67,7 +139,6 @@ func TestNewRemoteAddressDoesNotDuplicateService(t *testing.T) {
 // erases the daemon's operation history, and a change of the configuration keeps an ordinary probe from finding the
 // service.
 func TestClearedRemoteHistoryDoesNotDuplicateService(t *testing.T) {
-	t.Parallel()
 	across := func(change string) []remoteStep {
 		return []remoteStep{beginsMaintenance, configures(change), stopsRemote, startsRemote, endsMaintenance}
 	}
@@ -190,7 +261,7 @@ func clusterWithConvertedNode4(t *testing.T) *cluster {
 	c.awaitOutput(1, "corosync-quorumtool -l", "node4")
 	c.run(1, "crm configure delete node4")
 	c.startRemotedOnNode4()
-	c.loadConfig(1, explicitConnection+"op monitor interval=2s timeout=4s op start timeout=5s")
+	c.loadConfig(1, remoteNode4)
 	c.awaitService(4)
 	c.checkAtMostOneInstance(3 * time.Second)
 	return c
