@@ -4,7 +4,6 @@
 package lrmd
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -88,7 +87,7 @@ func (i Instance) Known() bool { return i.Agent != Agent{} }
 //
 // The candidates are the Reloaded field and the Probed field. For a stop that a controller has requested, the Params
 // field is a third candidate, unless the instance has failed or is disowned. A controller normally sends the values of
-// Params itself, but a controller from an older release forgets them when the resource is refreshed. Clients other than
+// Params itself, but the executor does not rely on that, because other values could miss the service. Clients other than
 // controllers do not set CRM_meta_on_node, and may choose their parameters freely. An operation is repeated only once,
 // so OtherParams returns the first candidate that differs from the parameters of op.
 func (i Instance) OtherParams(op Op) map[string]string {
@@ -137,22 +136,6 @@ func (i Instance) Apply(op Op) Op {
 // operation history, this record cannot be erased by a user. An entry is removed only when a result shows
 // that the resource is stopped.
 type Instances map[string]Instance
-
-// A Disowner is an [Executor] that can stop tracking a resource while leaving the resource running.
-type Disowner interface {
-	// Disown is like [Executor.Forget] for one resource, but also marks the resource's [Instance] as
-	// disowned.
-	Disown(ctx context.Context, resource string) error
-}
-
-// Disown makes an executor stop tracking a resource while leaving the resource running. If the executor is not a
-// [Disowner], Disown only deletes the resource's history.
-func Disown(ctx context.Context, e Executor, resource string) error {
-	if d, ok := e.(Disowner); ok {
-		return d.Disown(ctx, resource)
-	}
-	return e.Forget(ctx, resource)
-}
 
 // Disown marks the instance of a resource as disowned, if there is one.
 func (m Instances) Disown(resource string) {

@@ -87,6 +87,11 @@ type Result struct {
 	Lost bool
 }
 
+// MayBeUnit reports whether the agent's class can run a resource as a systemd unit.
+func (a Agent) MayBeUnit() bool {
+	return a.Class == "systemd" || a.Class == "service" || a.Class == "lsb"
+}
+
 // An Executor runs agents on this node and knows nothing about the cluster. It is safe
 // for concurrent use. Operations on one resource run one at a time, in the order
 // submitted. Operations on different resources run concurrently, up to a limit.
@@ -113,6 +118,19 @@ type Executor interface {
 	// If a resource's agent hung during a migration and could not be killed, the agent might still move the
 	// resource to another node. In that case, Forget returns an error and changes nothing.
 	Forget(ctx context.Context, resource string) error
+	// Disown stops tracking a resource while leaving it running. It is like Forget for one resource, but also marks the
+	// resource's [Instance] as disowned.
+	Disown(ctx context.Context, resource string) error
+	// ExpectArrival announces an incoming live migration. Without it, the executor would report the resource as stopped
+	// until migrate_from runs. It records that the resource might be active, by adding an [Instance] with an unknown
+	// agent, unless the resource already has an Instance. The record lasts until a new result shows the resource's
+	// state. The resource's earlier results are kept. While they exist, the resource is not listed in the Strays field
+	// of [Snapshot].
+	ExpectArrival(ctx context.Context, resource string) error
+	// SetUnits replaces the executor's list of resources that might be systemd units. The list holds the agent type of
+	// each configured resource for which [Agent.MayBeUnit] is true, and is kept until the executor exits. The executor
+	// cannot derive the list from its operations, because deleting a resource does not always cause an operation.
+	SetUnits(ctx context.Context, types []string) error
 	// Watch subscribes to results. The subscription starts with a snapshot, which holds
 	// each operation's latest result and the operations in flight. New results follow.
 	//
@@ -146,7 +164,6 @@ type Snapshot struct {
 	// Strays lists the resources that might be active but have no operation result that shows their state. A call to
 	// Forget or a restart of the executor has erased the results of these resources. A reboot empties the list.
 	Strays []string
-	// Instances lists all resources that may be active. Executors of older releases leave
-	// it empty.
+	// Instances lists all resources that may be active.
 	Instances []Instance
 }

@@ -84,8 +84,7 @@ func (b *Book) onlineTargets(name string) []cleanupTarget {
 		}
 	}
 	for _, remote := range b.Remotes() {
-		if holders := b.Holders(remote); len(holders) == 1 && document.Get(b.NodeState(remote), "in_ccm") == "true" &&
-			b.Speakers.Version() >= 2 {
+		if holders := b.Holders(remote); len(holders) == 1 && document.Get(b.NodeState(remote), "in_ccm") == "true" {
 			list = append(list, cleanupTarget{holders[0], remote})
 		}
 	}

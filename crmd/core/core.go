@@ -42,8 +42,6 @@ type Core struct {
 	// sent. A message's age cannot be judged by when this controller reads the message, because the message might have
 	// waited in a backlog.
 	votedAfter time.Duration
-	// replacesDCUntil is the time until which this node tries to replace a DC that runs an older release.
-	replacesDCUntil time.Duration
 }
 
 // New returns a controller in the starting state.
@@ -79,7 +77,6 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 		if c.dc != nil {
 			c.proceedAsDC()
 		}
-		c.replaceOlderDC()
 	}
 	return v.Take()
 }

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/outage"
@@ -263,8 +262,7 @@ func (c *Core) requestOwnFencing(names string) {
 }
 
 // reportDaemons logs any change in the list of unusable daemons, and asks the DC to write the list to the status
-// section. The write is left to the DC because this node's own CIB daemon might be unusable. If any member runs an
-// older release, the DC might not understand the request, so this node then also writes the list itself.
+// section. The write is left to the DC because this node's own CIB daemon might be unusable.
 func (c *Core) reportDaemons(names string) {
 	v, d := c.view, c.daemons
 	switch {
@@ -283,13 +281,7 @@ func (c *Core) reportDaemons(names string) {
 	if c.hasCIBOutage() {
 		report.Held = c.node.HeldResources()
 	}
-	v.SendSince(wire.OutageSince, &wire.Message{Outage: report})
-	canWrite := !slices.Contains(strings.Fields(names), string(step.CIBDaemon))
-	if v.Speakers.Version() < wire.OutageSince && canWrite && names != c.daemonsInStatus() {
-		v.Emit(step.Attr{Token: v.NextToken(), Up: cib.AttrUpdate{
-			Node: v.Cfg.Name, Name: crmd.AttrUnusableDaemons, Value: names, Delete: names == "",
-		}})
-	}
+	v.Send(&wire.Message{Outage: report})
 }
 
 // hasCIBOutage reports whether the local CIB daemon is down, hung or crashing. If so, this controller's copy of

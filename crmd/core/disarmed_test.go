@@ -11,23 +11,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
-	"github.com/quorate/quorate/crmd/wire"
 )
-
-// imitateFirstRelease makes a node behave like the first release: it announces wire
-// version 1, arms no watchdog and records no watchdog state.
-func (c *cluster) imitateFirstRelease(n *simNode) {
-	n.noWatchdog = true
-	c.dropWrite = func(by *simNode, req cib.Request) bool {
-		return by == n && strings.Contains(string(req.Data), fencing.WatchdogNote)
-	}
-	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool {
-		if from == n && m.JoinRequest != nil {
-			m.JoinRequest.Speaks = wire.Speaks{}
-		}
-		return false
-	}
-}
 
 func (c *cluster) wantWatchdog(uuid string, timeout time.Duration, note string) {
 	c.t.Helper()
@@ -57,42 +41,5 @@ func TestCleanShutdownRecordsWatchdogAsDisarmed(t *testing.T) {
 		c.restartStack(i)
 		c.runFor(10 * time.Second)
 		c.wantWatchdog(uuid, 5*time.Second, "/dev/watchdog")
-	}
-}
-
-func TestDowngradedNodeIsNotFencedByWatchdog(t *testing.T) {
-	downgrades := map[string]func(c *cluster){
-		"after a clean shutdown": func(c *cluster) {
-			c.requestShutdown(2)
-			c.runFor(5 * time.Second)
-			c.imitateFirstRelease(c.nodes[2])
-			c.restartStack(2)
-		},
-		"after a crash": func(c *cluster) {
-			c.crash(2)
-			c.runFor(time.Minute)
-			c.imitateFirstRelease(c.nodes[2])
-			c.boot(2)
-		},
-		"without leaving the ring": func(c *cluster) {
-			c.imitateFirstRelease(c.nodes[2])
-			c.nodes[2].feeds++ // cancels the countdown of the simulated watchdog
-			c.killCRM(2, 100*time.Millisecond)
-		},
-	}
-	for name, downgrade := range downgrades {
-		t.Run(name, func(t *testing.T) {
-			c := formedCluster(t, 1, watchdogConfig())
-			c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
-			c.runFor(5 * time.Second)
-			downgrade(c)
-			c.runFor(time.Minute)
-			c.killCRM(2, time.Hour)
-			c.split(map[int]int{2: 1})
-			c.runFor(time.Minute)
-			if on := c.runningOn("r0"); on != "node3" {
-				c.fatalf("r0 runs on %q, want node3, which cannot be fenced", on)
-			}
-		})
 	}
 }

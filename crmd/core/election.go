@@ -76,7 +76,7 @@ func (c *Core) ownVote() *wire.Vote {
 		vote.BootAge = v.Cfg.BootAge + vote.Uptime
 	}
 	// The controller with the longest uptime wins the election. A node that wants to avoid the DC role therefore
-	// reports an uptime of zero or less. This technique works with controllers of every release.
+	// reports an uptime of zero or less.
 	switch why := c.unfitReason(); why {
 	case "":
 	case reasonRecentOutage:
@@ -86,7 +86,6 @@ func (c *Core) ownVote() *wire.Vote {
 	default:
 		vote.Uptime, vote.DC = -1, false
 	}
-	c.preferOverOlderReleases(vote)
 	return vote
 }
 
@@ -200,11 +199,10 @@ func (c *Core) unfitReason() string {
 
 // shouldLeaveEarly reports whether this node should give up the DC role so that it can finish its shutdown. A DC leaves
 // only when all actions and fencings have ended, which can take any length of time. It keeps the role if the work
-// depends on it: it owes notifications, its vote is needed for quorum, or no other member stays and can be the DC. It
-// also keeps the role while a member runs an older release, whose DC would disregard the running actions.
+// depends on it: it owes notifications, its vote is needed for quorum, or no other member stays and can be the DC.
 func (c *Core) shouldLeaveEarly() bool {
 	v := c.view
-	if !c.node.IsShutdownHeldUp() || v.Speakers.Version() < wire.AdoptionSince || c.dc != nil && c.dc.IsNotifying() {
+	if !c.node.IsShutdownHeldUp() || c.dc != nil && c.dc.IsNotifying() {
 		return false
 	}
 	decidesQuorum := func(n messaging.Node) bool {
@@ -280,64 +278,4 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 		c.dc = nil
 		v.Seen.IgnoreResults()
 	}
-}
-
-// These constants let an upgraded node take over the DC role from a node that runs an older
-// release. The takeover happens during a rolling upgrade, if fencing is enabled and
-// no-quorum-policy is "freeze".
-//
-// The takeover avoids a problem in older schedulers. With fencing enabled and the policy "freeze", a node without
-// quorum refuses to start resources. An older scheduler would still try to move a resource to such a node: the resource
-// would stop on its old node and then not start on the new one.
-//
-// To win the election, the upgraded node casts a vote that nodes of every release rank first.
-
-const (
-	// frozenMovesSince is the first protocol version in which a DC does not move resources within a frozen partition.
-	frozenMovesSince = 3
-	// preferredFeatureSet is a fake feature set that makes a vote win, because the election prefers the lowest
-	// feature set. It appears only in votes. A join request carries the real feature set.
-	preferredFeatureSet = "0"
-)
-
-// outranksOlderReleases reports whether this node should be the DC rather than a node of an older release.
-func (c *Core) outranksOlderReleases() bool {
-	o := c.view.Options
-	return o.Text("no-quorum-policy") == "freeze" && o.Bool("stonith-enabled") && c.unfitReason() == ""
-}
-
-func (c *Core) followsOlderDC() bool {
-	version := c.view.Speakers.NewestOf(c.view.DC)
-	return c.dc == nil && version > 0 && version < frozenMovesSince
-}
-
-// preferOverOlderReleases changes this node's vote so that the vote beats those of nodes that
-// run older releases. It does so only if the cluster options require an upgraded DC (see
-// outranksOlderReleases).
-//
-// The method changes the vote even if the current DC is going to win this election. The reason is that the same votes
-// decide the successor when that DC leaves.
-func (c *Core) preferOverOlderReleases(vote *wire.Vote) {
-	// A node that has just booted is often alone in its ring, and is therefore its own DC. When such a node joins
-	// the cluster, it must not displace the cluster's DC.
-	isNewcomer := c.dc != nil && !c.view.Settled
-	if !isNewcomer && c.outranksOlderReleases() {
-		vote.FeatureSet = preferredFeatureSet
-		// The election favors the current DC. To beat the DC's vote, this node must therefore claim in its own
-		// vote that it is a DC too.
-		vote.DC = vote.DC || c.followsOlderDC() && c.view.Now.Mono < c.replacesDCUntil
-	}
-}
-
-// replaceOlderDC starts an election if the DC runs an older release and this node should take over the role. While
-// the partition has quorum, the election is postponed until the DC is idle.
-func (c *Core) replaceOlderDC() {
-	v := c.view
-	isDue := v.Now.Mono >= c.replacesDCUntil && (c.dcState.Idle || !v.Quorum.Quorate)
-	if !isDue || !c.followsOlderDC() || !v.Election.Decided() || !c.node.Joined() || !c.outranksOlderReleases() {
-		return
-	}
-	c.replacesDCUntil = v.Now.Mono + handoverInterval
-	v.Log(step.Info, "taking over the dc role, because the current DC runs an older release and no-quorum-policy is freeze")
-	v.Send(&wire.Message{NewRound: &wire.NewRound{Round: v.Cfg.NewID()}})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // This test checks that the cluster finds a running service after a restart of the cluster stack, even if the
-// executor's journal lists no resources. The executor of Quorate's second release (70c3bf3) leaves such an empty
+// executor's journal lists no resources. The executor of release 70c3bf3 leaves such an empty
 // journal when it stops. The service r0 keeps running on node1 during the restart. The simulation fails the test
 // if r0 is started on a second node.
 func TestRunningServiceIsFoundDespiteEmptyJournal(t *testing.T) {

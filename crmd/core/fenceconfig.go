@@ -15,7 +15,7 @@ import (
 func (c *Core) announceFenceConfig() {
 	v := c.view
 	hasChanged := v.FenceConfig.Observe(v.Root, v.Version)
-	if hasChanged && len(v.Members) > 1 && v.Speakers.Version() >= wire.FenceConfigSince {
+	if hasChanged && len(v.Members) > 1 {
 		v.Send(&wire.Message{FenceConfig: &wire.FenceConfig{AdminEpoch: v.Version.AdminEpoch, Epoch: v.Version.Epoch}})
 	}
 }

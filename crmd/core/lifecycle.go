@@ -177,9 +177,8 @@ func (c *Core) reconcile(replaced bool) {
 func (c *Core) reconcileAccess(r *nodes.Record, state *etree.Element, isDown, replaced bool) {
 	v := c.view
 	unfenced := v.Seen.Attr(r.ID, nodes.UnfencedAttr)
-	// The cut_off attribute says that the node was fenced from storage. It might be stale,
-	// because a DC that runs an older release does not clear it. Trust the attribute only in
-	// these cases:
+	// The cut_off attribute says that the node was fenced from storage. It might be stale, because a DC of
+	// release 70c3bf3 did not clear it. Trust the attribute only in these cases:
 	//   - The node is down and has no resource history, so it has not rejoined.
 	//   - The CIB says that the node's last unfencing has been revoked.
 	if document.Get(state, nodes.CutOffAttr) == "true" && (isDown && !v.HasHistory(r.ID) || unfenced == "0") {

@@ -89,8 +89,7 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 		n := v.Peers.Get(m.Node)
 		n.Seen = true
 		if n.Member != (messaging.MemberID{}) && n.Member.Client < m.Client {
-			// The node has a new controller, although the exit of the previous one has not been reported yet. The
-			// messaging daemon of an older release can deliver the two events in that order.
+			// The node has a new controller, although the exit of the previous one has not been reported yet.
 			c.onMemberLeft(messaging.MemberChange{Member: n.Member, Reason: messaging.ReasonProcDown})
 		}
 		if n.Member.Client <= m.Client {

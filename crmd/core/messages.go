@@ -20,6 +20,9 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 	}
 	c.noteSignOfLife(n)
 	c.recordSenderInfo(from, n, m)
+	if c.view.Speakers.IsIncompatible(from) && !m.IsHandshake() {
+		return
+	}
 	switch {
 	case m.Vote != nil:
 		c.onVote(from, n, m.Vote)
@@ -108,7 +111,6 @@ func (c *Core) recordSenderInfo(from messaging.MemberID, n *peer.Node, m *wire.M
 	case m.Vote != nil:
 		speakers.Heard(from, m.Vote.Speaks)
 		c.identify(n, nodes.Introduction{Boot: m.Vote.BootID, Run: m.Vote.Boot, Uptime: m.Vote.Uptime, BootAge: m.Vote.BootAge})
-		n.Sheds = m.Vote.Max >= 2 // Since protocol version 2, a node without quorum stops its resources on its own.
 	case m.Offer != nil:
 		speakers.Heard(from, m.Offer.Speaks)
 	case m.JoinRequest != nil:

@@ -71,15 +71,12 @@ func (c *Core) nodeNames() map[messaging.NodeID]string {
 // learnName updates a node's name from the node's election vote. The name in the vote overrides the name in the
 // local nodelist, because the nodelist might still contain the name of a machine that has been replaced. If the
 // cluster used that outdated name, it would fence the wrong machine.
-//
-// A node that runs an older release keeps sending its old name after it has been renamed. The name in such a
-// node's vote is therefore used only if this controller knows no name for the node yet.
 func (c *Core) learnName(n *peer.Node, vote *wire.Vote) {
 	v := c.view
 	switch {
 	case n.Name == "":
 		n.Name = vote.Name
-	case vote.Max >= wire.CurrentNameSince && vote.Name != "" && n.ID != v.Cfg.Self && v.Peers.ByName(vote.Name) == nil:
+	case vote.Name != "" && n.ID != v.Cfg.Self && v.Peers.ByName(vote.Name) == nil:
 		v.Log(step.Warn, "a node reports a different name than this node expected; "+
 			"make corosync.conf the same on all nodes and reload it",
 			"node", vote.Name, "was", n.Name, "id", n.ID)

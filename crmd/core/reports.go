@@ -205,10 +205,6 @@ func (c *Core) announceVerdict(report fencing.Event, verdict nodes.Verdict) {
 // storage or network and has not been unfenced yet.
 func (c *Core) noteCutOff(h *wire.FenceHistory) {
 	c.view.InheritCutOffs()
-	if !h.ListsCutOff {
-		c.node.OnFenceHistory()
-		return
-	}
 	if slices.ContainsFunc(h.CutOff, func(name string) bool { return strings.EqualFold(name, c.view.Cfg.Name) }) {
 		c.node.OnListedAsCutOff()
 	}

@@ -4,7 +4,6 @@
 package core
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -40,22 +39,6 @@ func (c *cluster) coldStartWithoutNode3() {
 		c.bootWithoutController(n.i)
 		n.root = stored
 		n.startCRM()
-	}
-}
-
-// imitateSecondRelease makes a node announce wire version 2 and write no node attributes about itself.
-func (c *cluster) imitateSecondRelease(n *simNode) {
-	c.dropWrite = func(by *simNode, req cib.Request) bool { return by == n && req.Section == "nodes" }
-	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool {
-		old := wire.Speaks{Min: 1, Max: 2}
-		switch {
-		case from != n:
-		case m.Vote != nil:
-			m.Vote.Speaks = old
-		case m.JoinRequest != nil:
-			m.JoinRequest.Speaks = old
-		}
-		return false
 	}
 }
 
@@ -104,22 +87,6 @@ func TestColdStartSucceedsWithOneDeadNode(t *testing.T) {
 		c.coldStartWithoutNode3()
 		c.waitFor("recovery", 2*time.Minute, c.allRunning)
 	})
-}
-
-func TestColdStartSucceedsIfTheDeadNodeRanAnOlderRelease(t *testing.T) {
-	sbdConfig := strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1)
-	for config, watcher := range map[string]string{watchdogConfig(): "", sbdConfig: "lrmd"} {
-		c := newCluster(t, 43, 3, config)
-		c.imitateSecondRelease(c.nodes[2])
-		for i, n := range c.nodes {
-			n.sbd.watcher = watcher
-			c.boot(i)
-			c.runFor(5 * time.Second)
-		}
-		c.crash(2)
-		c.coldStartWithoutNode3()
-		c.waitFor("recovery", 2*time.Minute, c.allRunning)
-	}
 }
 
 // This test checks that node1 and node2 start the resources after a cold start without node3. Node3 had shut down

@@ -163,7 +163,7 @@ func (n *simNode) executeRemoteAction(a step.Action) bool {
 	case step.Detach:
 		delete(n.sessions, a.On)
 		return true
-	case step.ExpectArrival: // The modeled remote executor ignores this request, as an older release does.
+	case step.ExpectArrival: // The modeled remote executor ignores this request.
 		return true
 	case step.Execute:
 		on = a.On

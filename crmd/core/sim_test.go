@@ -67,7 +67,7 @@ type cluster struct {
 	// fenceAnswerDelay is the delay between a fence device's action and its answer.
 	fenceAnswerDelay time.Duration
 	reboots          bool // fenced machines reboot soon
-	bootIDs          bool // nodes report boot IDs; false imitates older releases or a shared kernel
+	bootIDs          bool // nodes report boot IDs; false imitates a shared kernel
 	resets           int  // the number of machines that have reset themselves
 	// If devicesLie is set, the fence devices report success without acting. The device named by
 	// deadDevice always times out.

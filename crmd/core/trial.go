@@ -19,8 +19,7 @@ const timerTrial = "trial"
 
 const (
 	// rollbackTakeoverDelay is how long the other controllers wait for the DC to roll back an unconfirmed commit.
-	// After this delay, they roll back the commit themselves, because the DC might run an older release that does
-	// not support rollbacks.
+	// After this delay, they roll back the commit themselves, because the DC might be hung or unable to write.
 	rollbackTakeoverDelay = 3 * time.Second
 	// minRollbackRetry is the initial delay between two attempts to roll back. maxRollbackRetry is the longest delay.
 	minRollbackRetry = time.Second

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// upgradeStack restarts a node's cluster stack with an executor journal in the format of an older release. That
+// upgradeStack restarts a node's cluster stack with an executor journal in the format of release 70c3bf3. That
 // format records only the names of the resources that were left running.
 func (c *cluster) upgradeStack(n *simNode) {
 	n.shutDown()

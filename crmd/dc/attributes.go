@@ -13,7 +13,6 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
-	"github.com/quorate/quorate/pengine/status"
 )
 
 // This file manages the lifetime of transient attributes, which belong to one incarnation of a node. A node that
@@ -77,7 +76,7 @@ func (s *nodeStates) expireAttributes() {
 		}
 		a.Expiry = nodes.Mark{}
 		paths := s.pathsToExpire(n)
-		if n.Online() || len(paths) == 0 && !s.hasUnmarkedTerminate(n) {
+		if n.Online() || len(paths) == 0 {
 			continue
 		}
 		// The CIB might refuse the deletion, for example during a merge. Start another grace period, and retry at its
@@ -86,9 +85,6 @@ func (s *nodeStates) expireAttributes() {
 		a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
 		if s.Stale {
 			continue
-		}
-		if s.hasUnmarkedTerminate(n) {
-			s.markTerminatePending(n)
 		}
 		for _, path := range paths {
 			s.writer.deleteStatus(n.UUID(), path, func(err error) {
@@ -99,26 +95,6 @@ func (s *nodeStates) expireAttributes() {
 		}
 	}
 	s.setExpiryTimer()
-}
-
-// hasUnmarkedTerminate reports whether a node's attribute "terminate" requests fencing and has
-// not been changed to [status.TerminatePending] yet.
-func (s *nodeStates) hasUnmarkedTerminate(n *peer.Node) bool {
-	v := s.Seen.Attr(n.UUID(), status.TerminateAttr)
-	return status.IsFencingRequest(v) && v != status.TerminatePending
-}
-
-// markTerminatePending changes a lost node's attribute "terminate" to [status.TerminatePending], which still requests
-// fencing. The change is needed in case a node with an older release becomes the DC. Such a DC assumes that a lost node
-// with terminate=true has already been fenced. The method only changes an existing attribute. A completed fencing might
-// have just deleted the attribute, and the method must not create it again.
-func (s *nodeStates) markTerminatePending(n *peer.Node) {
-	for nv := range document.All(document.Child(s.NodeState(n.UUID()), "transient_attributes"), "nvpair") {
-		if document.Get(nv, "name") == status.TerminateAttr {
-			s.writer.mergeInto("terminate request of "+n.Name, attributesPath(n),
-				document.New("nvpair", "id", document.ID(nv), "value", status.TerminatePending))
-		}
-	}
 }
 
 func attributesPath(n *peer.Node) string { return view.StatePath(n.UUID(), "transient_attributes") }

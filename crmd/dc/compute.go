@@ -114,6 +114,9 @@ func (t *transitions) blockedBy() string {
 		return "the CIB has refused an update from the DC"
 	case !t.joins.joinsSettled() || (t.State != fsa.PolicyEngine && t.State != fsa.TransitionEngine && t.State != fsa.Idle):
 		return "members are joining"
+	case !t.Options.Bool("stonith-enabled") && slices.ContainsFunc(t.Members, t.Speakers.IsIncompatible):
+		// With fencing, the scheduler fences such a member. Without, it would assume that the member runs nothing.
+		return "a node of an incompatible release may be running resources; stop the cluster on that node"
 	case graceLeft(t.Cluster) > 0:
 		return "waiting for a controller to restart"
 	case isolationWaitLeft(t.Cluster) > 0:

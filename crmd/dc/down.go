@@ -79,7 +79,7 @@ func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 }
 
 // recordCutOffs sets the cut_off attribute in the node_state of each node that was fenced from storage or the
-// network and still needs unfencing. The attribute can be missing because DCs of earlier releases do not write it.
+// network and still needs unfencing. The attribute can be missing because release 70c3bf3 did not write it.
 func (s *nodeStates) recordCutOffs() {
 	for _, n := range s.Peers.All() {
 		isRecorded := document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true"

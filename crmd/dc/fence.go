@@ -87,10 +87,8 @@ func (f *fencer) notePlan(g *graph.Graph) {
 	f.coordinator.NotePlan()
 	f.Fences.KeepFailuresOf(f.planned)
 	f.overtaken.keepOnly(func(target string) bool { return f.planned[target] || f.coordinator.TakesDown(target) })
-	if f.Speakers.Version() >= wire.RecallSince {
-		for _, r := range f.coordinator.RecallUnplanned(f.eligibleRunners()) {
-			f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: r.ID, Why: r.Why}})
-		}
+	for _, r := range f.coordinator.RecallUnplanned(f.eligibleRunners()) {
+		f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: r.ID, Why: r.Why}})
 	}
 	if isFirst {
 		// This is the DC's first transition graph. Any fencing operations that were inherited from a former DC have

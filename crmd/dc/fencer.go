@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -117,7 +116,7 @@ func (f *fencer) eligibleRunners() []fencing.Runner {
 			list = slices.Insert(list, 0, fencing.Runner{Name: n.Name})
 			continue
 		}
-		list = append(list, fencing.Runner{Name: n.Name, SkipsRecords: f.Speakers.NewestOf(n.Member) < wire.RecordsSince})
+		list = append(list, fencing.Runner{Name: n.Name})
 	}
 	return list
 }

@@ -117,7 +117,7 @@ func withFencedMark(c *view.Cluster, a graph.Action) graph.Action {
 }
 
 // checkCertificate returns an error if an action's certificate shows that the action is unsafe. The target node
-// checks the certificate too, but the DC cannot rely on that, because older releases lack the check.
+// checks the certificate again.
 func checkCertificate(a *graph.Action, key string) error {
 	if !a.NeedsCertificate() {
 		return nil
@@ -155,7 +155,7 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 		return
 	}
 	op := a.Attr("CRM_meta_op")
-	if op == "" && t.Speakers.Version() >= 2 {
+	if op == "" {
 		t.deleteLastFailure(a.OnNodeUUID, a.Primitive.ID)
 		t.Send(&wire.Message{Expired: &wire.Expired{Node: a.OnNode, Resource: a.Primitive.ID}})
 		t.schedule("a failure has expired")
@@ -282,8 +282,7 @@ func (t *transitions) onAck(a *wire.Ack) {
 	case !a.OK:
 		t.abandonAction(action, a.Why)
 	case leavesRecord(action):
-		// An acknowledgment does not prove that the operation has succeeded; only a record in the CIB does. Nodes
-		// that run an older release send a positive acknowledgment even for a canceled operation.
+		// An acknowledgment does not prove that the operation has succeeded; only a record in the CIB does.
 		t.abandonAction(action, "the operation ended without a result")
 	default:
 		t.confirm(id, false, false, false)

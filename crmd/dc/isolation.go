@@ -11,7 +11,6 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/view"
 )
 
@@ -28,13 +27,13 @@ func isolationWaitLeft(v *view.Cluster) time.Duration {
 		if !r.Isolated.Set || v.Now.Mono-r.Isolated.At >= v.Cfg.IsolationLimit {
 			continue
 		}
-		left = max(left, r.Isolated.At+stopTime(v, v.Peers.ByUUID(r.ID), v.NodeState(r.ID))-v.Now.Mono)
+		left = max(left, r.Isolated.At+stopTime(v, v.NodeState(r.ID))-v.Now.Mono)
 	}
 	return left
 }
 
 // stopTime returns how long the DC allows an isolated node for stopping its resources one after another.
-func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration {
+func stopTime(v *view.Cluster, state *etree.Element) time.Duration {
 	wait := estimateStops(state)
 	for r := range document.All(state, "lrm_resource") {
 		// The node stops the resources in its guests before it stops the guests.
@@ -42,11 +41,7 @@ func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration
 			wait += estimateStops(v.NodeState(document.ID(r)))
 		}
 	}
-	least := legacyIsolationWait
-	if n != nil && n.Sheds {
-		least = v.Cfg.Isolation
-	}
-	wait = max(wait, least)
+	wait = max(wait, v.Cfg.Isolation)
 	return min(wait, v.Cfg.IsolationLimit)
 }
 
@@ -67,13 +62,8 @@ func estimateStops(state *etree.Element) time.Duration {
 	return total
 }
 
-const (
-	// legacyIsolationWait is the minimum wait for an isolated node that runs Quorate's first release. Such a node
-	// elects its own DC and runs the scheduler before it stops anything.
-	legacyIsolationWait = 500 * time.Millisecond
-	// stopOverhead is the time allowed for recording a stop operation and launching its resource agent.
-	stopOverhead = 40 * time.Millisecond
-)
+// stopOverhead is the time allowed for recording a stop operation and launching its resource agent.
+const stopOverhead = 40 * time.Millisecond
 
 // graceLeft returns how much longer the DC waits for controllers to return to nodes that are still in
 // the ring. A supervisor restarts a dead controller or messaging daemon quickly. Meanwhile the node's

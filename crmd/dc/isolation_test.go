@@ -21,15 +21,15 @@ func TestIsolatedNodeGetsTimeToStopResources(t *testing.T) {
 	}
 	guest := strings.Replace(op("guest", "start", 0, 300), ">", ` class="ocf" provider="pacemaker" type="remote" container="vm">`, 1)
 	for _, tc := range []struct {
-		ops        string
-		old, sheds time.Duration // the expected waits, for a node whose Sheds flag is false and true
+		ops  string
+		want time.Duration
 	}{
-		{"", 500 * time.Millisecond, 120 * time.Millisecond},
-		{op("ip", "start", 0, 100), 500 * time.Millisecond, 240 * time.Millisecond},
-		{op("ip", "start", 0, 300) + op("fs", "start", 0, 500), 1680 * time.Millisecond, 1680 * time.Millisecond},
-		{op("ip", "start", 0, 300) + op("fs", "stop", 0, 500) + op("db", "monitor", 7, 500), 640 * time.Millisecond, 640 * time.Millisecond},
-		{guest, 1680 * time.Millisecond, 1680 * time.Millisecond},
-		{op("db", "start", 0, 20000), 3 * time.Second, 3 * time.Second},
+		{"", 120 * time.Millisecond},
+		{op("ip", "start", 0, 100), 240 * time.Millisecond},
+		{op("ip", "start", 0, 300) + op("fs", "start", 0, 500), 1680 * time.Millisecond},
+		{op("ip", "start", 0, 300) + op("fs", "stop", 0, 500) + op("db", "monitor", 7, 500), 640 * time.Millisecond},
+		{guest, 1680 * time.Millisecond},
+		{op("db", "start", 0, 20000), 3 * time.Second},
 	} {
 		v := view.New(view.DefaultConfig(1, "node1", func() string { return "boot" }))
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="Off"/></cluster_property_set></crm_config></configuration>` +
@@ -41,15 +41,8 @@ func TestIsolatedNodeGetsTimeToStopResources(t *testing.T) {
 		v.Root, v.HaveQuorum, v.Quorum.Quorate = root, true, true
 		v.Nodes.Get("2").Isolated = nodes.MarkAt(0)
 		v.ReadOptions()
-		for _, sheds := range []bool{false, true} {
-			want := tc.old
-			if sheds {
-				want = tc.sheds
-			}
-			v.Peers.Get(2).Sheds = sheds
-			if got := isolationWaitLeft(v); got != want {
-				t.Errorf("the DC waits %v, want %v, after a node (sheds %v) ran\n%s", got, want, sheds, tc.ops)
-			}
+		if got := isolationWaitLeft(v); got != tc.want {
+			t.Errorf("the DC waits %v, want %v, after a node ran\n%s", got, tc.want, tc.ops)
 		}
 	}
 }

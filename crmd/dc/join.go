@@ -110,11 +110,10 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 	if !j.round.Request(from, r.JoinID) {
 		return
 	}
-	j.speaks[from] = r.Speaks
 	j.states.cancelExpiry(n, r)
 	ack := &wire.JoinAck{JoinID: r.JoinID, To: from, OK: true}
 	why := whyIncompatible(r.FeatureSet)
-	if refusal := r.Refusal(n.Name); why == "" && refusal != "" {
+	if refusal := r.Refusal(n.Name); refusal != "" {
 		why = n.Name + " " + refusal
 	}
 	if why != "" {

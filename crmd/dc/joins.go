@@ -29,7 +29,6 @@ type joins struct {
 	round       *join.Round
 	late        map[messaging.MemberID]lateMember        // members that have not joined in time
 	features    map[messaging.MemberID]string            // the feature set of each member
-	speaks      map[messaging.MemberID]wire.Speaks       // the wire versions of each member
 	recorded    map[messaging.MemberID]int               // the ID of the last join that saved each member's history
 	registering map[messaging.MemberID]int               // the join ID of each member whose CIB entry is being written
 	unwritten   map[messaging.MemberID]*wire.JoinConfirm // histories that were reported, but are not in the CIB yet
@@ -88,7 +87,6 @@ func newJoins(c *view.Cluster, onOffer func()) *joins {
 		round:       join.New(0),
 		late:        map[messaging.MemberID]lateMember{},
 		features:    map[messaging.MemberID]string{},
-		speaks:      map[messaging.MemberID]wire.Speaks{},
 		recorded:    map[messaging.MemberID]int{},
 		registering: map[messaging.MemberID]int{},
 		unwritten:   map[messaging.MemberID]*wire.JoinConfirm{},
@@ -169,19 +167,11 @@ func (j *joins) hasFailedToJoin(m messaging.MemberID) bool {
 	return j.late[m].state == lateFailed && n != nil && !j.Record(n).Is(nodes.CutOff, nodes.Fenced)
 }
 
-// isFirstRelease reports whether a member runs Quorate's first release. Such a member states in its join request
-// that it supports only version 1 of the wire protocol.
-func (j *joins) isFirstRelease(m messaging.MemberID) bool {
-	speaks, known := j.speaks[m]
-	return known && speaks.Max < 2
-}
-
 // forgetMember drops all state of a member that has left the process group.
 func (j *joins) forgetMember(m messaging.MemberID) {
 	j.round.Remove(m)
 	delete(j.late, m)
 	delete(j.features, m)
-	delete(j.speaks, m)
 	delete(j.recorded, m)
 	delete(j.registering, m)
 	delete(j.unwritten, m)

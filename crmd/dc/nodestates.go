@@ -33,7 +33,6 @@ type nodeStates struct {
 
 // stateJoins lists the methods of [joins] that [nodeStates] calls.
 type stateJoins interface {
-	isFirstRelease(m messaging.MemberID) bool
 	isWaived(m messaging.MemberID) bool
 	phase(m messaging.MemberID) join.Phase
 	restoreMembers()

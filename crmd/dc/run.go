@@ -125,24 +125,12 @@ func (t *transitions) nodeLimit() int {
 	if n := t.Options.Int("node-action-limit"); n > 0 {
 		return n
 	}
-	if t.Speakers.Version() < queueAwareSince {
-		return unqueuedNodeLimit
-	}
 	return defaultNodeLimit
 }
 
-const (
-	// defaultNodeLimit is the number of actions that the DC runs at once on each node if node-action-limit is not
-	// set. Each executor also limits its own load according to its number of processors.
-	defaultNodeLimit = 8
-	// unqueuedNodeLimit is a limit on concurrent actions per node. It is so low that no executor has to queue an
-	// action. A DC that runs an older release counts an action's time in the queue toward the action's timeout. The
-	// current DC therefore uses this limit instead of defaultNodeLimit as long as an older node could become the DC.
-	unqueuedNodeLimit = 4
-	// queueAwareSince is the first protocol version in which the DC allows for the time that an action spends in
-	// the executor's queue.
-	queueAwareSince = 3
-)
+// defaultNodeLimit is the number of actions that the DC runs at once on each node if node-action-limit is not set. Each
+// executor also limits its own load according to its number of processors.
+const defaultNodeLimit = 8
 
 // onStep handles a progress report from the transition engine, such as a request to run an
 // action.

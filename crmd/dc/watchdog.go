@@ -35,10 +35,7 @@ func (s *nodeStates) clearWatchdogs() {
 
 // whyDisarmed returns why a node cannot have an armed watchdog, or "" if it may have one.
 func (s *nodeStates) whyDisarmed(n *peer.Node) string {
-	switch {
-	case n.Online() && s.joins.isFirstRelease(n.Member):
-		return "the node runs a release that does not arm a watchdog"
-	case !n.Online() && s.Record(n).Is(nodes.Detached, nodes.Stopped, nodes.Booting):
+	if !n.Online() && s.Record(n).Is(nodes.Detached, nodes.Stopped, nodes.Booting) {
 		return "the node has not armed its watchdog since it last shut down"
 	}
 	return ""

@@ -59,13 +59,14 @@ type Observer interface {
 
 // Config holds the dependencies of an [Engine].
 type Config struct {
-	Core   view.Config
-	Bus    messaging.Bus
-	Store  cib.Store
-	Exec   lrmd.Executor
-	Policy pengine.Engine
-	Engine transition.Engine
-	Fencer Fencer
+	Core     view.Config
+	Bus      messaging.Bus
+	Detector messaging.Detector
+	Store    cib.Store
+	Exec     lrmd.Executor
+	Policy   pengine.Engine
+	Engine   transition.Engine
+	Fencer   Fencer
 	// Vouch tells the executor whether the node may keep running if it loses its SBD disks. It returns the
 	// name of the program that watches those disks.
 	Vouch func(context.Context, lrmd.Standing) (string, error)
@@ -170,9 +171,7 @@ func (e *Engine) Run(parent context.Context) error {
 	e.wg.Go(func() { e.watchExecutor(ctx) })
 	e.wg.Go(func() { e.runSender(ctx) })
 	e.wg.Go(func() { e.runWriter(ctx) })
-	if detector, ok := e.cfg.Bus.(messaging.Detector); ok {
-		e.wg.Go(func() { e.watchSilence(ctx, detector) })
-	}
+	e.wg.Go(func() { e.watchSilence(ctx) })
 	if e.cfg.Ping != nil {
 		for _, daemon := range step.Daemons() {
 			e.wg.Go(func() { e.watchDaemon(ctx, daemon) })
@@ -280,11 +279,11 @@ func (e *Engine) executeAction(a step.Action) {
 		e.enqueueJob(x.On, x.Resource, func(m *executorConn) { e.forget(m, x) })
 	case step.ExpectArrival:
 		e.enqueueJob(x.On, x.Resource, func(m *executorConn) {
-			e.inform(m, "a migration", func() error { return lrmd.ExpectArrival(m.ctx, m.Executor, x.Resource) })
+			e.inform(m, "a migration", func() error { return m.ExpectArrival(m.ctx, x.Resource) })
 		})
 	case step.SetUnits:
 		e.enqueueJob(x.On, "", func(m *executorConn) {
-			e.inform(m, "the configured systemd units", func() error { return lrmd.SetUnits(m.ctx, m.Executor, x.Types) })
+			e.inform(m, "the configured systemd units", func() error { return m.SetUnits(m.ctx, x.Types) })
 		})
 	case step.Metadata:
 		if m := e.machines[x.On]; m != nil {

@@ -78,7 +78,7 @@ func (l *testCluster) start(id messaging.NodeID) *testNode {
 		return fmt.Sprintf("%08d-0000-4000-8000-%012d", id, ids)
 	})
 	n.eng = New(Config{
-		Core: cfg, Bus: l.net.Bus(id, n.name), Store: store, Exec: n.exec, Policy: inProcessScheduler{},
+		Core: cfg, Bus: l.net.Bus(id, n.name), Detector: absentDetector{}, Store: store, Exec: n.exec, Policy: inProcessScheduler{},
 		Engine: runner.New(runner.Config{Clock: clock.Runtime(), Log: log}), Fencer: noFencer{},
 		Clock: clock.Runtime(), Log: log, Observer: NewMetrics(prometheus.NewRegistry()),
 	})
@@ -429,7 +429,19 @@ func (f *fakeExecutor) Metadata(context.Context, lrmd.Agent) (string, error) {
 func (f *fakeExecutor) Agents(context.Context, string, string) ([]string, error) { return nil, nil }
 func (f *fakeExecutor) Providers(context.Context, string) ([]string, error)      { return nil, nil }
 func (f *fakeExecutor) Classes(context.Context) ([]string, error)                { return nil, nil }
-func (f *fakeExecutor) Close() error                                             { return nil }
+func (f *fakeExecutor) Disown(ctx context.Context, resource string) error {
+	return f.Forget(ctx, resource)
+}
+func (f *fakeExecutor) ExpectArrival(context.Context, string) error { return nil }
+func (f *fakeExecutor) SetUnits(context.Context, []string) error    { return nil }
+func (f *fakeExecutor) Close() error                                { return nil }
+
+// An absentDetector refuses to watch for silent members.
+type absentDetector struct{ messaging.Detector }
+
+func (absentDetector) WatchSilence(context.Context) (messaging.SilenceWatch, error) {
+	return nil, messaging.ErrClosed
+}
 
 type fakeWatch struct {
 	snap lrmd.Snapshot

@@ -36,11 +36,10 @@ type evidenceQuery struct {
 	ended chan struct{}
 }
 
-// watchSilence delivers each list of silent members to the state machine. A messaging daemon of an older release refuses
-// the watch, but it may be replaced at any time.
-func (e *Engine) watchSilence(ctx context.Context, detector messaging.Detector) {
+// watchSilence delivers each list of silent members to the state machine.
+func (e *Engine) watchSilence(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
-		if w, err := detector.WatchSilence(ctx); err == nil {
+		if w, err := e.cfg.Detector.WatchSilence(ctx); err == nil {
 			var last []messaging.Silence
 			for list, err := w.Next(ctx); err == nil; list, err = w.Next(ctx) {
 				attempt, last = 0, list
@@ -131,13 +130,9 @@ func (e *Engine) awaitQueries(queries []evidenceQuery) {
 }
 
 func (e *Engine) reportGone(found messaging.Evidence) {
-	detector, ok := e.cfg.Bus.(messaging.Detector)
-	if !ok {
-		return
-	}
 	ctx, cancel := context.WithTimeout(e.ctx, reportTimeout)
 	defer cancel()
-	switch err := detector.ReportGone(ctx, found); {
+	switch err := e.cfg.Detector.ReportGone(ctx, found); {
 	case errors.Is(err, messaging.ErrStale):
 		e.cfg.Log.Debug("the evidence about a silent node came too late", "node", found.Node, "evidence", found.Source)
 	case err != nil:

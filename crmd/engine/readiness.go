@@ -70,6 +70,3 @@ func (r readiness) Collect(ch chan<- prometheus.Metric) {
 		ch <- prometheus.MustNewConstMetric(r.broken, prometheus.GaugeValue, float64(min(len(n.Fault), 1)), n.Node)
 	}
 }
-
-// AgentFencer is the name that [fencer.Fencer] had in the first release.
-type AgentFencer = fencer.Fencer

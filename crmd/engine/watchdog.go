@@ -37,8 +37,7 @@ func (e *Engine) feed(x step.Feed) {
 	if x.IfQuorate || e.holdsLocks() {
 		// Do not feed the watchdog unless the messaging daemon confirms quorum. A daemon that
 		// has not formed a ring yet counts as having no quorum, even if this node's watchdog
-		// lease is still valid. The lease is not enough because the DC might run an older
-		// release, which does not wait for leases to expire.
+		// lease is still valid.
 		if !e.confirmsQuorum(ctx) {
 			e.cfg.Log.Error("not feeding the watchdog because this node may be running resources without quorum",
 				"resets_within", x.Timeout)

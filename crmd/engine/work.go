@@ -154,7 +154,7 @@ func (m *executorConn) repeatCancellations(op lrmd.Op) error {
 func (e *Engine) forget(m *executorConn, x step.ForgetRsc) {
 	err := e.withRetries(m, func() error {
 		if x.Disown {
-			return lrmd.Disown(m.ctx, m.Executor, x.Resource)
+			return m.Disown(m.ctx, x.Resource)
 		}
 		return m.Forget(m.ctx, x.Resource)
 	})
@@ -163,8 +163,7 @@ func (e *Engine) forget(m *executorConn, x step.ForgetRsc) {
 }
 
 // inform sends the executor a request whose answer the state machine does not need. If the
-// request fails, inform merely logs the error. Failures are expected, because executors of
-// older releases reject these requests.
+// request fails, inform merely logs the error.
 func (e *Engine) inform(m *executorConn, subject string, send func() error) {
 	if err := e.withRetries(m, send); err != nil {
 		e.cfg.Log.Info("cannot inform an executor", "about", subject, "error", err)

@@ -77,10 +77,6 @@ type Runner struct {
 	// Born is the time when the node's latest reboot was noticed, or 0. The field is used only if
 	// [Coordinator.Observe] is nil.
 	Born time.Duration
-	// SkipsRecords is set if the node might run an older release. Before running a watchdog or
-	// SBD device, a node must check the CIB's record of whether the target is able to reset
-	// itself. Older releases skip that check.
-	SkipsRecords bool
 }
 
 // A Run is a command that tells a node to run a fence device.

@@ -110,7 +110,7 @@ func (d *Device) IsHeuristic() bool { return fenceparam.IsHeuristic(d.Agent) }
 
 // MayName reports whether a successful result of the given fencing level could name the device with the given ID. A
 // result normally names the level's first device, but skips heuristics (devices that only check a condition). A result
-// from an older release names the very first device, even if it is a heuristic.
+// that release 70c3bf3 left in the history names the very first device, even if it is a heuristic.
 func MayName(level []Device, id string) bool {
 	at := slices.IndexFunc(level, func(d Device) bool { return d.ID == id || !d.IsHeuristic() })
 	return at >= 0 && level[at].ID == id

@@ -16,7 +16,7 @@ func TestHistoryFromAnotherNodeIsNotProofOfFencing(t *testing.T) {
 		t.Fatal("the member does not report the result")
 	}
 	dc.Hear(member.Shown(""))
-	if !dc.Record(0, Event{ID: "x", State: StateFailed}) || dc.Fenced("") {
+	if !dc.Record(0, Event{ID: "x", State: StateFailed}) || slices.ContainsFunc(dc.results, func(e Event) bool { return e.State == StateSuccess }) {
 		t.Error("a result that was only reported affects a decision")
 	}
 	if !slices.Equal(dc.Shown(""), member.Shown("")) {

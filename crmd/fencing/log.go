@@ -55,7 +55,7 @@ type Event struct {
 type Attempt struct {
 	ID, Op                       string // the IDs of the run and of its operation
 	Node, Device, Target, Action string
-	Digest                       string // see [Run]; empty if the order was not seen, or came from an older release
+	Digest                       string // see [Run]; empty if the order was not seen
 	Timeout, Delay               time.Duration
 	IfAbsent, IfUnusable         bool // see [Run]
 	IfNoQuorum                   bool // see [Run]
@@ -468,16 +468,6 @@ func (l *Log) Clear(target string) {
 
 func matchesTarget(e Event, target string) bool {
 	return target == "" || target == "*" || strings.EqualFold(target, e.Target)
-}
-
-// Fenced reports whether one of the latest results is a successful fencing of the target.
-//
-// Deprecated: The result may be about an earlier boot of the target. Do not use it to
-// decide that fencing can be skipped.
-func (l *Log) Fenced(target string) bool {
-	return slices.ContainsFunc(l.results, func(e Event) bool {
-		return e.State == StateSuccess && e.Action != "on" && !e.Back && strings.EqualFold(e.Target, target)
-	})
 }
 
 // Pause returns how long the cluster has to wait before it repeats an action against a target, and the number of

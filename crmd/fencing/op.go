@@ -191,26 +191,20 @@ func (l *level) advance() {
 type devicePath struct{ node, device string }
 
 // pickRunner chooses the node that runs a step. It prefers nodes on which the device is started, avoids those on which
-// its latest run has timed out, and otherwise follows the order of runners. There are three special cases.
+// its latest run has timed out, and otherwise follows the order of runners. There are two special cases.
 //
 // For a step that restores the power, the first choice is the node that switched the power
 // off. That node is known to reach the device, which matters because an "on" step that times
 // out is not repeated.
 //
-// For watchdog and SBD fencing, nodes of older releases are avoided, because they do not check
-// that the target is able to reset itself. If that check fails on a newer node, the step is
-// not tried elsewhere.
-//
 // The target itself is chosen only for an unfencing, or if no other runner is eligible for the
 // step. The target never runs the "on" step that would undo its own fencing.
 func (l *level) pickRunner(st *step, target string, runners []Runner, timedOut map[devicePath]bool) (string, bool) {
-	const self = 4
+	const self = 3
 	rank := func(r Runner) int {
 		switch {
 		case strings.EqualFold(r.Name, target):
 			return self
-		case st.needsEvidence() && r.SkipsRecords:
-			return 3
 		case st.lenient && l.hasRun(st.device, r.Name):
 			return -1
 		case timedOut[devicePath{r.Name, st.device.ID}]:
@@ -393,7 +387,7 @@ func (o *op) seekStep(device, action string) {
 			if at != l.at {
 				l.at, l.tried, l.worked = at, map[string]bool{}, true
 			}
-			// Keep the skipped levels for later. A DC of an older release tries the levels in a different order.
+			// Keep the skipped levels for later. This node cannot be sure that the former DC has tried them.
 			o.levels = slices.Concat(o.levels[i:], o.levels[:i])
 			o.moveLastResortsToEnd()
 			return

@@ -78,8 +78,7 @@ func (l *Log) ClientAsksForPowerOff(target string) bool {
 }
 
 // AwaitsFirstDevice reports whether an operation is pending and none of its devices has succeeded yet. Heuristic
-// devices are ignored. The method returns false if the DC has not announced the operation yet. That case arises if
-// the DC runs an older release, because older releases start the first device before they announce the operation.
+// devices are ignored. The method returns false if this node has not seen the operation announced.
 func (l *Log) AwaitsFirstDevice(op string, isHeuristic func(device string) bool) bool {
 	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op }) &&
 		!slices.ContainsFunc(l.attemptsOf(op), func(a attempt) bool { return a.answer != nil && a.answer.OK && !isHeuristic(a.Device) })

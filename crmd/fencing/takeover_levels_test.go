@@ -151,8 +151,8 @@ func TestOutletIsRestoredAfterRunnerIsLost(t *testing.T) {
 	}
 }
 
-// A DC of an older release repeats the first level. Its successor must try the second level before the watchdog.
-func TestSuccessorOfOlderDCKeepsWatchdogLast(t *testing.T) {
+// The former DC has repeated the first level. Its successor must try the second level before the watchdog.
+func TestSuccessorKeepsWatchdogLastAfterARepeatedLevel(t *testing.T) {
 	r := newTakeoverRun(t, "a", "c", "dog")
 	r.log.Record(0, Event{ID: "f1", Target: "node1", Action: "reboot", Client: "crmd", Origin: "node2", State: StatePending})
 	for _, node := range []string{"node2", "node3"} {

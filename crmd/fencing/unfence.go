@@ -198,8 +198,8 @@ func (l *Log) IsReboot(op string) bool {
 // NeedsQuorum reports whether quorum is required to run the action "on" of a device for the given operation.
 // Quorum is required if the operation is an unfencing that the cluster itself requested.
 //
-// If the DC runs an older release, the requester is unknown, because older releases start the device before they
-// announce the operation. In that case, quorum is required if the device is an unfencing device.
+// If this node has not seen the operation announced, the requester is unknown. In that case, quorum is required if
+// the device is an unfencing device.
 func (l *Log) NeedsQuorum(op string, device Device) bool {
 	for _, e := range l.pendingOps() {
 		if e.ID == op {

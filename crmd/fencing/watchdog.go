@@ -27,8 +27,7 @@ const (
 	// WatchdogNote names the watchdog, or says why there is none.
 	WatchdogNote = "watchdog-note"
 	// WatchdogLease is how long the node may keep feeding its watchdog after the other
-	// nodes last heard from it. The unit is milliseconds. Earlier releases do not set this
-	// attribute.
+	// nodes last heard from it. The unit is milliseconds.
 	WatchdogLease = "watchdog-lease-ms"
 )
 
@@ -90,8 +89,7 @@ func Lease(state *etree.Element) time.Duration {
 // These constants describe the node_state attribute that names a node's SBD watcher. The attribute is set only if
 // a fence device uses SBD disks.
 const (
-	// MailboxWatcher names the program that watches the node's slots on the SBD disks. Earlier releases do not set
-	// it.
+	// MailboxWatcher names the program that watches the node's slots on the SBD disks.
 	MailboxWatcher = "sbd"
 	// NoWatcher is the value of [MailboxWatcher] if no program watches the slots.
 	NoWatcher = "none"

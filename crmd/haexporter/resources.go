@@ -75,7 +75,7 @@ func (c *Collector) addConditions(ctx context.Context, s *scrape) {
 	began := c.cfg.Now()
 	conditions, err := readings.Fetch[readings.Conditions](ctx, c.cfg.Socket(readings.ConditionsSocket))
 	if errors.Is(err, fs.ErrNotExist) {
-		return // The daemon is stopped, or belongs to an older release.
+		return // The daemon is stopped.
 	}
 	s.addOutcome("conditions", c.cfg.Now().Sub(began), err == nil && !conditions.Failed)
 	for _, r := range conditions.Resources {

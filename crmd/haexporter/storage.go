@@ -24,7 +24,7 @@ func (c *Collector) addStorage(ctx context.Context, s *scrape) {
 	storage, err := readings.Fetch[readings.Storage](ctx, c.cfg.Socket(readings.StorageSocket))
 	took := c.cfg.Now().Sub(began)
 	if errors.Is(err, fs.ErrNotExist) {
-		return // The executor is stopped, or belongs to an older release.
+		return // The executor is stopped.
 	}
 	if err != nil {
 		s.addOutcome("sbd", took, false)

@@ -13,8 +13,8 @@ import (
 )
 
 // This test checks that the scheduler ignores stale annotations in an operation record.
-// Annotations are extra XML attributes that older releases do not know. When an older release
-// writes a new operation into the record, it leaves the annotations of the previous operation
+// Annotations are extra XML attributes that release 70c3bf3 did not know. When that release
+// wrote a new operation into the record, it left the annotations of the previous operation
 // in place. If the scheduler trusted those annotations, it would conclude that the parameters
 // had changed, and would restart the instance again and again.
 func TestStaleAttributesInAnOperationRecordAreIgnored(t *testing.T) {

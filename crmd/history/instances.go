@@ -61,7 +61,7 @@ func (n *Node) WasArrivalStopped(id string) bool {
 
 // ActiveList lists the resources that may be active on this node. The result has the format of [activelist.Attr]. The
 // arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, for
-// example because an older release has left it running.
+// example because a journal of release 70c3bf3 lists only its name.
 //
 // A failed probe alone does not put a resource on the list. An administrator can therefore get rid of a probe failure
 // by setting resource-discovery=never and running a cleanup.

@@ -26,7 +26,7 @@ func TestMigrationStepsAreLinkedByTransitionKey(t *testing.T) {
 		t.Fatalf("the restored record does not name its migrate_to: %v", stored.Attr)
 	}
 
-	// Simulate a second migration that an older release records. Older releases do not store the transition key of
+	// Simulate a second migration that release 70c3bf3 recorded. It did not store the transition key of
 	// the migrate_to action in the migrate_from record. The CIB merges the new record into the stored record.
 	later := n.Add(result("2:9:0:"+dc, nil), OriginUpdate, nil)[0]
 	if document.Get(later, "op-digest") != document.Get(stored, "op-digest") {

@@ -307,8 +307,8 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	}
 	snap.Instances = slices.Clone(snap.Instances)
 	for at, i := range snap.Instances {
-		// The executor does not know the role of a service that was started under an older release. Take the role
-		// of such a service from the CIB.
+		// The executor does not know the role of a service that it knows only by name, for example from a journal of
+		// release 70c3bf3. Take the role of such a service from the CIB.
 		if !i.Known() && MayBePromoted(old[i.Resource+"_last_0"]) {
 			snap.Instances[at].Promoted = true
 		}
@@ -352,8 +352,8 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 // restoreResult adds an operation result to the history. The argument "old" holds the records
 // that are already in the CIB. If an old record describes the same execution, restoreResult
 // prefers it to the newly built record. However, the new record wins if it contains the
-// promoted role or the start parameters and the old record does not. Records from older
-// releases lack both.
+// promoted role or the start parameters and the old record does not. Records that release 70c3bf3
+// wrote lack both.
 func (n *Node) restoreResult(res lrmd.Result, old map[string]*etree.Element) {
 	if res.Status == lrmd.StatusCancelled {
 		return

@@ -12,7 +12,7 @@ import (
 )
 
 // This test checks that a promoted instance keeps its role after a failed probe, even if the instance was started
-// under an older release. The executor does not know the role of such an instance, so only the CIB shows the role.
+// under release 70c3bf3. The executor does not know the role of such an instance, so only the CIB shows the role.
 // In the "restart" case, the history is erased and the executor restarts before the probe runs.
 func TestInstanceFromAnOlderReleaseStaysPromotedAfterAFailedProbe(t *testing.T) {
 	for title, restarts := range map[string]bool{"control": false, "restart": true} {

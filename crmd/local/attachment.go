@@ -19,7 +19,7 @@ import (
 
 // attachmentAttr is an attribute of a remote node's node_state element. Whenever a cluster
 // node records the remote node as connected, it stores the ID of its connection in this
-// attribute. Cluster nodes of older releases leave the attribute unchanged.
+// attribute.
 const attachmentAttr = "attachment"
 
 // newAttachmentID returns a value for [attachmentAttr]. All values of one controller process have the same prefix.

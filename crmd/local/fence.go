@@ -437,12 +437,3 @@ func (l *Node) usesUnfencing() bool {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	return err != nil || c.EnableUnfencing
 }
-
-// OnFenceHistory calls [Node.OnCutOff] if the fencing history suggests that this node was fenced from its storage
-// or network. The method is needed for peers that run earlier releases of Quorate. The fencing history is the only
-// evidence of a fencing that those peers send.
-func (l *Node) OnFenceHistory() {
-	if l.WasLastCutOff(l.name) {
-		l.OnCutOff()
-	}
-}

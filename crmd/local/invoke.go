@@ -55,10 +55,7 @@ func (l *machine) invokeNow(m *wire.Invoke) {
 				"because the agent's metadata has changed or cannot be read", cib.Version{})
 			return
 		}
-		// Protocol version 2 added certificates for starts, and version 3 added them for promotions and
-		// migrations.
-		version := l.Speakers.Version()
-		if a.StartsExclusive() && version >= 2 || a.NeedsCertificate() && (version >= 3 || op.Params[certificate.Param] != "") {
+		if a.NeedsCertificate() {
 			op.Params[certificate.RivalsParam] = certificate.Rivals(l.otherJoinedNodes())
 		}
 		// The executor checks the action's certificate too. This earlier check writes no operation

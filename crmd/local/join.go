@@ -4,13 +4,13 @@
 package local
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
@@ -31,13 +31,20 @@ func (l *Node) OnOffer(from messaging.MemberID, o *wire.Offer) {
 	if from != l.DC || l.leaving || l.fenced {
 		return
 	}
+	featureSet := history.FeatureSet
+	if name := l.Peers.ByMember(from).Name; l.Speakers.IsIncompatible(from) && slices.Contains(o.To, l.Member) {
+		l.Log(step.Error, "cannot join the DC", "why", name+" "+o.Refusal(name))
+		// Release 8dd9f1e compares no protocol versions, but refuses a request without a feature set. A DC must refuse
+		// this node in order to fence it before starting its resources elsewhere.
+		featureSet = ""
+	}
 	for _, m := range o.To {
 		if m == l.Member {
 			l.joined, l.ackedBy = 0, 0
 			l.watchdog.offered = true
 			l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + joinRetryInterval})
 			l.Send(&wire.Message{JoinRequest: &wire.JoinRequest{
-				JoinID: o.JoinID, FeatureSet: history.FeatureSet, CIBVersion: l.Version.String(), Boot: l.Boot,
+				JoinID: o.JoinID, FeatureSet: featureSet, CIBVersion: l.Version.String(), Boot: l.Boot,
 				BootID: l.Cfg.BootID,
 			}})
 		}
@@ -75,10 +82,8 @@ func (l *Node) Proceed() {
 	l.access.hasJoined = true
 	id := l.ackedBy
 	l.joined, l.ackedBy = id, 0
-	l.dropOutdatedBootID()
 	l.history.DropClearedFailures(l.NodeState(l.uuid)) // the executor's snapshot may have preceded the CIB
 	l.history.KeepMonitorFailures(l.NodeState(l.uuid))
-	l.recordContainersOfOlderHolders()
 	l.restoreReleased()
 	l.compareRemotes()
 	if l.watchdog.timerSet {
@@ -108,20 +113,6 @@ func (l *Node) Proceed() {
 	}
 	l.sendConfirm(id, false, cib.Version{})
 	l.Input(fsa.InNotDC, "joined") // has no effect if this node is the DC
-}
-
-// bootAttrSince is the first protocol version whose DC maintains [nodes.BootIDAttr].
-const bootAttrSince = 3
-
-// dropOutdatedBootID deletes the boot ID from this node's transient attributes if the ID dates from an earlier boot.
-// This is needed only if the DC runs an older release, which does not maintain the boot ID attribute. The stale ID
-// would mislead a later DC with a newer release. That DC would conclude that the node has just rebooted, and would
-// delete valid attributes such as promotion scores.
-func (l *Node) dropOutdatedBootID() {
-	recorded := l.Seen.Attr(l.uuid, nodes.BootIDAttr)
-	if recorded != "" && recorded != l.Cfg.BootID && l.Speakers.NewestOf(l.DC) < bootAttrSince {
-		l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: l.name, Name: nodes.BootIDAttr, Delete: true}})
-	}
 }
 
 func (l *Node) sendConfirm(id int, written bool, v cib.Version) {

@@ -102,7 +102,7 @@ func (l *Node) isRingPaused() bool {
 }
 
 // requestEcho sends an echo request unless an earlier request is still in transit. The request is a
-// [wire.Ask] without a recipient, so controllers of all releases ignore it.
+// [wire.Ask] without a recipient, so the other controllers ignore it.
 func (l *Node) requestEcho() {
 	e := &l.lease
 	if l.Member == (messaging.MemberID{}) || e.waiting && l.Now.Mono < e.sentAt+l.Timeouts.Reform() {

@@ -87,7 +87,7 @@ func (l *Node) retractIfDetaching() {
 		return
 	}
 	if l.watchdog.timerSet {
-		l.publishWatchdog() // Nodes of older releases read only the node_state.
+		l.publishWatchdog()
 	}
 	l.SyncRecords()
 }

@@ -193,8 +193,8 @@ func (l *machine) writeHistory(then func(cib.Version, error)) {
 			// resources until they are probed. Mark the node as an expected member, so that the cluster fences the node
 			// if the node is lost before the join completes.
 			document.Set(state, "expected", "member")
-			// Take the active resources from the CIB, because the executor's journal might not list them. An older
-			// release (commit 70c3bf3) empties the journal when the cluster stack stops.
+			// Take the active resources from the CIB, because the executor's journal might not list them. Release
+			// 70c3bf3 left an empty journal when the cluster stack stopped.
 			for id := range l.shownAsActive() {
 				l.history.Suspect(id)
 			}

@@ -39,7 +39,7 @@ func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource, isAwaite
 			m.Managed = append(m.Managed, r.ID)
 		}
 	}
-	l.SendSince(wire.OutageSince, &wire.Message{Management: m})
+	l.Send(&wire.Message{Management: m})
 }
 
 // withShownResources merges two lists of a node's resources. The argument "held" lists the resources that the node has

@@ -164,13 +164,12 @@ func (l *Node) Configured() {
 	l.noteUnmanagedSettings()
 	l.noteNewResources()
 	l.restoreNodeEntries()
-	l.clearCutOffsForOlderDC()
 	l.dropUntrackedSoon()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {
 		// Take over the watchdog if the previous controller was killed while the watchdog was armed. Normally the
-		// watchdog timeout comes from the lease that the previous controller stored. If that controller ran an older
-		// release or failed to store the lease, use the timeout in the CIB instead. The timeout in the CIB could date
+		// watchdog timeout comes from the lease that the previous controller stored. If that controller failed to
+		// store the lease, use the timeout in the CIB instead. The timeout in the CIB could date
 		// from before a reboot, so that timeout is discarded if the first attempt to feed the watchdog fails.
 		w.armed, w.leftArmed = cmp.Or(w.leftArmed, fencing.Armed(l.NodeState(l.uuid))), 0
 		w.fedAt = l.Now.Mono - w.armed - maxResetDelay

@@ -23,7 +23,6 @@ import (
 func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	l.noteMigrationOrder(m)
 	l.noteConnectOrder(&m.Action)
-	l.recordMachineForOlderHolder(from, m)
 	if m.To != l.Cfg.Self {
 		return
 	}
@@ -43,9 +42,6 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 		if why := l.whyNotActivate(a); why != "" {
 			l.ack(m.Key, "refused: "+why, cib.Version{})
 			return
-		}
-		if a.Operation == "start" {
-			l.dropStartStateAtStart()
 		}
 		if a.OfConnection() {
 			l.detachBeforeAction(a.Primitive.ID, a.Operation)
@@ -237,8 +233,8 @@ func (l *machine) isRemoved(rsc string) bool {
 }
 
 // containerOf returns the container of a guest node, or "" for any other node. It looks in the history of the
-// guest's connection first, because older releases do not record the container in the guest's node_state. It falls
-// back to the node_state, which remains after the connection's history has been erased.
+// guest's connection first. It falls back to the node_state, which remains after the connection's history has been
+// erased.
 func (l *machine) containerOf(guest string) string {
 	if conn := l.history.Resource(guest); conn != nil && conn.Container() != "" {
 		return conn.Container()

@@ -37,9 +37,6 @@ type releasedRemote struct {
 // records for the remote node. It therefore never overwrites the record of a later connection
 // or of a fencing.
 func (l *Node) restoreReleased() {
-	if l.Speakers.Version() < machineRecordsSince {
-		clear(l.released)
-	}
 	for _, name := range slices.Sorted(maps.Keys(l.released)) {
 		r, state := l.released[name], l.NodeState(name)
 		if document.Get(state, attachmentAttr) != r.attachment || document.Get(state, "in_ccm") != "true" || l.heldElsewhere(name) {

@@ -60,11 +60,8 @@ func (l *Node) DetachFencedRemotes() {
 // considers the remote node connected. This can happen if another partition fences the remote node during a
 // network split. This node then misses the fencing result, and its session with the remote node might not have
 // timed out yet.
-//
-// The result is false while any member runs an older release, because a delayed write from that member could describe
-// an earlier fencing.
 func (l *Node) wasFencedUnseen(r *remote) bool {
-	if !r.shown || r.leaving || r.guest || l.Speakers.Version() < machineRecordsSince {
+	if !r.shown || r.leaving || r.guest {
 		return false
 	}
 	state := l.NodeState(r.name)

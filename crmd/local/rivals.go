@@ -37,11 +37,9 @@ type retractionWitness struct {
 	seenBy  []messaging.MemberID
 }
 
-// hasSeen reports whether an online peer has confirmed that it has seen the retraction of a self-fencing record. A
-// peer with an older release cannot send a confirmation, so such a peer is assumed to have seen the retraction.
+// hasSeen reports whether an online peer has confirmed that it has seen the retraction of a self-fencing record.
 func (l *Node) hasSeen(w *retractionWitness, p *peer.Node) bool {
-	isOlder := l.Speakers.NewestOf(p.Member) < wire.RecordsSince
-	return l.receivesWrites(p) && (isOlder || slices.Contains(w.seenBy, p.Member))
+	return l.receivesWrites(p) && slices.Contains(w.seenBy, p.Member)
 }
 
 // askWhoHasSeen requests the CIB version from each peer that has not confirmed the retraction of a self-fencing

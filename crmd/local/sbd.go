@@ -5,7 +5,6 @@ package local
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -233,8 +232,6 @@ func (l *Node) Vouched(ev step.Vouched) bool {
 		m.answered, m.watcher, l.WatchesSBD = true, fencing.NoWatcher, true
 	case ev.Err == nil:
 		m.answered, m.watcher, l.WatchesSBD = true, cmp.Or(ev.Watcher, fencing.NoWatcher), ev.Watcher != ""
-	case errors.Is(ev.Err, errors.ErrUnsupported):
-		m.answered, m.watcher = true, ""
 	}
 	return l.WatchesSBD != was
 }

@@ -22,7 +22,7 @@ import (
 // This file keeps the self-fencing records accurate. A node sets its record once the
 // self-fencing method works, and retracts the record before turning the method off. If a
 // record is set but the method does not work, the node starts no resources. Each node also
-// maintains the records of absent nodes and of nodes that run older releases.
+// maintains the records of absent nodes.
 //
 // A node can still be obliged to reset itself after it has retracted its record. Nodes that
 // receive no CIB writes may go on relying on the old record, or on an old watchdog timeout.
@@ -211,9 +211,9 @@ func (l *Node) whyNotProtected() string {
 	return ""
 }
 
-// syncPeerRecords updates the self-fencing records of the nodes that cannot update their own records. It reports
-// whether any record of another node might need an update later. Every controller calls this method, not only the
-// DC, because the DC might run an older release that does not maintain the records.
+// syncPeerRecords updates the self-fencing records of absent nodes. It reports whether any record of another node
+// might need an update later. Every controller calls this method, because one that is leaving may have to retract a
+// record; see [Node.retractsOnDeparture].
 func (l *Node) syncPeerRecords() (inUse bool) {
 	for _, m := range methods {
 		inUse = inUse || l.isEnabled(m)
@@ -241,7 +241,7 @@ func (l *Node) isEnabled(m method) bool {
 
 func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 	r := l.Record(n)
-	switch version := l.Speakers.NewestOf(n.Member); {
+	switch {
 	case l.hasLeftResourcesBehind(n), m == byWatchdog && l.retractsOnDeparture(n), isSet(stored) && l.wasUnseenInMaintenance(n):
 		return recordRetracted
 	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
@@ -250,13 +250,6 @@ func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 		if !isSet(stored) && !l.Runs(n.UUID()) && (m == bySBD || l.usesWatchdogFencing(n.Name)) {
 			return recordSet
 		}
-	case !n.Online() || version == 0 || version >= wire.RecordsSince:
-	case version > 1:
-		return l.reportedRecord(m, n.UUID())
-	case m == byWatchdog:
-		return recordRetracted // The node runs Quorate's first release, which never arms a watchdog.
-	default:
-		return recordSet // Assume that the sbd daemon runs, because Quorate's first release cannot report that.
 	}
 	return recordUnchanged
 }

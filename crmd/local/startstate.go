@@ -25,16 +25,6 @@ func (l *Node) checkStartState() {
 	}
 }
 
-// dropStartStateAtStart ends a request for standby if the DC has ordered a start on this node regardless. A later DC would
-// otherwise stop that resource.
-func (l *Node) dropStartStateAtStart() {
-	if value.True(l.startStandby) {
-		l.Log(step.Warn, "PCMK_node_start_state=standby has had no effect, probably because the DC runs an older release; "+
-			"use crm node standby instead")
-		l.endStartState()
-	}
-}
-
 func (l *Node) endStartState() {
 	l.startStandby = ""
 	l.Emit(step.StartStateDone{})

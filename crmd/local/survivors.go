@@ -34,7 +34,7 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 		return names
 	}
 	// The CIB does not show that the node was fenced. The node might have been fenced anyway. The record of a fencing
-	// is missing if the DC ran an older release, or if a backup of the CIB was restored. If the cluster has recovered
+	// is missing if a backup of the CIB was restored, for example. If the cluster has recovered
 	// one of the node's resources elsewhere, the node must have been fenced. Return only the resources that were
 	// recovered elsewhere.
 	known := history.NewNode(r.name, r.name)

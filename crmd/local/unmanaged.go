@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -149,16 +148,13 @@ func (l *Node) wasUnseenInMaintenance(n *peer.Node) bool {
 //
 // The result can be true even if node n is itself shutting down with active resources. Node n
 // then retracts its own record, but might do so only after this controller has left.
-//
-// The result is false if node n runs an older release. A retraction would be useless, because
-// the remaining controllers would set the record again on behalf of n.
 func (l *Node) retractsOnDeparture(n *peer.Node) bool {
 	stays := func(p *peer.Node) bool { return p.ID != l.Cfg.Self && !l.Record(p).Is(nodes.Stopping) }
 	if l.departure == nil || !l.requestsShutdown(l.uuid) || !n.Online() || !stays(n) && !l.Runs(n.UUID()) {
 		return false
 	}
 	votes, _ := l.votesOfControllers(n.ID, stays)
-	return l.areTooFew(votes) && l.mayHaveUnmanaged() && l.Speakers.NewestOf(n.Member) >= wire.RecordsSince
+	return l.areTooFew(votes) && l.mayHaveUnmanaged()
 }
 
 // awaitsPeerRetraction reports whether this controller has to delay its exit in order to retract a node's

@@ -507,18 +507,17 @@ func (l *Node) isQuorateWithout(target string) bool {
 // resets the member before the fencing completes. If its watchdog has never been armed during the current boot, the
 // member cannot have started any resources.
 //
-// In three cases the result is false, and the fencing succeeds only after the node has left
+// In two cases the result is false, and the fencing succeeds only after the node has left
 // the ring:
 //
 //   - The node has stayed in the ring with active resources. Its watchdog must be armed, so a reset is expected.
-//   - Any member runs an older release, which expects every target to leave the ring.
-//   - The node itself runs an older release, which has no lease and feeds the watchdog before it joins the group.
+//   - The node_state shows a watchdog without a lease. The node might then feed it without joining the group.
 func (l *Node) isUnattended(n *peer.Node) bool {
 	state := l.NodeState(n.UUID())
 	if fencing.Armed(state) > 0 && fencing.Lease(state) == 0 {
 		return false
 	}
-	return !n.Online() && (l.Record(n).Away() || !l.Runs(n.UUID())) && l.Speakers.Version() >= wire.RecordsSince
+	return !n.Online() && (l.Record(n).Away() || !l.Runs(n.UUID()))
 }
 
 // notePartitionRisk checks whether another partition could be fencing this node right now without this node's

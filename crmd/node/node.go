@@ -193,7 +193,7 @@ func connect(env *daemon.Env) (cfg engine.Config, below clients, closeAll func()
 	}
 	return engine.Config{
 		Ping: func(ctx context.Context, name step.Daemon) error { return pingers[name].Ping(ctx) },
-		Bus:  bus, Store: store, Exec: executor, Policy: policy, Engine: transitions,
+		Bus:  bus, Detector: bus, Store: store, Exec: executor, Policy: policy, Engine: transitions,
 		Clock: env.Clock, Log: env.Log, Observer: engine.NewMetrics(env.Metrics),
 		Draining: func(waitsFor string) { env.Stopping("stopping, waiting for " + waitsFor) },
 	}, clients{executor, store}, closeAll, nil

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/messaging"
 )
@@ -22,28 +21,9 @@ type Node struct {
 	Ring       bool               // the node is a member of the ring
 	Member     messaging.MemberID // the node's controller in the process group, or zero if there is none
 	Seen       bool               // the node has been in the ring at some time since this controller started
-	Sheds      bool               // the node's controller stops its resources as soon as it loses quorum
-
-	// Boot identifies the current incarnation of the node's controller.
-	//
-	// Deprecated: The controller tracks the lifecycle of nodes internally and no longer sets this field.
-	Boot string
-	// Doubted is set from the time the node leaves the ring until its controller joins again.
-	// Reborn is set if the node rejoined with a new controller process.
-	//
-	// Deprecated: The controller no longer sets these fields.
-	Doubted, Reborn bool
-	// Entered is when the node last entered the ring.
-	//
-	// Deprecated: The controller no longer sets this field.
-	Entered time.Duration
 
 	listedName   string // the name in the nodelist; Name differs if the node later reported another name
 	nameIsStored bool   // Name comes from [Cache.NameAbsentNodes], and the ring has not confirmed it
-
-	// The following fields serve only the deprecated methods.
-	reportedBoot, first string
-	firstBootTime       time.Duration
 }
 
 // UUID returns the node's ID in the CIB.

@@ -103,18 +103,6 @@ type Cluster struct {
 
 	// Nodes holds the lifecycle of each node. It outlives a change of the DC.
 	Nodes nodes.Registry
-	// LostAt and RingLostAt held the times at which controllers and nodes were lost.
-	//
-	// Deprecated: The controller keeps this in Nodes, and neither reads nor writes these maps.
-	LostAt, RingLostAt map[messaging.NodeID]time.Duration
-	// ExpectDown and Left held the nodes that were shut down or fenced.
-	//
-	// Deprecated: The controller keeps this in Nodes, and neither reads nor writes these maps.
-	ExpectDown, Left map[messaging.NodeID]bool
-	// InDoubt and Untold held the nodes that stayed in the ring after they were fenced.
-	//
-	// Deprecated: The controller keeps this in Nodes, and neither reads nor writes these maps.
-	InDoubt, Untold map[messaging.NodeID]Doubt
 	// Settled is set once a DC has run the scheduler, which ends the cluster's cold start.
 	Settled bool
 
@@ -148,26 +136,10 @@ type Cluster struct {
 	told        uint64          // the number of events sent to alert agents
 }
 
-// A Doubt describes a node that is still in the ring although a device has reported that it fenced the node.
-//
-// Deprecated: The controller no longer uses this type.
-type Doubt struct {
-	Event  fencing.Event
-	Member messaging.MemberID // the controller that has to stop the node's resources
-	Until  time.Duration      // the deadline for the node to leave
-	// CutsOff is set if the device only cuts nodes off from shared storage or the network, so that the machine may
-	// keep running.
-	CutsOff bool
-	Refuted bool // this DC has announced that the device's report was wrong
-}
-
 // New returns a view that has no nodes yet.
 func New(cfg Config) *Cluster {
 	c := &Cluster{
 		Cfg: cfg, State: fsa.Starting, Peers: peer.New(), Election: election.New(), Fences: fencing.NewLog(),
-		LostAt: map[messaging.NodeID]time.Duration{}, RingLostAt: map[messaging.NodeID]time.Duration{},
-		ExpectDown: map[messaging.NodeID]bool{}, Left: map[messaging.NodeID]bool{},
-		InDoubt: map[messaging.NodeID]Doubt{}, Untold: map[messaging.NodeID]Doubt{},
 		Options: options.Read(nil, time.Time{}),
 	}
 	c.Nodes.OnChange = c.logTransition
@@ -199,13 +171,6 @@ func (c *Cluster) Send(m *wire.Message) {
 		return
 	}
 	m.V = c.Speakers.Version()
-	c.Emit(step.Send{Msg: m})
-}
-
-// SendSince multicasts a message that requires at least the given protocol version. The message is sent even if
-// some members support only older versions. Those members discard the message and write a log entry.
-func (c *Cluster) SendSince(version int, m *wire.Message) {
-	m.V = max(c.Speakers.Version(), version)
 	c.Emit(step.Send{Msg: m})
 }
 

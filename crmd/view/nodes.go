@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/crmd/wire"
 )
 
 // Record returns the lifecycle record of a cluster node.
@@ -45,14 +44,11 @@ func (c *Cluster) OutOfReach(n *peer.Node) string {
 
 // The Recovered method checks whether a node still has to be fenced after an outage of its daemons. It returns the
 // reason why fencing has become unnecessary, or "" if the node must still be fenced.
-//
-// Older releases do not report daemon outages. If any member runs such a release, only a clean shutdown of the
-// node makes the fencing unnecessary.
 func (c *Cluster) Recovered(n *peer.Node) string {
 	switch r := c.Record(n); {
 	case r.IsStopped():
 		return n.Name + " has shut down cleanly"
-	case c.Speakers.Version() >= wire.OutageSince && r.Recovered(c.Now.Mono):
+	case r.Recovered(c.Now.Mono):
 		return "the daemons of " + n.Name + " are working again"
 	}
 	return ""

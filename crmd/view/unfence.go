@@ -26,7 +26,7 @@ func (c *Cluster) ShowsFenced(n *peer.Node) bool {
 }
 
 // InheritCutOffs searches the fencing history for nodes that still need unfencing, and sets AwaitsUnfencing in
-// their lifecycle records. The search is needed because a DC of an earlier release records storage and network
+// their lifecycle records. The search is needed because a DC of release 70c3bf3 recorded storage and network
 // fencing only in the fencing history. AwaitsUnfencing stays set even if the history is cleared later.
 func (c *Cluster) InheritCutOffs() {
 	for _, n := range c.Peers.All() {

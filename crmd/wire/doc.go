@@ -15,7 +15,7 @@
 //	group.Members(change.Members)         // at each configuration change
 //	group.Heard(from, vote.Speaks)        // for each Vote, Offer, JoinRequest and JoinAck
 //	m.V = group.Version()                 // for each message that is sent
-//	if group.Version() >= 2 { … }         // before using a feature of version 2
+//	if group.Version() >= 4 { … }         // before using a feature of version 4
 //	why := request.Speaks.Refusal(name)   // the DC refuses a node without a common version
 //
 // To add a message type or a field, give it the tag since:"N", where N is the value of Newest. If the latest
@@ -24,10 +24,6 @@
 // While any member lacks support for version N, Encode omits a new field and returns [ErrLater] for a new message
 // type. The sender therefore needs a fallback.
 //
-// Alternatively, the sender may force version N by setting the message's V field. Members with older versions then
-// discard the message, so this works only if the other members can act on the message without them. [Outage] and
-// [Management] are sent that way.
-//
 // Vote, NewRound, Force, Offer, Announce, JoinRequest and JoinAck are exchanged before a version is agreed. They
 // always have version 1, regardless of V, so that every release can read them. Their fields are never removed, and
 // new fields are always sent.
@@ -35,4 +31,7 @@
 // When a controller joins the group, the existing members do not learn its versions at once. Until they do, they
 // might send messages in a version that the new controller does not support. The new controller discards those
 // messages, and receives the current state during its join.
+//
+// A member without a common version takes part in elections, so that all members agree on one DC. It cannot join, and
+// its other messages are ignored; see [Speakers.IsIncompatible].
 package wire

@@ -28,7 +28,7 @@ type JoinConfirm struct {
 	// but a merge can discard the record.
 	CutOff bool `codec:",omitempty"`
 	// Standby is the value that the member's permanent attribute "standby" must get before the member runs resources,
-	// or "". Earlier releases ignore it.
+	// or "".
 	Standby string `codec:",omitempty"`
 }
 
@@ -56,16 +56,15 @@ type Ack struct {
 
 // A Forget asks a node to delete operation history, so that the resources are probed again.
 type Forget struct {
-	ID                 string
-	To                 messaging.NodeID
-	Resource           string // "" means all resources
-	Operation          string
-	Interval           time.Duration
-	FailuresOnly       bool
-	ResourceIsInstance bool
+	ID           string
+	To           messaging.NodeID
+	Resource     string // "" means all resources
+	Operation    string
+	Interval     time.Duration
+	FailuresOnly bool
 	// Remote is set if the request is for a remote node whose connection runs on the
 	// recipient.
-	Remote string `since:"2"`
+	Remote string
 }
 
 // A Forgotten is the reply to a [Forget] message.
@@ -80,7 +79,7 @@ type Fail struct {
 	ID       string
 	To       messaging.NodeID
 	Resource string
-	Remote   string `since:"2"` // see Forget.Remote
+	Remote   string // see Forget.Remote
 }
 
 // An Expired announces that the DC has removed the record of a resource's last failure on a node.

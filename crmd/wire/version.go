@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// The range of protocol versions that this release supports.
+// The range of protocol versions that this release supports. Release ad9bb27 supports versions 1 to 3.
 const (
-	Oldest = 1
+	Oldest = 3
 	Newest = 3
 )
 
 // handshakeVersion is the version of the messages with which controllers negotiate a version. It never changes.
 const handshakeVersion = 1
 
-// isHandshake reports whether the message is exchanged before a version is agreed.
-func (m *Message) isHandshake() bool {
+// IsHandshake reports whether the message is exchanged before a version is agreed.
+func (m *Message) IsHandshake() bool {
 	return m.Vote != nil || m.NewRound != nil || m.Force != nil || m.Offer != nil ||
 		m.Announce != nil || m.JoinRequest != nil || m.JoinAck != nil
 }
@@ -31,8 +31,7 @@ func (m *Message) isHandshake() bool {
 // ErrLater is the error for a message type that some members of the group do not support.
 var ErrLater = errors.New("wire: some controllers do not support this message type")
 
-// Speaks is the range of protocol versions that a controller supports. The first release sends the zero value,
-// which means version 1 only.
+// Speaks is the range of protocol versions that a controller supports. The zero value means version 1 only.
 type Speaks struct {
 	Min int `codec:"min,omitempty"`
 	Max int `codec:"max,omitempty"`
@@ -53,7 +52,11 @@ func (s Speaks) span() protocol.Range {
 // range s. If there is a common version, Refusal returns "". Otherwise it returns a message that says which node
 // to upgrade. The message begins with a verb, so the caller has to put the node's name in front.
 func (s Speaks) Refusal(name string) string {
-	return Spoken().span().RefusalOf("controller protocol", name, s.span())
+	why := Spoken().span().RefusalOf("controller protocol", name, s.span())
+	if s.span().Newest < Oldest {
+		why += "; a running cluster must be upgraded through release ad9bb27"
+	}
+	return why
 }
 
 // Speakers tracks which protocol versions each member of the controllers' group supports. The zero value has no
@@ -83,18 +86,14 @@ func (s *Speakers) Heard(from messaging.MemberID, r Speaks) {
 	}
 }
 
-// NewestOf returns the highest version that a member supports, or 0 if it has not announced its versions.
-func (s *Speakers) NewestOf(m messaging.MemberID) int {
+// IsIncompatible reports whether a member has announced that it supports none of this release's versions.
+func (s *Speakers) IsIncompatible(m messaging.MemberID) bool {
 	r, heard := s.said[m]
-	if !heard {
-		return 0
-	}
-	return int(r.span().Newest)
+	return heard && !Spoken().span().And(r.span()).Valid()
 }
 
-// Version returns the highest version that all members support. A member that has not announced its versions is
-// assumed to run the first release. If there is no common version, the result is [Oldest]. The DC then refuses to
-// let a member join unless the member supports Oldest.
+// Version returns the highest version that all members support. The result is [Oldest] if a member has not announced
+// its versions yet, or if there is no common version.
 func (s *Speakers) Version() int {
 	all := Spoken().span()
 	for _, m := range s.members {

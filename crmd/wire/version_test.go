@@ -11,7 +11,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-msgpack/v2/codec"
-	"pgregory.net/rapid"
 
 	"github.com/quorate/quorate/messaging"
 )
@@ -40,15 +39,15 @@ func TestOnlyHandshakeMessagesBypassVersionCheck(t *testing.T) {
 	if err != nil || m.V != handshakeVersion {
 		t.Fatalf("the request of a later release is not read: %v, %v", m, err)
 	}
-	want := "speaks controller protocol 4..5, this node 1..3: upgrade this node"
+	want := "speaks controller protocol 4..5, this node 3..3: upgrade this node"
 	if got := m.JoinRequest.Speaks.Refusal("node3"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-// This test checks compatibility with the first release, whose votes carry no version range. Such a vote must be
-// decoded as supporting only version 1.
-func TestVoteWithoutVersionRangeMeansVersionOne(t *testing.T) {
+// The votes of release 8dd9f1e carry no version range. Such a node must still take part in the election, and is then
+// told how to upgrade.
+func TestVoteWithoutVersionRangeIsRefused(t *testing.T) {
 	type vote struct {
 		Round, Name, FeatureSet string
 		DC                      bool
@@ -61,10 +60,11 @@ func TestVoteWithoutVersionRangeMeansVersionOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := m.Vote.Speaks.String(); got != "1..1" || m.Vote.Name != "node1" {
-		t.Errorf("it speaks %s, %+v", got, m.Vote)
+	want := "speaks controller protocol 1..1, this node 3..3: upgrade node1; a running cluster must be upgraded through release ad9bb27"
+	if got := m.Vote.Refusal(m.Vote.Name); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
-	// The first release can also decode this release's vote.
+	// That release can also decode this release's vote.
 	b, err := Encode(&Message{Vote: &Vote{Round: "r", Name: "node2", DC: true}})
 	if err != nil {
 		t.Fatal(err)
@@ -107,6 +107,13 @@ func TestNewFieldsAreOmittedForOlderProtocolVersions(t *testing.T) {
 	}
 }
 
+// Release ad9bb27 sends version 1 while any member has not announced its versions.
+func TestMessageInVersionOneIsDecoded(t *testing.T) {
+	if m, err := Decode(raw(t, &Message{V: 1, Shutdown: &Shutdown{To: 2}})); err != nil || m.Shutdown.To != 2 {
+		t.Errorf("got %+v, %v", m, err)
+	}
+}
+
 func TestEveryMessageDecodesInEveryVersion(t *testing.T) {
 	for version := Oldest; version <= Newest; version++ {
 		for _, m := range samples() {
@@ -118,44 +125,28 @@ func TestEveryMessageDecodesInEveryVersion(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, err := Decode(b); err != nil || (got.V != version && !got.isHandshake()) {
+			if got, err := Decode(b); err != nil || (got.V != version && !got.IsHandshake()) {
 				t.Errorf("at version %d: %v, %v", version, got, err)
 			}
 		}
 	}
 }
 
-// The group uses the highest version that all members support. A member that has not announced its versions counts
-// as running the first release.
-func TestControllersUseHighestCommonProtocolVersion(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+func TestOnlyMemberWithoutACommonVersionIsIncompatible(t *testing.T) {
+	member := messaging.MemberID{Node: 1, Client: 1}
+	for said, want := range map[Speaks]bool{{}: true, {1, 2}: true, {1, 3}: false, Spoken(): false, {Newest + 1, Newest + 1}: true} {
 		var s Speakers
-		var members []messaging.MemberID
-		said := map[messaging.MemberID]Speaks{}
-		for i := range rapid.IntRange(1, 5).Draw(t, "members") {
-			m := messaging.MemberID{Node: messaging.NodeID(i + 1), Client: 1}
-			members = append(members, m)
-			said[m] = Speaks{1, 1}
+		s.Heard(member, said) // This is ignored, because the node is not a member yet.
+		s.Members([]messaging.MemberID{member})
+		if s.IsIncompatible(member) || s.Version() != Oldest {
+			t.Errorf("before its announcement, the member is incompatible, or the version is %d", s.Version())
 		}
-		s.Members(members)
-		for _, m := range members {
-			if rapid.Bool().Draw(t, "speaks") {
-				said[m] = Speaks{1, rapid.IntRange(1, Newest+1).Draw(t, "max")}
-				s.Heard(m, said[m])
-			}
+		s.Heard(member, said)
+		if got := s.IsIncompatible(member); got != want || s.Version() < Oldest || s.Version() > Newest {
+			t.Errorf("%v: incompatible: %t, want %t; version %d", said, got, want, s.Version())
 		}
-		gone := messaging.MemberID{Node: 99, Client: 1}
-		s.Heard(gone, Speaks{1, 1}) // not a member
-		want := Newest
-		for _, r := range said {
-			want = min(want, r.Max)
+		if s.Members(nil); s.IsIncompatible(member) {
+			t.Errorf("%v: a former member is remembered", said)
 		}
-		if got := s.Version(); got != want {
-			t.Fatalf("the version in use is %d, want %d: %v", got, want, said)
-		}
-		s.Members(members[:1])
-		if got, want := s.Version(), min(Newest, said[members[0]].Max); got != want {
-			t.Fatalf("the version of a single member is %d, want %d", got, want)
-		}
-	})
+	}
 }

@@ -53,32 +53,12 @@ type Message struct {
 	DCState      *DCState      `codec:"dc_state,omitempty"`
 	Ask          *Ask          `codec:"ask,omitempty"`
 	Answer       *Answer       `codec:"answer,omitempty"`
-	Expired      *Expired      `codec:"expired,omitempty" since:"2"`
-	Outage       *Outage       `codec:"outage,omitempty" since:"3"`
-	FenceRecall  *FenceRecall  `codec:"fence_recall,omitempty" since:"3"`
-	Management   *Management   `codec:"management,omitempty" since:"3"`
-	FenceConfig  *FenceConfig  `codec:"fence_config,omitempty" since:"3"`
+	Expired      *Expired      `codec:"expired,omitempty"`
+	Outage       *Outage       `codec:"outage,omitempty"`
+	FenceRecall  *FenceRecall  `codec:"fence_recall,omitempty"`
+	Management   *Management   `codec:"management,omitempty"`
+	FenceConfig  *FenceConfig  `codec:"fence_config,omitempty"`
 }
-
-// CurrentNameSince is the first protocol version in which a vote carries the voter's current node name. From this
-// version on, the voter reads the name from its current nodelist.
-const CurrentNameSince = 3
-
-// AdoptionSince is the first version whose DC takes over the operations that an earlier DC has left running.
-const AdoptionSince = 3
-
-// RecallSince is the first version that has [FenceRecall].
-const RecallSince = 3
-
-// OutageSince is the first version that has [Outage] and [Management].
-const OutageSince = 3
-
-// FenceConfigSince is the first version that has [FenceConfig].
-const FenceConfigSince = 3
-
-// RecordsSince is the first version whose controllers keep and check self-fencing records. Such a record is a node
-// attribute which states that the node resets itself through a watchdog or SBD.
-const RecordsSince = 3
 
 // An Outage tells the DC which of the sender's daemons are unusable, so that the DC can show that in the cluster
 // status.
@@ -114,17 +94,17 @@ type Vote struct {
 	Round, Name, FeatureSet string
 	Uptime                  time.Duration
 	DC                      bool
-	// Boot identifies the voter's controller process. The first release leaves it empty.
+	// Boot identifies the voter's controller process.
 	Boot string
 	// BootID identifies the boot of the voter's machine. It is empty if the node does not report one.
 	BootID string `codec:",omitempty"`
 	// BootAge is a lower bound on the uptime of the voter's machine. It is 0 if the node does not report one.
 	BootAge time.Duration `codec:",omitempty"`
 	// The Fencing field lists the fence device actions that the voter is running or has just completed
-	// successfully. It is nil if there are no such actions. Earlier releases ignore the field.
+	// successfully. It is nil if there are no such actions.
 	Fencing *FenceRuns `codec:",omitempty"`
 	// The OpenRuns field lists the fence agents on any node that, as far as the voter knows, may still be running. Only
-	// ID, Device, Target, Action and Left are set in each entry. Earlier releases ignore the field.
+	// ID, Device, Target, Action and Left are set in each entry.
 	OpenRuns *FenceRuns `codec:",omitempty"`
 }
 
@@ -192,13 +172,12 @@ type Shutdown struct{ To messaging.NodeID }
 type FenceRequest struct {
 	ID, Target, Action, Client, Origin string
 	Timeout, Delay                     time.Duration
-	// AdminEpoch and Epoch give the version of the sender's CIB. Releases up to commit 70c3bf3 neither set nor
-	// read these fields.
+	// AdminEpoch and Epoch give the version of the sender's CIB.
 	AdminEpoch uint64 `codec:",omitempty"`
 	Epoch      uint64 `codec:",omitempty"`
 	// BootID is the boot ID that the target had when a client requested the fencing. It is set only if the target
 	// was a member at that time. The field is needed because the target might reboot before the request reaches
-	// the DC. Releases up to commit 70c3bf3 neither set nor read the field.
+	// the DC.
 	BootID string `codec:",omitempty"`
 }
 
@@ -208,23 +187,22 @@ type FenceRun struct {
 	ID, Op                 string // the IDs of this run and of its fencing operation
 	Device, Target, Action string
 	Timeout, Delay         time.Duration
-	// AdminEpoch and Epoch give the version of the DC's CIB. Earlier releases ignore them.
+	// AdminEpoch and Epoch give the version of the DC's CIB.
 	AdminEpoch, Epoch uint64
 	// BootID and IfAbsent make the fencing order conditional. If BootID is set, the order is
 	// withdrawn when the target turns out to have rebooted. If IfAbsent is set, the order is
-	// withdrawn when the target is a member again. Earlier releases ignore both fields.
+	// withdrawn when the target is a member again.
 	BootID   string `codec:",omitempty"`
 	IfAbsent bool   `codec:",omitempty"`
 	// If IfUnusable is set, the order is withdrawn when the target's daemons work again.
-	// Earlier releases ignore it.
 	IfUnusable bool `codec:",omitempty"`
 	// If IfNoQuorum is set, the order is withdrawn when the target is a member of a partition
-	// with quorum. Earlier releases ignore it.
+	// with quorum.
 	IfNoQuorum bool `codec:",omitempty"`
 	// Ring is the sequence number of the ring that the DC was in when it sent the order. The order itself can be
-	// delivered in a later ring. Earlier releases neither set nor read this field.
+	// delivered in a later ring.
 	Ring uint64 `codec:",omitempty"`
-	// Digest identifies the device's agent and parameters in the DC's CIB. Earlier releases neither set nor read it.
+	// Digest identifies the device's agent and parameters in the DC's CIB.
 	Digest string `codec:",omitempty"`
 }
 
@@ -245,11 +223,9 @@ type FenceRan struct {
 	ID, Op string
 	OK     bool
 	Why    string
-	// Cause classifies a failure, and determines what the DC tries next; see fencing.Cause. The first release
-	// ignores this field.
+	// Cause classifies a failure, and determines what the DC tries next; see fencing.Cause.
 	Cause string
-	// CutOff names the target if the device has cut it off from storage or the network. Earlier releases ignore
-	// it.
+	// CutOff names the target if the device has cut it off from storage or the network.
 	CutOff string
 }
 
@@ -259,11 +235,11 @@ type FenceEvent struct {
 	Completed                                                        time.Time
 	// The Abandoned flag is set if no DC completed the fencing operation. The Joined flag is set if
 	// the request was merged into an earlier request's operation. The Back flag is set if the
-	// target has rebooted since the request. The first release ignores all three flags.
+	// target has rebooted since the request.
 	Abandoned, Joined, Back bool
-	// Cause classifies a failure. Earlier releases ignore it.
+	// Cause classifies a failure.
 	Cause string
-	// BootID identifies the boot of the target's machine, if it is known. Earlier releases ignore it.
+	// BootID identifies the boot of the target's machine, if it is known.
 	BootID string `codec:",omitempty"`
 }
 
@@ -275,14 +251,14 @@ type FenceHistory struct {
 	Events []FenceEvent
 	Heard  []FenceEvent `codec:",omitempty"` // learned from other nodes, for display only
 	// CutOff lists the nodes that were fenced from storage or the network and have not been unfenced yet. Clearing
-	// the fencing history does not clear this list. Earlier releases do not send the list, so ListsCutOff is set
-	// to distinguish an empty list from a missing one.
-	CutOff      []string `codec:",omitempty"`
-	ListsCutOff bool     `codec:",omitempty"`
+	// the fencing history does not clear this list.
+	CutOff []string `codec:",omitempty"`
+	// ListsCutOff is always set. Without it, release ad9bb27 ignores CutOff and guesses from the events.
+	ListsCutOff bool `codec:",omitempty"`
 }
 
 // A FenceForget makes all nodes delete a target's finished fencing operations from their history. An empty Target
-// means all targets. The first release ignores this message.
+// means all targets.
 type FenceForget struct{ ID, Target string }
 
 // A DCState announces whether the DC is idle.
@@ -307,7 +283,7 @@ type Answer struct {
 	Quorate, Idle                        bool
 	Transition                           int
 	// AdminEpoch and Epoch give the version of the sender's CIB. They are zero if the sender receives no CIB
-	// updates. Releases up to commit 70c3bf3 neither set nor read these fields.
+	// updates.
 	AdminEpoch uint64 `codec:",omitempty"`
 	Epoch      uint64 `codec:",omitempty"`
 }
@@ -315,8 +291,7 @@ type Answer struct {
 // A RemoveNode makes all controllers forget a node.
 type RemoveNode struct {
 	Name string
-	// DeletesEntry is set if the sender itself deletes the node's entry from the configuration. Releases up to
-	// commit 70c3bf3 neither set nor read this field.
+	// DeletesEntry is set if the sender itself deletes the node's entry from the configuration.
 	DeletesEntry bool `codec:",omitempty"`
 }
 
@@ -330,7 +305,7 @@ func Encode(m *Message) ([]byte, error) {
 	if c.V = max(c.V, Oldest); c.V > Newest {
 		return nil, fmt.Errorf("wire: cannot encode protocol version %d; this node supports %v", c.V, Spoken())
 	}
-	if c.isHandshake() {
+	if c.IsHandshake() {
 		c.V = handshakeVersion
 		c.addVersionRange()
 	} else if err := stripNewerFields(reflect.ValueOf(&c).Elem(), layouts, c.V); err != nil {
@@ -343,7 +318,8 @@ func Encode(m *Message) ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// Decode decodes a message of any version that this release supports.
+// Decode decodes a message of any version up to [Newest]. It accepts versions below [Oldest], because release ad9bb27
+// sends version 1 while any member has not announced its versions. Such messages differ only in lacking some fields.
 func Decode(b []byte) (*Message, error) {
 	if len(b) > messaging.MaxMessage {
 		return nil, fmt.Errorf("%w: %d bytes", ErrBad, len(b))
@@ -352,7 +328,7 @@ func Decode(b []byte) (*Message, error) {
 	if err := msgpack.Decode(b, m); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBad, err)
 	}
-	if (m.V < Oldest || m.V > Newest) && (m.V != handshakeVersion || !m.isHandshake()) {
+	if m.V < handshakeVersion || m.V > Newest {
 		return nil, fmt.Errorf("%w: version %d, but this node supports %v", ErrBad, m.V, Spoken())
 	}
 	return m, nil

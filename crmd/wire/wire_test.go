@@ -41,6 +41,9 @@ func TestMessagesAreUnchangedAfterEncodingAndDecoding(t *testing.T) {
 			t.Fatal(err)
 		}
 		m.V = Oldest
+		if m.IsHandshake() {
+			m.V = handshakeVersion
+		}
 		switch {
 		case m.Vote != nil:
 			m.Vote.Speaks = Spoken()

@@ -12,6 +12,5 @@
 // This check prevents a bug in planning or executing a transition from starting a resource on a second node.
 // Certificates do not protect against a malicious DC.
 //
-// The certificate and the node list are passed as operation parameters, which older
-// releases ignore.
+// The certificate and the node list are passed as operation parameters.
 package certificate

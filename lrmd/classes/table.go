@@ -34,17 +34,6 @@ type Table struct {
 // Of returns a table with the given rows.
 func Of(rows ...Row) *Table { return &Table{rows: rows} }
 
-// Gated returns a copy of the table that calls the gate function before it runs any agent. If that
-// function returns an error, the agent does not run.
-func (t *Table) Gated(gate func(context.Context, agents.Request) error) *Table {
-	return t.Wrapped(func(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result {
-		if err := gate(ctx, req); err != nil {
-			return agents.Failed(agents.GenericError, agents.StatusCancelled, "%v", err)
-		}
-		return run()
-	})
-}
-
 // A Wrapper is a function that is called in place of an agent and returns the result of the request. The Wrapper's last
 // argument is a function that runs the real agent.
 type Wrapper func(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result

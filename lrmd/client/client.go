@@ -26,11 +26,7 @@ type Client struct {
 	errs    ipc.ErrorTable
 }
 
-var (
-	_ lrmd.Executor        = (*Client)(nil)
-	_ lrmd.MigrationTarget = (*Client)(nil)
-	_ lrmd.UnitSetter      = (*Client)(nil)
-)
+var _ lrmd.Executor = (*Client)(nil)
 
 // Dial returns a client for the daemon that listens at path. It does not connect until
 // the first call.
@@ -64,19 +60,19 @@ func (c *Client) Forget(ctx context.Context, resource string) error {
 	return c.errs.FromStatus(err)
 }
 
-// Disown implements [lrmd.Disowner].
+// Disown implements [lrmd.Executor].
 func (c *Client) Disown(ctx context.Context, resource string) error {
 	_, err := c.api.Forget(ctx, &lrmdv1.ForgetRequest{Resource: resource, Disown: true})
 	return c.errs.FromStatus(err)
 }
 
-// ExpectArrival implements [lrmd.MigrationTarget].
+// ExpectArrival implements [lrmd.Executor].
 func (c *Client) ExpectArrival(ctx context.Context, resource string) error {
 	_, err := c.notices.ExpectArrival(ctx, &lrmdv1.ExpectArrivalRequest{Resource: resource})
 	return c.errs.FromStatus(err)
 }
 
-// SetUnits implements [lrmd.UnitSetter].
+// SetUnits implements [lrmd.Executor].
 func (c *Client) SetUnits(ctx context.Context, types []string) error {
 	_, err := c.notices.SetUnits(ctx, &lrmdv1.SetUnitsRequest{Types: types})
 	return c.errs.FromStatus(err)

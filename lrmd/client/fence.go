@@ -46,9 +46,7 @@ type Devices struct {
 	Clock  clock.Clock
 	Log    *slog.Logger
 	// The Own field is a fallback that runs fence agents in this process. The fallback is used if the executor does not
-	// respond, or if the executor is from a release that cannot run fence agents. After an upgrade, such an old
-	// executor can keep running until the node is restarted. Without the fallback, the cluster could neither fence
-	// nodes nor recover resources in these situations.
+	// respond. Without the fallback, the cluster could neither fence nodes nor recover resources in that situation.
 	//
 	// With the fallback, a fence agent has only the privileges of this process. These privileges are sufficient for
 	// fence devices that are reached over the network.
@@ -58,9 +56,6 @@ type Devices struct {
 	firstFailure time.Duration // when the executor first failed to respond; guarded by mu
 	lastFailure  time.Duration // when it last failed to respond, or 0 after a response; guarded by mu
 }
-
-// errExecutorTooOld means that the executor is too old to run fence agents.
-var errExecutorTooOld = errors.New("client: lrmd is from an older release; restart quorate-lrmd.service")
 
 // Info returns a summary of a fence agent's metadata.
 func (d *Devices) Info(ctx context.Context, agent string) (fence.Info, error) {
@@ -169,8 +164,8 @@ func (d *Devices) useFallback(ctx context.Context, agent string, why error) bool
 	return true
 }
 
-// waitForExecutor waits until the executor responds. It returns an error if the executor is too old
-// or has been unresponsive for executorTimeout.
+// waitForExecutor waits until the executor responds. It returns an error if the executor has been
+// unresponsive for executorTimeout.
 func (d *Devices) waitForExecutor(ctx context.Context) error {
 	for {
 		ask, cancel := context.WithTimeout(ctx, pingTimeout)
@@ -180,8 +175,6 @@ func (d *Devices) waitForExecutor(ctx context.Context) error {
 		switch {
 		case err == nil:
 			return nil
-		case status.Code(err) == codes.Unimplemented, status.Code(err) == codes.PermissionDenied:
-			return errExecutorTooOld // an old executor denies methods that it does not know
 		case silence >= executorTimeout:
 			return d.Client.errs.FromStatus(err)
 		}
@@ -242,15 +235,11 @@ func bootDeadline(ctx context.Context) *durationpb.Duration {
 }
 
 // Vouch reports the node's health to the executor. It returns the name of the program that monitors the node's SBD
-// disks, or "" if there is no such program. If the executor is from a release that does not support health reports,
-// Vouch returns [errors.ErrUnsupported]. If the report arrives after the deadline of ctx, the executor does not accept
-// it as proof that the node is healthy.
+// disks, or "" if there is no such program. If the report arrives after the deadline of ctx, the executor does not
+// accept it as proof that the node is healthy.
 func (c *Client) Vouch(ctx context.Context, s lrmd.Standing) (string, error) {
 	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{
 		Sound: s.Sound, Left: s.Left, Detached: s.Detached, Slot: s.Slot, Deadline: bootDeadline(ctx),
 	})
-	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {
-		return "", errors.ErrUnsupported
-	}
 	return resp.GetWatcher(), c.errs.FromStatus(err)
 }

@@ -194,33 +194,6 @@ type fastClock struct {
 
 func (h *fastClock) Now() time.Duration { h.now += time.Second / 2; return h.now }
 
-// This test checks that the client runs fence agents in its own process if the executor is too old to run them.
-// The test simulates an executor from Quorate's first release, which rejects the fencing methods as unknown.
-func TestFencingWorksWithOlderExecutor(t *testing.T) {
-	d, dir, _ := setUpFencing(t, nil)
-	lis, err := ipc.Listen(filepath.Join(t.TempDir(), "lrmd.sock"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	served := make(chan error, 1)
-	go func() {
-		served <- ipc.Serve(ctx, ipc.NewServer(ipc.MethodTable{}, nil, slog.New(slog.DiscardHandler)), lis)
-	}()
-	t.Cleanup(func() { cancel(); <-served })
-	if d.Client, err = Dial(lis.Addr().String()); err != nil {
-		t.Fatal(err)
-	}
-	call := fence.Call{Device: "pdu", Agent: "fence_pdu", Action: "off", Target: "node2", Timeout: time.Minute}
-	if r := d.Call(t.Context(), call); r.Exit == agents.OK || !strings.Contains(r.Reason, "restart quorate-lrmd.service") {
-		t.Errorf("%+v", r)
-	}
-	d.Own = fence.New(fence.Config{Dirs: []string{dir}, Env: os.Environ(), Exec: exec.Runner{Clock: clock.Runtime()}})
-	if r := d.Call(t.Context(), call); r.Exit != agents.OK {
-		t.Errorf("%+v", r)
-	}
-}
-
 func TestFailedMachineResetIsReportedToTheClient(t *testing.T) {
 	refused := errors.New("the kernel refuses")
 	d, _, start := setUpFencing(t, func() error { return refused })

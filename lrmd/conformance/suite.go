@@ -312,17 +312,13 @@ func testForget(t *testing.T, s *session) {
 }
 
 func testExpectArrival(t *testing.T, s *session) {
-	target, ok := s.Executor.(lrmd.MigrationTarget)
-	if !ok {
-		t.Skip("the executor does not implement the optional interface MigrationTarget")
-	}
 	s.Double.Answer("start", exitedWith(0))
 	s.Double.Answer("monitor", exitedWith(agents.NotRunning))
 	w := s.watch()
 	for _, op := range []lrmd.Op{Op("vm", "monitor", 0), Op("web", "start", 0)} {
 		s.execute(op)
 		s.next(w)
-		if err := target.ExpectArrival(s.ctx, op.Resource); err != nil {
+		if err := s.Executor.ExpectArrival(s.ctx, op.Resource); err != nil {
 			t.Fatal(err)
 		}
 	}

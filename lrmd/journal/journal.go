@@ -67,7 +67,7 @@ type State struct {
 	// The Running field lists the agent processes that may still be running. A process that has no entry in Origins
 	// stays listed until the journal is rewritten, even if its operation has ended.
 	Running []agents.Process
-	// The Origins field describes the processes in Running. Older releases recorded no origins.
+	// The Origins field describes the processes in Running. Journals of release 70c3bf3 have none.
 	Origins map[agents.Process]Origin
 	// The Unfinished field lists the operations that have no result yet. The entries omit the operations' parameters.
 	// The field is used only if the disk had no room for the full records of these operations. The next executor uses

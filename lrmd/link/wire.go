@@ -39,9 +39,9 @@ func (h Hold) is(o Hold) bool { return h.Node == o.Node && strings.EqualFold(h.H
 type request struct {
 	Verb Verb
 	Hold Hold
-	// Age is how long the sender has been trying to deliver the request. Older releases do not send it.
+	// Age is how long the sender has been trying to deliver the request.
 	Age time.Duration `json:",omitempty"`
-	// Reconnects is a copy of [Target.Reconnects]. Older releases do not send it.
+	// Reconnects is a copy of [Target.Reconnects].
 	Reconnects bool `json:",omitempty"`
 }
 

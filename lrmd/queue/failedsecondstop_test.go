@@ -11,7 +11,7 @@ import (
 )
 
 // This test checks that a stop fails if only its second run, which uses the parameters of the start, fails. After a
-// refresh has erased the start from the history, a controller from an older release requests the stop with the
+// refresh has erased the start from the history, a controller might request the stop with the
 // currently configured parameters. The first run uses those parameters, finds no service and succeeds. If the second
 // run then fails, the service is still running.
 func TestStopFailsIfItFailsWithParametersOfStart(t *testing.T) {

@@ -22,7 +22,7 @@ const uncheckedReason = "the probe cannot determine whether the resource is stil
 const minSecondRun = 20 * time.Second
 
 // The instances method returns the resources that might be active. It also looks at the Results and Strays fields,
-// because an executor from an older release does not save the Instances field.
+// because journals of release 70c3bf3 lack the Instances field.
 func (s Saved) instances() lrmd.Instances {
 	m := lrmd.Instances{}
 	for _, r := range s.Results {

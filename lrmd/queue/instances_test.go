@@ -253,8 +253,7 @@ func TestStopIsRepeatedWithParametersOfLastReload(t *testing.T) {
 }
 
 // This test checks that a stop is repeated with the parameters of the start if the stop request has different
-// parameters. A controller from an older release sends such a request after a refresh has erased the start from the
-// history. That controller uses the currently configured parameters instead.
+// parameters. A controller that has lost the start from its history would send the currently configured parameters.
 func TestStopIsRepeatedWithParametersOfStart(t *testing.T) {
 	for device, want := range map[string]string{"old": "old", "new": "new old"} {
 		c := New(DefaultConfig(1))

@@ -38,8 +38,7 @@ const (
 	// maxLogDelay is how long a reset waits for its log message to be written.
 	maxLogDelay = 100 * time.Millisecond
 	// maxOverdue limits how far in the past a recorded deadline can be. An older deadline is probably stale and is
-	// ignored. Older releases feed and disarm the watchdog without updating deadlineFile. The file is therefore stale
-	// if an executor of such a release has run since the deadline was recorded.
+	// ignored. Release 70c3bf3 fed and disarmed the watchdog without updating deadlineFile.
 	maxOverdue = time.Minute
 )
 

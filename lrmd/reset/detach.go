@@ -41,7 +41,7 @@ func (g *Guard) leaveLocked(detached bool) (err error) {
 // watchdog before calling this method, because a hung disk can block the method.
 func (g *Guard) vacateIfDetached(ctx context.Context, s sbd.Settings) {
 	g.mu.Lock()
-	reliedOn := g.reliedOn // detachedFile may be stale, because older releases do not remove it when the node rejoins.
+	reliedOn := g.reliedOn // detachedFile may be stale, for example if its removal has failed.
 	g.mu.Unlock()
 	if _, err := os.Stat(g.Paths.Abs(detachedFile)); err != nil || reliedOn {
 		return

@@ -214,7 +214,7 @@ func (g *Guard) applyReport(s lrmd.Standing) (watcher string, err error) {
 		err = g.leaveLocked(s.Detached)
 	case !g.hasArmed:
 		_ = g.applyLocked(arrived, s.Sound) // [Guard.step] logs the error.
-		return unreadyAnswer(s), nil
+		return lrmd.WrongSlot, nil          // SBD cannot fence the node yet. This answer makes the controller ask again.
 	case !g.reliedOn:
 		// The file exists only if the node last left the cluster with active resources.
 		_ = os.Remove(g.Paths.Abs(detachedFile))
@@ -247,7 +247,7 @@ func (g *Guard) becomeReliableLocked() bool {
 
 // watcherOfLocked returns "lrmd" if this Guard monitors the given SBD slot, and [lrmd.WrongSlot] otherwise.
 // The check matters because a poison pill in an unmonitored slot would count as delivered while the node
-// keeps running. An empty slot name is accepted, because older controllers do not send one.
+// keeps running. An empty slot name is accepted, because a node that is leaving does not send one.
 func (g *Guard) watcherOfLocked(slot string) string {
 	if slot == "" || strings.EqualFold(slot, g.settings.Node) {
 		g.loggedSlot = ""

@@ -7,8 +7,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-
-	"github.com/quorate/quorate/lrmd"
 )
 
 // This file handles an executor that finds new SBD settings while its node is in service, which happens when SBD is set
@@ -21,14 +19,4 @@ import (
 func (g *Guard) isAddingSBD() bool {
 	_, err := os.Stat(g.Paths.Abs(stateFile))
 	return errors.Is(err, fs.ErrNotExist) && g.InService != nil && g.InService()
-}
-
-// unreadyAnswer returns the answer to a health report while the SBD watcher has not armed the watchdog. The answer
-// tells the controller that SBD cannot fence the node, and makes it ask again. Older controllers, which send no slot
-// name, would mistake that answer for the name of a watcher.
-func unreadyAnswer(s lrmd.Standing) string {
-	if s.Slot == "" {
-		return ""
-	}
-	return lrmd.WrongSlot
 }

@@ -53,7 +53,6 @@ func TestNodeInServiceRunsWithoutSBDUntilItsDiskAppears(t *testing.T) {
 		m.Feed(0)
 		m.advance(5*time.Minute, nil)
 		m.wantWatcher("one", lrmd.WrongSlot)
-		m.wantWatcher("", "")
 		if _, err := os.Stat(m.tree.Abs(stateFile)); err == nil {
 			m.t.Error("the next executor would resume a watcher that has never started")
 		}

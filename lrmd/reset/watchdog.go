@@ -91,8 +91,7 @@ func (w *Watchdog) Close(left time.Duration) error {
 		return nil
 	}
 	_, err := w.ioctl(unix.WDIOC_SETTIMEOUT, max(int(math.Ceil(left.Seconds())), 1))
-	// Remove the device from systemd's store as well. The next executor may be from an older release, which
-	// cannot inherit the device and has to open it.
+	// Remove the device from systemd's store as well. The next executor opens it again.
 	return errors.Join(err, w.closeLocked())
 }
 

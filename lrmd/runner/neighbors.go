@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// SetUnits implements [lrmd.UnitSetter].
+// SetUnits implements [lrmd.Executor].
 func (e *Executor) SetUnits(ctx context.Context, types []string) error {
 	types = slices.Clone(types)
 	return e.runInLoop(ctx, func() {

@@ -42,7 +42,7 @@ func TestChildrenOfAgentAreKilledAfterExecutorCrashes(t *testing.T) {
 		"end of the start unreadable": {action: "start", finished: true, edit: func(line string) string {
 			return strings.Replace(line, `"ended":true`, "garbage", 1)
 		}},
-		"journal of an older release": {action: "start", edit: func(line string) string {
+		"journal of release 70c3bf3": {action: "start", edit: func(line string) string {
 			return regexp.MustCompile(`,"origin":\{[^}]*\}`).ReplaceAllString(line, "")
 		}},
 	} {

@@ -15,7 +15,7 @@ func (e *Executor) Release(ctx context.Context) error {
 	})
 }
 
-// Disown implements [lrmd.Disowner].
+// Disown implements [lrmd.Executor].
 func (e *Executor) Disown(ctx context.Context, resource string) error {
 	return e.runInLoop(ctx, func() {
 		e.apply(e.core.Disown(e.cfg.Clock.Now(), resource))
@@ -23,7 +23,7 @@ func (e *Executor) Disown(ctx context.Context, resource string) error {
 	})
 }
 
-// ExpectArrival implements [lrmd.MigrationTarget].
+// ExpectArrival implements [lrmd.Executor].
 func (e *Executor) ExpectArrival(ctx context.Context, resource string) error {
 	return e.runInLoop(ctx, func() { e.apply(e.core.ExpectArrival(resource)) })
 }

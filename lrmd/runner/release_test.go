@@ -72,7 +72,7 @@ func TestDisownMarksAResourceInactiveButKeepsItsParameters(t *testing.T) {
 	if _, err := w.Next(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := lrmd.Disown(t.Context(), e, "a"); err != nil {
+	if err := e.Disown(t.Context(), "a"); err != nil {
 		t.Fatal(err)
 	}
 	for restarts := range 3 {

@@ -77,11 +77,7 @@ type Executor struct {
 	broken  bool // the journal cannot be written; logged only once
 }
 
-var (
-	_ lrmd.Executor        = (*Executor)(nil)
-	_ lrmd.MigrationTarget = (*Executor)(nil)
-	_ lrmd.UnitSetter      = (*Executor)(nil)
-)
+var _ lrmd.Executor = (*Executor)(nil)
 
 // New starts an executor and recovers any state that the previous executor left in the
 // journal.

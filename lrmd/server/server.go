@@ -93,17 +93,17 @@ func (s *service) Cancel(ctx context.Context, req *lrmdv1.CancelRequest) (*lrmdv
 
 func (s *service) Forget(ctx context.Context, req *lrmdv1.ForgetRequest) (*lrmdv1.ForgetResponse, error) {
 	if req.GetDisown() {
-		return &lrmdv1.ForgetResponse{}, lrmd.Disown(ctx, s.e, req.GetResource())
+		return &lrmdv1.ForgetResponse{}, s.e.Disown(ctx, req.GetResource())
 	}
 	return &lrmdv1.ForgetResponse{}, s.e.Forget(ctx, req.GetResource())
 }
 
 func (s *service) ExpectArrival(ctx context.Context, req *lrmdv1.ExpectArrivalRequest) (*lrmdv1.ExpectArrivalResponse, error) {
-	return &lrmdv1.ExpectArrivalResponse{}, lrmd.ExpectArrival(ctx, s.e, req.GetResource())
+	return &lrmdv1.ExpectArrivalResponse{}, s.e.ExpectArrival(ctx, req.GetResource())
 }
 
 func (s *service) SetUnits(ctx context.Context, req *lrmdv1.SetUnitsRequest) (*lrmdv1.SetUnitsResponse, error) {
-	return &lrmdv1.SetUnitsResponse{}, lrmd.SetUnits(ctx, s.e, req.GetTypes())
+	return &lrmdv1.SetUnitsResponse{}, s.e.SetUnits(ctx, req.GetTypes())
 }
 
 func (s *service) Watch(_ *lrmdv1.WatchRequest, stream grpc.ServerStreamingServer[lrmdv1.WatchResponse]) error {

@@ -59,7 +59,7 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 		if !holder.Online || holder.Unclean || recorded == ConnectionAddress(n.Name, c.Params(conn, holder)) {
 			return false
 		}
-		// The recorded address might be stale, because older Quorate releases do not update it. Confirm the change
+		// The recorded address might be stale, because release 70c3bf3 did not update it. Confirm the change
 		// by comparing the parameter digests.
 		ops, start, stop := SortedHistory(c.History(holder.Name, conn.ID))
 		if start <= stop {

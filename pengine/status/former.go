@@ -94,9 +94,8 @@ func (c *Cluster) keepFormerContainer(r *Resource) {
 		return
 	}
 	former, isInUse := c.machineInUse(r.ID)
-	// Check the connection's history too, because the guest's node_state may be out of date. A
-	// node that runs an older Quorate release can connect to the new container without
-	// updating that node_state.
+	// Check the connection's history too, because the guest's node_state may be out of date. Release 70c3bf3
+	// connected to the new container without updating that node_state.
 	isAdopted := func(h *etree.Element) bool { return document.Get(h, "container") == configured && showsActive(h) }
 	if !isInUse || former == configured || slices.ContainsFunc(c.historiesOf(r.ID), isAdopted) {
 		return

@@ -21,8 +21,8 @@ import (
 // on their source nodes. The extra keys show that those old migrations have finished.
 //
 // The checksum reveals a value that is left over from an earlier migration. [runAttr] does the
-// same job for other attributes, but cannot be used here. Some older Quorate releases update
-// runAttr when they overwrite an entry, but leave a stale migrateToAttr in place.
+// same job for other attributes, but cannot be used here. A writer that updates runAttr
+// when it overwrites an entry might leave a stale migrateToAttr in place.
 const migrateToAttr = "op-migrate-to"
 
 // SetMigrateToKey links a migrate_from entry to the migrate_to that began the migration. The argument "key" is the
@@ -34,8 +34,7 @@ func SetMigrateToKey(from *etree.Element, key string) {
 
 // BelongsToMigration reports whether a migrate_from entry, successful or not, belongs to the
 // migrate_to with the given transition key. The second result is false if that cannot be
-// determined, because the entry is nil or records no migrate_to key. Pacemaker and older
-// Quorate releases never record that key.
+// determined, because the entry is nil or records no migrate_to key. Pacemaker never records that key.
 func BelongsToMigration(from *etree.Element, toKey string) (belongs, known bool) {
 	keys := migrateToKeys(from)
 	if len(keys) == 0 {

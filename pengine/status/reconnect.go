@@ -14,8 +14,7 @@ import (
 
 // CleanDisconnectAttr is an attribute of a guest node's lrm element. It is true if the cluster stopped the guest's
 // connection while the connection was still working. It stays true until the next attempt to connect has finished.
-// The attribute cannot become stale, because every release of Quorate replaces the lrm element when it connects to
-// the guest.
+// The attribute cannot become stale, because a node replaces the lrm element when it connects to the guest.
 const CleanDisconnectAttr = "clean_disconnect"
 
 // canReconnect reports whether the cluster can reconnect to a disconnected guest node instead of treating the node
@@ -68,21 +67,7 @@ func (c *Cluster) runsAfterCleanDisconnect(n *Node) bool {
 	if n.Connection.Role != RoleStopped || !c.runsOnHealthyHost(n) {
 		return false
 	}
-	state := c.states[n.Name]
-	if clean, isRecorded := document.Lookup(document.Child(state, "lrm"), CleanDisconnectAttr); isRecorded {
-		return value.True(clean)
-	}
-	return c.wasStoppedByOlderRelease(n.Connection)
-}
-
-// wasStoppedByOlderRelease reports whether a node with an older release has stopped a connection that has not failed.
-// Such a node does not write [CleanDisconnectAttr]. A wrong guess only delays the fencing of the guest until an attempt
-// to connect has failed.
-func (c *Cluster) wasStoppedByOlderRelease(conn *Resource) bool {
-	return c.IsRunByQuorate() && !c.hasFailed(conn) && slices.ContainsFunc(c.Nodes, func(holder *Node) bool {
-		last := LastOp(c.History(holder.Name, conn.ID))
-		return document.Get(last, "operation") == "stop" && document.Get(last, "rc-code") == "0" && document.Get(last, SequenceAttr) == ""
-	})
+	return value.True(document.Get(document.Child(c.states[n.Name], "lrm"), CleanDisconnectAttr))
 }
 
 // runsOnHealthyHost reports whether the history shows that a guest's container and resources are running, and neither
@@ -167,10 +152,9 @@ func (c *Cluster) hasFailed(r *Resource) bool {
 // reconnect_interval is set, such a failure must be ignored, or it would cause the remote node
 // to be fenced.
 //
-// An obsolete failure can remain in the history for three reasons:
+// An obsolete failure can remain in the history for two reasons:
 //
 //   - reconnect_interval was configured only after the failure.
-//   - A cluster node runs Quorate's first release.
 //   - The cluster node recorded the failure while it was isolated from the cluster.
 //
 // The result is false for a failed start or probe. Such a failure only bans the connection

@@ -69,8 +69,8 @@ func (c *Cluster) unpackRecordedGuests() {
 // unprobedOn returns the resources that are listed in a node's [UnprobedAttr] and still need a
 // probe. The attribute can be out of date in two ways, and the function corrects both:
 //
-//   - It can list resources that have since been probed, because older Quorate
-//     releases do not update it while they host the connection. Resources that have
+//   - It can list resources that have since been probed, because release 70c3bf3
+//     did not update it while it hosted the connection. Resources that have
 //     a result in the node's history are therefore omitted.
 //   - It can lack resources if the connection was stopped while the remote node was
 //     unreachable. The resources in [activelist.Attr] are therefore added if the

@@ -166,7 +166,7 @@ func (h *entry) inheritsPromotedRole() bool {
 
 // beganUnpromoted reports whether this entry proves that the instance was not promoted when the entry's operation
 // began. The proof is the absence of [RoleAttr] in the entry of a start, stop, reload or simulated failure. Entries
-// from Pacemaker or from older Quorate releases prove nothing, because they never have that attribute.
+// from Pacemaker or from release 70c3bf3 prove nothing, because they never have that attribute.
 //
 // The proof is needed to override older entries that still show the promoted role. For
 // example, the entry of a monitor for the promoted role stays in the history even after the

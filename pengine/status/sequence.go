@@ -81,9 +81,8 @@ func hasSequence(status *etree.Element) bool {
 // BindAnnotations ties the annotations of a history entry, such as [SequenceAttr], to the entry's
 // operation. Readers can then detect stale annotations.
 //
-// Annotations can become stale because the CIB merges each new history entry into the previous entry. Older
-// releases of Quorate do not write annotations. If such a release writes an entry, the annotations of the previous
-// operation therefore remain in that entry.
+// Annotations can become stale because the CIB merges each new history entry into the previous entry. If a
+// program that knows no annotations writes an entry, those of the previous operation remain in that entry.
 func BindAnnotations(op *etree.Element) {
 	document.Set(op, runAttr, runChecksum(op))
 }

@@ -318,9 +318,8 @@ func (n *Node) isFencingRequested() bool {
 // TerminateAttr is the transient node attribute with which an administrator requests the fencing of a node.
 const TerminateAttr = "terminate"
 
-// TerminatePending is a special value of [TerminateAttr]. The DC changes the attribute to this value when the node is
-// lost. Like "true", the value requests fencing. The DC does not keep "true", because older releases assume that a lost
-// node with that value has already been fenced. Those releases ignore TerminatePending.
+// TerminatePending is a value of [TerminateAttr] that requests fencing, like "true". A DC of release ad9bb27 changes
+// the attribute to this value when the node is lost.
 const TerminatePending = "pending"
 
 // IsFencingRequest reports whether a value of the attribute [TerminateAttr] requests fencing.

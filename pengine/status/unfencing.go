@@ -56,8 +56,6 @@ func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	all, has := n.Attrs["#digests-all"]
 	switch {
 	case r.Disabled() && c.IsRunByQuorate():
-		// Adding the suffix is safe during a rolling upgrade. Older Quorate releases compare
-		// summaries by substring, so they do not mistake the suffix for a parameter change.
 		d.Summary, d.SecureSummary = d.Summary+":disabled", d.SecureSummary+":disabled"
 	case !has:
 		d.Result = DigestUnknown

@@ -25,9 +25,8 @@
 //   - If other nodes might have had quorum without this controller, it takes even less to override a record. The
 //     node then also stops counting as down when its entry disappears from the CIB.
 //
-// An incarnation is one boot of a machine, identified by the kernel's boot ID. Older releases
-// and nodes that share a kernel report no boot ID; see [Record.BootedAt] for what is assumed
-// about them.
+// An incarnation is one boot of a machine, identified by the kernel's boot ID. Nodes that share a kernel
+// report no boot ID; see [Record.BootedAt] for what is assumed about them.
 //
 // The package is pure: it has no clock and does no I/O. It is not safe for concurrent use.
 package nodes

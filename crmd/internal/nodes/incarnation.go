@@ -38,8 +38,7 @@ func (id *identity) departed() { id.isAway, id.bootIDStale = true, true }
 type Introduction struct {
 	// Boot is the boot ID of the machine. It is empty if the node cannot or does not report one.
 	Boot string
-	// Run identifies the controller process. The first release of Quorate reports this ID only in join requests,
-	// and not in votes.
+	// Run identifies the controller process.
 	Run string
 	// Uptime is the age of the process, or at most 0 if it is not known.
 	Uptime time.Duration

@@ -109,7 +109,7 @@ func TestLateFencingResultRequiresProbeAfterReboot(t *testing.T) {
 }
 
 func TestBootIDFromPeerNeverReplacesObservedBootID(t *testing.T) {
-	for observed, want := range map[Introduction]string{{}: "told", {Boot: "seen"}: "seen", {Run: "older release"}: ""} {
+	for observed, want := range map[Introduction]string{{}: "told", {Boot: "seen"}: "seen", {Run: "no boot ID"}: ""} {
 		r := (&Registry{}).Get("1")
 		if observed != (Introduction{}) {
 			r.Identify(observed, 0)

@@ -2,6 +2,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 
 // Package keeper implements records.Records on a node. It sends requests to other nodes through a dedicated
-// process group. Nodes that run older releases do not join that group. Every member of the group answers every
-// request, so the sender knows when it has received all answers.
+// process group. Every member of the group answers every request, so the sender knows when it has received all
+// answers.
 package keeper

@@ -90,9 +90,6 @@ func (a Attribute) text() string {
 	return line
 }
 
-// NodeAttributes writes an empty line and the list of node attributes, unless there are none.
-func NodeAttributes(t *Text, c *status.Cluster) { AttributeList(&spacedList{Text: t}, c, Options{}) }
-
 // AttributeList writes the list of node attributes, unless there are none. Secrets are masked.
 func AttributeList(t List, c *status.Cluster, o Options) {
 	l := lazyList{List: t, header: "Node Attributes"}

@@ -1397,7 +1397,7 @@ type FenceRequest struct {
 	NodeId uint32 `protobuf:"varint,6,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// How long the agent may run. It is required.
 	Timeout *durationpb.Duration `protobuf:"bytes,7,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// The reading of CLOCK_BOOTTIME after which the agent must not run. Older controllers omit it.
+	// The reading of CLOCK_BOOTTIME after which the agent must not run.
 	Deadline      *durationpb.Duration `protobuf:"bytes,8,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1750,7 +1750,7 @@ type FeedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Zero disarms the watchdog.
 	Timeout *durationpb.Duration `protobuf:"bytes,1,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// The reading of CLOCK_BOOTTIME after which the watchdog must not be fed. Older controllers omit it.
+	// The reading of CLOCK_BOOTTIME after which the watchdog must not be fed.
 	Deadline      *durationpb.Duration `protobuf:"bytes,2,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1852,11 +1852,11 @@ type VouchRequest struct {
 	Sound bool `protobuf:"varint,1,opt,name=sound,proto3" json:"sound,omitempty"`
 	// The node has left the cluster cleanly.
 	Left bool `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"`
-	// The reading of CLOCK_BOOTTIME after which the node no longer counts as sound. Older controllers omit it.
+	// The reading of CLOCK_BOOTTIME after which the node no longer counts as sound.
 	Deadline *durationpb.Duration `protobuf:"bytes,3,opt,name=deadline,proto3" json:"deadline,omitempty"`
-	// The SBD slot to which fence devices send the node's poison pills. Older controllers omit it.
+	// The SBD slot to which fence devices send the node's poison pills.
 	Slot string `protobuf:"bytes,4,opt,name=slot,proto3" json:"slot,omitempty"`
-	// The node has left although resources may still be active. Older controllers omit it.
+	// The node has left although resources may still be active.
 	Detached      bool `protobuf:"varint,5,opt,name=detached,proto3" json:"detached,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

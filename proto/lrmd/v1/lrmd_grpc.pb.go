@@ -653,7 +653,7 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // Notices informs the executor of resources for which it has run no operation yet. It is
-// served on the same socket as Executor. Older daemons do not offer it.
+// served on the same socket as Executor.
 type NoticesClient interface {
 	// ExpectArrival records that a live migration may bring a resource to this node. The resource
 	// is listed as an instance until a new result shows its state. It is safe to retry.
@@ -696,7 +696,7 @@ func (c *noticesClient) SetUnits(ctx context.Context, in *SetUnitsRequest, opts 
 // for forward compatibility.
 //
 // Notices informs the executor of resources for which it has run no operation yet. It is
-// served on the same socket as Executor. Older daemons do not offer it.
+// served on the same socket as Executor.
 type NoticesServer interface {
 	// ExpectArrival records that a live migration may bring a resource to this node. The resource
 	// is listed as an instance until a new result shows its state. It is safe to retry.

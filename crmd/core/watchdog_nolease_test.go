@@ -12,14 +12,13 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// This test checks that watchdog fencing fails if the target runs Quorate's second release. The fencing must fail even
-// if the target seems to have no controller. In that release, a controller feeds the watchdog as soon as it has read
+// This test checks that watchdog fencing fails if the target has recorded no lease. The fencing must fail even
+// if the target seems to have no controller. Without a lease, a controller feeds the watchdog as soon as it has read
 // the CIB. The controller might crash repeatedly before it joins the process group. The other nodes then never see the
 // controller, and yet the watchdog never fires.
-func TestWatchdogFencingFailsIfTargetRunsAnOldRelease(t *testing.T) {
+func TestWatchdogFencingFailsIfTargetHasNoLease(t *testing.T) {
 	c := newCluster(t, 31, 3, watchdogConfig())
 	old := c.nodes[2]
-	c.imitateSecondRelease(old)
 	for i := range c.nodes {
 		c.boot(i)
 		c.runFor(5 * time.Second)

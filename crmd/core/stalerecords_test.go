@@ -8,13 +8,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/crmd"
-	"github.com/quorate/quorate/crmd/step"
 )
 
 // This test checks that a stale cut_off attribute does not cause a reset. The attribute says that a node has been
-// fenced from storage. It becomes stale if a DC that runs an older release unfences the node, because such a DC
-// does not know of the attribute. Here the node with the stale attribute restarts its cluster stack in maintenance
+// fenced from storage. It is stale if a DC of release 70c3bf3 unfenced the node, because that release
+// did not know of the attribute. Here the node with the stale attribute restarts its cluster stack in maintenance
 // mode, and must not reset itself.
 func TestStaleRecordOfStorageFencingCausesNoReset(t *testing.T) {
 	for name, cutOff := range map[string]string{"control with a cleared attribute": "false", "stale attribute": "true"} {
@@ -41,22 +39,8 @@ func TestStaleRecordOfStorageFencingCausesNoReset(t *testing.T) {
 	}
 }
 
-func TestStatusShowsUnusableDaemonInMixedVersionCluster(t *testing.T) {
-	c := newCluster(t, 2, 3, fencedConfig())
-	c.imitateSecondRelease(c.nodes[2])
-	for i := range c.nodes {
-		c.boot(i)
-		c.runFor(5 * time.Second)
-	}
-	n := c.nodes[1]
-	n.handleEvent(step.DaemonLost{Daemon: step.SchedulerDaemon})
-	c.waitFor("the report", 10*time.Second, func() bool { return c.attrOf(n.name, crmd.AttrUnusableDaemons) == "pengined" })
-	n.handleEvent(step.DaemonBack{Daemon: step.SchedulerDaemon})
-	c.waitFor("the end of the report", 10*time.Second, func() bool { return c.attrOf(n.name, crmd.AttrUnusableDaemons) == "" })
-}
-
 // This test checks that upgraded nodes do not rely on a watchdog that was disarmed before the upgrade. Node3 shuts
-// down in maintenance mode while the cluster runs Quorate's second release. That release disarms the watchdog
+// down in maintenance mode while the cluster runs release 70c3bf3. That release disarms the watchdog
 // during such a shutdown, but the CIB continues to show the watchdog as armed.
 func TestUpgradedNodesDoNotRelyOnADisarmedWatchdog(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())

@@ -11,16 +11,16 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// This test checks that the DC does not treat a canceled stop as successful. The stop is canceled on a node that
-// imitates Quorate's second release (70c3bf3). That release acknowledges a canceled stop as if the stop had
-// succeeded. The DC must not run the actions that are ordered after the stop.
-func TestCanceledStopOnAnOlderReleaseDoesNotCountAsSuccessful(t *testing.T) {
+// This test checks that the DC does not treat a canceled stop as successful. The node acknowledges the canceled stop
+// as if it had succeeded, but only a record in the CIB proves that.
+// The DC must not run the actions that are ordered after the stop.
+func TestAcknowledgedStopWithoutARecordDoesNotCountAsSuccessful(t *testing.T) {
 	const monitor = `<op id="r1m"`
 	config := strings.Replace(fencedConfig(), monitor, `<op id="r1s" name="stop" interval="0" start-delay="5s"/>`+monitor, 1)
 	c := newCluster(t, 2, 3, preferNode(config, "node1", "r0", "r1")).bootAndSettle()
-	older, acknowledged := c.nodes[0], false
+	holder, acknowledged := c.nodes[0], false
 	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool {
-		if from == older && m.Ack != nil && m.Ack.Why == "the operation was canceled" {
+		if from == holder && m.Ack != nil && m.Ack.Why == "the operation was canceled" {
 			m.Ack.OK, m.Ack.Why, acknowledged = true, "", true
 		}
 		return false
@@ -31,14 +31,14 @@ func TestCanceledStopOnAnOlderReleaseDoesNotCountAsSuccessful(t *testing.T) {
 		`<rsc_location id="ban" rsc="r0" node="node1" score="-INFINITY"/>`+
 		`<rsc_location id="l0" rsc="r0" node="node2" score="1000"/>`)
 	c.runFor(time.Second)
-	older.lrm.cancel("r1", "stop", 0) // The second release cancels a queued stop during a refresh.
+	holder.lrm.cancel("r1", "stop", 0)
 	c.startRefresh("r1")
 
-	c.waitFor("r0 to stop", time.Minute, func() bool { return !older.lrm.active["r0"] })
+	c.waitFor("r0 to stop", time.Minute, func() bool { return !holder.lrm.active["r0"] })
 	if !acknowledged {
 		c.fatalf("no operation was canceled")
 	}
-	if older.lrm.active["r1"] {
+	if holder.lrm.active["r1"] {
 		c.fatalf("r0 was stopped while r1, which needs it, was running")
 	}
 	c.wantR0On("node2")
