@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib/agentstate"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/location"
 )
 
 // Load runs an edit that takes its objects from a text. The text may be old, so the edit cannot change the state that
@@ -96,7 +97,7 @@ func (c *Config) keepMoves(saved *etree.Element) (ids []string) {
 		return slices.DeleteFunc(constraints.SelectElements("rsc_location"), func(e *etree.Element) bool {
 			_, exists := c.Find(document.Get(e, "rsc"))
 			_, stays := other.Find(document.Get(e, "rsc"))
-			return !exists || !stays || !strings.HasPrefix(document.ID(e), "cli-ban-") && !strings.HasPrefix(document.ID(e), "cli-prefer-")
+			return !exists || !stays || !strings.HasPrefix(document.ID(e), location.BanPrefix) && !strings.HasPrefix(document.ID(e), location.PreferPrefix)
 		})
 	}
 	old, current := moves(section), moves(c.section("constraints", false))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/location"
 	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/internal/iso8601"
 )
@@ -60,14 +61,14 @@ func (t Target) locations() iter.Seq[*etree.Element] {
 func (t Target) isPreference(loc *etree.Element) bool {
 	id, subject := document.ID(loc), t.Resource.XMLID()
 	isOwn := document.Get(loc, "rsc") == subject
-	return !t.isForAnotherResource(loc) && (id == preferPrefix+subject || isOwn && strings.HasPrefix(id, preferPrefix))
+	return !t.isForAnotherResource(loc) && (id == location.PreferID(subject) || isOwn && strings.HasPrefix(id, location.PreferPrefix))
 }
 
 // isBan reports whether a ban of the resource created a location constraint. If the target has a node, the constraint
 // must also apply to that node.
 func (t Target) isBan(loc *etree.Element) bool {
 	id, node := document.ID(loc), locationNode(loc)
-	isOwn := document.Get(loc, "rsc") == t.Resource.XMLID() && strings.HasPrefix(id, banPrefix)
+	isOwn := document.Get(loc, "rsc") == t.Resource.XMLID() && strings.HasPrefix(id, location.BanPrefix)
 	switch {
 	case t.isForAnotherResource(loc):
 		return false
@@ -78,7 +79,7 @@ func (t Target) isBan(loc *etree.Element) bool {
 	return id == t.banID(t.Node.Name) || isOwn && node == t.Node.Name && strings.HasSuffix(id, "-on-"+node)
 }
 
-func (t Target) banID(node string) string { return banPrefix + t.Resource.XMLID() + "-on-" + node }
+func (t Target) banID(node string) string { return location.BanID(t.Resource.XMLID(), node) }
 
 // isForAnotherResource reports whether a location constraint applies to a resource other than the target. It returns
 // false for a constraint on the group or clone that contains the target.

@@ -13,13 +13,8 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/location"
 	"github.com/quorate/quorate/pengine/status"
-)
-
-// These prefixes start the IDs of the location constraints that a move and a ban create.
-const (
-	preferPrefix = "cli-prefer-"
-	banPrefix    = "cli-ban-"
 )
 
 // MoveOptions holds the options of [Target.Move] and [Target.Ban].
@@ -61,20 +56,19 @@ func (t Target) Move(o MoveOptions) (Change, error) {
 		return change, refuse(AlreadyThere, t.Node.Name, "%s is already %s on %s", t.Name, state, t.Node.Name)
 	}
 	id := t.Resource.XMLID()
-	if err := t.checkConstraintID(preferPrefix + id); err != nil {
+	if err := t.checkConstraintID(location.PreferID(id)); err != nil {
 		return change, err
 	}
 	// Lift any ban from the destination. Do not remove the existing preference; it is overwritten in a single write.
 	// The scheduler runs after each write, so it could move the resource to the wrong node if the preference were
 	// briefly missing.
 	for loc := range t.locations() {
-		isStale := t.isPreference(loc) && document.ID(loc) != preferPrefix+id
+		isStale := t.isPreference(loc) && document.ID(loc) != location.PreferID(id)
 		if !o.KeepOthers && (isStale || t.isBan(loc)) {
 			change = append(change, Step{Write: deletion(loc)})
 		}
 	}
-	ids := ruleIDs{"cli-prefer-rule-" + id, "cli-prefer-expr-" + id, "cli-prefer-lifetime-end-" + id}
-	change = append(change, t.location(preferPrefix+id, "INFINITY", ids, o)...)
+	change = append(change, t.location(location.PreferID(id), "INFINITY", o)...)
 	if !o.BanSource || there || len(places) != 1 {
 		return change, nil
 	}
@@ -102,7 +96,7 @@ func (t Target) Ban(o MoveOptions) (Change, error) {
 	if err := t.checkConstraintID(id); err != nil {
 		return nil, err
 	}
-	change := t.location(id, "-INFINITY", ruleIDs{id + "-rule", id + "-expr", id + "-lifetime"}, o)
+	change := t.location(id, "-INFINITY", o)
 	what := "running"
 	if o.Promoted {
 		what = "being promoted"
@@ -156,41 +150,22 @@ func (t Target) notMoved(reason Reason, places []*status.Node) error {
 		"To prevent '%[1]s' from running on a specific location, specify a node.", t.Name, len(places))
 }
 
-// ruleIDs holds the XML IDs for the rule that gives a constraint its lifetime. The rule has two expressions: one
-// matches the node, and the other sets the end time.
-type ruleIDs struct{ rule, node, end string }
-
-// endLayout is the format of the time at which a constraint expires.
-const endLayout = "2006-01-02 15:04:05Z"
-
 // location returns the steps that write the location constraint of a move or a ban.
-func (t Target) location(id, score string, ids ruleIDs, o MoveOptions) Change {
+func (t Target) location(id, score string, o MoveOptions) Change {
 	var change Change
 	subject := t.Resource.XMLID()
 	if top := t.Resource.Top(false); isImplicitClone(top) && !top.Parent.Bundle.HasNode(t.Node) {
 		change = append(change, Step{Warning: fmt.Sprintf("%s runs inside the containers of %s: "+
 			"to move the containers, specify the bundle instead", subject, top.Parent.ID)})
 	}
-	role := "Started"
+	c := location.Constraint{ID: id, Resource: subject, Node: t.Node.Name, Score: score, Role: "Started", Until: o.Until}
 	if o.Promoted {
-		role = PromotedRole(t.CIB)
+		c.Role = PromotedRole(t.CIB)
 	}
-	loc := document.New("rsc_location", "id", id, "rsc", subject, "role", role)
-	if o.Until.IsZero() {
-		document.Set(loc, "node", t.Node.Name)
-		document.Set(loc, "score", score)
-	} else {
-		end := o.Until.UTC().Format(endLayout)
-		change.reportf("Migration will take effect until: %s", end)
-		rule := document.Add(loc, "rule", "id", ids.rule, "score", score, "boolean-op", "and")
-		if o.Promoted {
-			// Set the role on the rule. If a constraint has a rule, the scheduler ignores the constraint's own role
-			// attribute.
-			document.Set(rule, "role", role)
-		}
-		document.Add(rule, "expression", "id", ids.node, "attribute", "#uname", "operation", "eq", "value", t.Node.Name, "type", "string")
-		document.Add(rule, "date_expression", "id", ids.end, "operation", "lt", "end", end)
+	if !o.Until.IsZero() {
+		change.reportf("Migration will take effect until: %s", c.End())
 	}
+	loc := c.Element()
 	req := &cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(loc), CanCreate: true}
 	if document.ByID(document.Section(t.CIB, "constraints"), "rsc_location", id) != nil {
 		req.Op = cib.OpReplace // replace the old constraint, because OpModify cannot add or remove its rule

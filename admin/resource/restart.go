@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/location"
 	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -145,7 +146,7 @@ func (t Target) restartAll(top *status.Resource) (Restart, error) {
 // the ban. The ban's ID ends in "-restart", to avoid overwriting a ban that an administrator created. If the ban is
 // left behind, [Target.Clear] removes it.
 func restartOn(top *status.Resource, node string) Restart {
-	ban := document.New("rsc_location", "id", banPrefix+top.ID+"-on-"+node+"-restart", "rsc", top.ID, "node", node, "score", "-INFINITY")
+	ban := location.Constraint{ID: location.BanID(top.ID, node) + "-restart", Resource: top.ID, Node: node, Score: "-INFINITY"}.Element()
 	data := document.Compact(ban)
 	return Restart{
 		Stop:   Change{{Write: &cib.Request{Op: cib.OpModify, Section: "constraints", CanCreate: true, Data: data}, Element: ban}},

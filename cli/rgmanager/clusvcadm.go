@@ -15,8 +15,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/admin/settle"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/location"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/internal/services"
 	"github.com/quorate/quorate/cli/quick"
@@ -196,10 +198,8 @@ func (o *adminCommand) relocate(ctx context.Context, from string) error {
 func (o *adminCommand) preferNode(ctx context.Context, node string) error {
 	id := "clusvcadm-" + o.name
 	if node != "" {
-		location := document.New("rsc_location", "id", id, "rsc", o.name)
-		rule := document.Add(location, "rule", "id", id+"-rule", "score", "INFINITY")
-		document.Add(rule, "expression", "id", id+"-expression", "attribute", id, "operation", "defined")
-		req := cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(location), CanCreate: true, Client: o.IO.Tool}
+		e := location.Constraint{ID: id, Resource: o.name, Attribute: id, Score: "INFINITY"}.Element()
+		req := cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(e), CanCreate: true, Client: o.IO.Tool}
 		if _, err := o.Store.Do(ctx, req); err != nil {
 			return err
 		}
@@ -230,23 +230,20 @@ func (o *adminCommand) clearFailures(ctx context.Context, node string) error {
 // await waits until the service reaches the given state. If a node is given, the service
 // must also be on that node.
 func (o *adminCommand) await(ctx context.Context, state, node string) error {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for idle := time.Duration(0); idle < giveUpAfter; idle += pollInterval {
+	err := settle.Wait(ctx, settle.Options{Poll: pollInterval, GiveUp: giveUpAfter}, func() (settle.Progress, error) {
 		if err := o.Refresh(ctx); err != nil {
-			return err
+			return settle.Busy, err
 		}
-		switch s := o.service(o.name); {
-		case s == nil:
-			return errors.New("the service was deleted")
-		case !o.Idle:
-			idle = 0
-		case o.state(s) == state && (node == "" || services.Owner(s) == node):
-			return nil
+		s := o.service(o.name)
+		if s == nil {
+			return settle.Busy, errors.New("the service was deleted")
 		}
-		<-tick.C
+		return settle.ProgressOf(o.Idle, o.state(s) == state && (node == "" || services.Owner(s) == node)), nil
+	})
+	if errors.Is(err, settle.ErrIdle) {
+		return errNotDone
 	}
-	return errNotDone
+	return err
 }
 
 func (o *adminCommand) setMeta(ctx context.Context, name, value string) error {

@@ -108,7 +108,7 @@ func (sh *shell) commitPending(ctx context.Context, mode commitMode) error {
 }
 
 // confirmEdits handles a commit if the user's editing commands have left the configuration unchanged. It sends the
-// cluster a write that contains no changes. [cibsource.Confirm] explains why this empty write is needed.
+// cluster a write that contains no changes. [cibio.Confirm] explains why this empty write is needed.
 //
 // confirmEdits returns false if the caller must do a real commit instead. A real commit is
 // needed if the session has changes, or if the user entered values that differ from the
@@ -134,7 +134,7 @@ func (sh *shell) confirmEdits(ctx context.Context) (settled bool, err error) {
 
 // confirmUnchanged sends a write that contains no changes. By acknowledging that write, the cluster confirms the
 // configuration in the given CIB. The write fails with [exit.Old] if the cluster's configuration has changed after the
-// given CIB was read. See [cibsource.Confirm].
+// given CIB was read. See [cibio.Confirm].
 func (sh *shell) confirmUnchanged(ctx context.Context, now *etree.Element) error {
 	diff := document.New("diff", "format", "2")
 	patch.IgnoreStatusVersion(diff, now)

@@ -14,12 +14,13 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/preview"
 	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/internal/cibsource"
+	"github.com/quorate/quorate/cib/location"
 	"github.com/quorate/quorate/internal/iso8601"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -63,7 +64,7 @@ func moveResource(ban bool) handler {
 		if once {
 			return sh.endMove(ctx, id, slices.DeleteFunc(change.Written(), func(e *etree.Element) bool {
 				// Keep a ban that existed before the command ran.
-				return strings.HasPrefix(document.ID(e), "cli-ban-") && before.Taken(document.ID(e))
+				return strings.HasPrefix(document.ID(e), location.BanPrefix) && before.Taken(document.ID(e))
 			}))
 		}
 		sh.info("Use `crm resource clear %s` to remove this constraint", id)
@@ -115,7 +116,7 @@ func (sh *shell) applyChange(ctx context.Context, change resource.Change) error 
 		if written {
 			return nil
 		}
-		return cibsource.Confirm(ctx, store, "crm")
+		return cibio.Confirm(ctx, store, "crm")
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/admin/settle"
 	"github.com/quorate/quorate/console/feed"
 	"github.com/quorate/quorate/console/plan"
 	"github.com/quorate/quorate/console/view"
@@ -154,29 +155,31 @@ func (j *Job) awaitStep(ctx context.Context, step int) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	began := time.Now()
-	for busy := began; feed.Pause(ctx, tick, nil); j.feed.Refresh() {
-		s, err := j.feed.Scene(ctx)
-		if err != nil {
-			return err
+	var (
+		scene   *view.Scene
+		open    []string
+		failure error
+	)
+	err := settle.Wait(ctx, settle.Options{Poll: tick, GiveUp: gracePeriod}, func() (_ settle.Progress, err error) {
+		if scene, err = j.feed.Scene(ctx); err != nil {
+			return settle.Busy, err
 		}
-		open, failure := j.updateProgress(s, step)
-		awaited := j.Plan.Steps[step].Kind == plan.AwaitNode && slices.Contains(open, j.Plan.Steps[step].Name)
-		if !s.Controller.Idle || len(s.Silent) > 0 || s.Epoch() < j.epoch || awaited {
-			busy = time.Now()
-		}
-		waitsFor := cmp.Or(view.List(s.Silent), view.List(open), "the cluster to become idle")
+		j.feed.Refresh() // for the next check
+		open, failure = j.updateProgress(scene, step)
+		waitsFor := cmp.Or(view.List(scene.Silent), view.List(open), "the cluster to become idle")
 		j.publish(view.Mark{Tone: view.Busy, Word: "Running: waiting for " + waitsFor + ".", Since: began}, false)
-		switch rest := time.Since(busy); {
-		case rest < 2*tick:
-		case failure != nil || len(open) == 0:
-			j.before = s
-			return failure
-		case rest > gracePeriod:
-			return fmt.Errorf("the cluster did not perform the planned actions for %s; see the service's page for the reason",
-				view.List(open))
-		}
+		awaitsNode := j.Plan.Steps[step].Kind == plan.AwaitNode && slices.Contains(open, j.Plan.Steps[step].Name)
+		isIdle := scene.Controller.Idle && len(scene.Silent) == 0 && scene.Epoch() >= j.epoch && !awaitsNode
+		return settle.ProgressOf(isIdle, failure != nil || len(open) == 0), nil
+	})
+	if errors.Is(err, settle.ErrIdle) {
+		return fmt.Errorf("the cluster did not perform the planned actions for %s; see the service's page for the reason", view.List(open))
 	}
-	return ctx.Err()
+	if err != nil {
+		return err
+	}
+	j.before = scene
+	return failure
 }
 
 // updateProgress checks which of a step's planned actions have happened. Its first result names the

@@ -9,11 +9,11 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/ticket"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
@@ -217,15 +217,14 @@ func (j *Job) perform(ctx context.Context, step plan.Step, s *view.Scene) error 
 	case plan.AwaitNode:
 		return nil
 	case plan.Revoke:
-		return j.ticket(ctx, "id", step.Name, "granted", "false")
+		return j.setTicket(ctx, step.Name, "granted", "false")
 	case plan.Status:
 	default:
 		return j.write(ctx, step, 0)
 	}
 	switch e.Kind {
 	case explain.GrantTicket:
-		return j.ticket(ctx, "id", e.ID, "granted", "true", "standby",
-			"false", "last-granted", strconv.FormatInt(time.Now().Unix(), 10))
+		return j.setTicket(ctx, e.ID, "granted", "true", "standby", "false")
 	case explain.CleanUp, explain.Forget:
 		return controller.Cleanup(ctx, crmd.CleanupRequest{
 			Resource:     e.Resource,
@@ -242,14 +241,7 @@ func (j *Job) perform(ctx context.Context, step plan.Step, s *view.Scene) error 
 	})
 }
 
-func (j *Job) ticket(ctx context.Context, attrs ...string) error {
-	tickets := document.New("tickets")
-	document.Add(tickets, "ticket_state", attrs...)
-	_, err := sendWithRetry(ctx, j.feed.Store, cib.Request{
-		Op:        cib.OpModify,
-		Section:   "status",
-		Data:      document.Compact(tickets),
-		CanCreate: true,
-	})
+func (j *Job) setTicket(ctx context.Context, id string, attributes ...string) error {
+	_, err := sendWithRetry(ctx, j.feed.Store, ticket.Change{ID: id, Set: attributes}.Request(nil, time.Now()))
 	return err
 }

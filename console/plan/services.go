@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/location"
 	"github.com/quorate/quorate/cib/merge"
 	"github.com/quorate/quorate/console/form"
 	"github.com/quorate/quorate/console/view"
@@ -126,10 +127,11 @@ func addPreference(c *config.Config, s *view.Service, node string) error {
 		return fmt.Errorf("the constraint %s belongs to the resource %s: rename or remove that constraint first", id, owner)
 	}
 	explain.Edit{Kind: explain.RemoveConstraint, ID: id}.Apply(c.Root())
-	e := document.Add(constraints, "rsc_location", "id", id, "rsc", s.ID, "node", node, "score", "100")
+	preference := location.Constraint{ID: id, Resource: s.ID, Node: node, Score: "100"}
 	if s.Promotable {
-		document.Set(e, "role", resource.PromotedRole(c.Root()))
+		preference.Role = resource.PromotedRole(c.Root())
 	}
+	constraints.AddChild(preference.Element())
 	return nil
 }
 

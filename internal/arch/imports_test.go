@@ -49,6 +49,7 @@ var layers = []layer{
 // import.
 var pureCIB = []string{
 	"cib/document", "cib/patch", "cib/schema", "cib/rule", "cib/attrs", "cib/xpath", "cib/opdigest", "cib/options", "cib/acl",
+	"cib/location",
 }
 
 // appOnly lists the internal packages that only programs and tests may import.
@@ -116,7 +117,7 @@ var purePackages = []string{
 	"messaging/totem", "messaging/protocol", "messaging/link", "messaging/cpg",
 	"messaging/quorum", "messaging/qnet", "messaging/qnetd", "messaging/qdevice", "messaging/qdevice/disk",
 	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs",
-	"cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/hazard", "cib/merge", "cib/trial",
+	"cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/hazard", "cib/merge", "cib/trial", "cib/location",
 	"admin/config", "admin/grammar", "cli/shell/prefs", "cli/shell/synopsis", "admin/words",
 	"transition/graph", "transition/machine",
 	"pengine/sched", "pengine/status", "pengine/explain", "pengine/replan",
@@ -124,7 +125,7 @@ var purePackages = []string{
 	"crmd/election", "crmd/fsa", "crmd/join", "crmd/history", "crmd/fencing", "crmd/survival",
 	"crmd/internal/nodes", "crmd/internal/evidence", "cib/topology", "internal/fenceparam",
 	"agents/sbd", "lrmd/queue", "lrmd/certificate",
-	"admin/health", "admin/check", "admin/preview", "admin/resource", "admin/node", "internal/sensitive", "pengine/decisions", "internal/release",
+	"admin/health", "admin/check", "admin/preview", "admin/resource", "admin/node", "admin/fence", "internal/sensitive", "pengine/decisions", "internal/release",
 	"console/view", "console/form", "console/plan",
 	"admin/boothconf", "cli/shell/health", "admin/recipe", "admin/ringconf", "cli/shell/timeline",
 	"cli/quorate/adopt/internal/handover", "cli/quorate/convert/plan", "cli/quorate/convert/heartbeat", "cli/quorate/convert/cman",

@@ -6,6 +6,7 @@ package explain
 import (
 	"strings"
 
+	"github.com/quorate/quorate/cib/location"
 	"github.com/quorate/quorate/internal/quote"
 )
 
@@ -79,10 +80,10 @@ func (e Edit) command() string {
 	rsc, node, name, value := quote.Shell(e.Resource), quote.Shell(e.Node), quote.Shell(e.Name), quote.Shell(e.Value)
 	switch e.Kind {
 	case RemoveConstraint:
-		if rsc, ok := strings.CutPrefix(e.ID, "cli-prefer-"); ok {
+		if rsc, ok := strings.CutPrefix(e.ID, location.PreferPrefix); ok {
 			return "crm_resource --clear --resource " + quote.Shell(rsc)
 		}
-		if rest, ok := strings.CutPrefix(e.ID, "cli-ban-"); ok {
+		if rest, ok := strings.CutPrefix(e.ID, location.BanPrefix); ok {
 			if i := strings.LastIndex(rest, "-on-"); i > 0 {
 				return "crm_resource --clear --resource " + quote.Shell(rest[:i]) + " --node " +
 					quote.Shell(rest[i+len("-on-"):])

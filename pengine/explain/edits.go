@@ -10,6 +10,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/location"
 	"github.com/quorate/quorate/cib/rule"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -59,9 +60,15 @@ var editTable = map[EditKind]func(Edit, *etree.Element) bool{
 	BringUp:          Edit.bringUp,
 	GrantTicket:      Edit.grantTicket,
 	RegainQuorum:     func(_ Edit, cib *etree.Element) bool { document.Set(cib, "have-quorum", "1"); return true },
-	Prefer:           func(e Edit, cib *etree.Element) bool { return e.addLocation(cib, "cli-prefer-", "INFINITY") },
-	Ban:              func(e Edit, cib *etree.Element) bool { return e.addLocation(cib, "cli-ban-", "-INFINITY") },
-	Allow:            func(e Edit, cib *etree.Element) bool { return e.addLocation(cib, "allow-", "0") },
+	Prefer: func(e Edit, cib *etree.Element) bool {
+		return e.addLocation(cib, location.PreferID(e.Resource), "INFINITY")
+	},
+	Ban: func(e Edit, cib *etree.Element) bool {
+		return e.addLocation(cib, location.BanID(e.Resource, e.Node), "-INFINITY")
+	},
+	Allow: func(e Edit, cib *etree.Element) bool {
+		return e.addLocation(cib, "allow-"+e.Resource+"-on-"+e.Node, "0")
+	},
 }
 
 // Apply applies the edit to a CIB. It returns false if there was nothing to change.
@@ -358,21 +365,14 @@ func (e Edit) grantTicket(cib *etree.Element) bool {
 	return true
 }
 
-func (e Edit) addLocation(cib *etree.Element, prefix, score string) bool {
+func (e Edit) addLocation(cib *etree.Element, id, score string) bool {
 	list := document.At(cib, "configuration", "constraints")
 	if list == nil {
 		return false
 	}
-	id := prefix + e.Resource
-	if prefix != "cli-prefer-" {
-		id += "-on-" + e.Node
-	}
 	for c := document.ChildWith(list, "rsc_location", "id", id); c != nil; c = document.ChildWith(list, "rsc_location", "id", id) {
 		list.RemoveChild(c)
 	}
-	c := document.Add(list, "rsc_location", "id", id, "rsc", e.Resource, "node", e.Node, "score", score)
-	if e.Value != "" {
-		document.Set(c, "resource-discovery", e.Value)
-	}
+	list.AddChild(location.Constraint{ID: id, Resource: e.Resource, Node: e.Node, Score: score, Discovery: e.Value}.Element())
 	return true
 }

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/trial"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 )
 
 // runOvertaken runs a command that must succeed, and returns the resulting CIB. The caller may pass one request
@@ -27,7 +27,7 @@ func runOvertaken(t *testing.T, store cib.Store, line, input string, others ...c
 	if out, code := runOn(t, &startingDaemon{Store: overtaken, outdated: overtaken}, line, input); code != 0 || len(overtaken.other) > 0 {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
-	root, err := cibsource.Read(t.Context(), store)
+	root, err := cibio.Read(t.Context(), store)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func TestConfirmAndRollbackRetryAfterConcurrentWrite(t *testing.T) {
 	for _, line := range []string{"crm configure confirm", "crm -F configure undo"} {
 		t.Run(line, func(t *testing.T) {
 			store := storeWith(t, "")
-			before, err := cibsource.Read(t.Context(), store)
+			before, err := cibio.Read(t.Context(), store)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -10,10 +10,10 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 )
 
 // storeWithOutdatedDump returns a CIB store and an earlier dump of its CIB. After the dump was taken, a resource
@@ -33,7 +33,7 @@ func storeWithOutdatedDump(t *testing.T) (cib.Store, *etree.Element) {
 		}
 	}
 	modify(`<cib have-quorum="1" dc-uuid="2"/>`)
-	dump, err := cibsource.Read(t.Context(), store)
+	dump, err := cibio.Read(t.Context(), store)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -83,7 +83,8 @@ func openFile(sys *cli.IO, path, user string) (*file, error) {
 	return out, nil
 }
 
-func parse(r io.Reader) (*etree.Element, error) {
+// Parse reads a document that a user supplies.
+func Parse(r io.Reader) (*etree.Element, error) {
 	data, err := read(r)
 	if err != nil {
 		return nil, err

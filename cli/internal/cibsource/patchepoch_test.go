@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 )
 
 // This test checks that a patchset raises the epoch if it changes the configuration. The target version in the
@@ -17,7 +17,7 @@ import (
 // The epoch must rise anyway, because other clients use the epoch to detect changes.
 func TestPatchingConfigurationIncrementsEpoch(t *testing.T) {
 	store := storeWith(t, `<status><node_state id="1"/></status>`)
-	live, err := cibsource.Read(t.Context(), store)
+	live, err := cibio.Read(t.Context(), store)
 	if err != nil {
 		t.Fatal(err)
 	}

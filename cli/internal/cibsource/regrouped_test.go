@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/pengine/sched"
 )
 
@@ -44,7 +44,7 @@ func configure(t *testing.T, store cib.Store, commands string) (output string, o
 // plan runs the scheduler on the store's CIB, in a partition with quorum.
 func plan(t *testing.T, store cib.Store) *sched.Result {
 	t.Helper()
-	root, err := cibsource.Read(t.Context(), store)
+	root, err := cibio.Read(t.Context(), store)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 )
 
 // twoResources is a configuration with two nodes and two stopped resources.
@@ -84,7 +84,7 @@ func TestMetaAttributeIsDeletedEvenIfTheResourceJustJoinedAGroup(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			store := storeWith(t, twoResources)
 			runAll(t, store, "crm_resource -r db --meta -p is-managed -v false")
-			before, err := cibsource.Read(t.Context(), store)
+			before, err := cibio.Read(t.Context(), store)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -117,7 +117,7 @@ func TestOptionIsDeletedDespiteOutdatedLocalCIB(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			store := storeWith(t, tc.cluster)
 			out, code := runOn(t, &startingDaemon{Store: store, outdated: storeWith(t, tc.local)}, "crm_attribute -D -n stonith-enabled", "")
-			root, err := cibsource.Read(t.Context(), store)
+			root, err := cibio.Read(t.Context(), store)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -142,7 +142,7 @@ func TestCreatingAGroupKeepsAConstraintThatContradictsIt(t *testing.T) {
 			store := storeWith(t, twoResources)
 			runOvertaken(t, store, "crm -f -", "configure\n"+constraint+"\ncommit\n")
 			out, code := runOn(t, &startingDaemon{Store: store, outdated: store}, "crm configure group g db web", "")
-			root, err := cibsource.Read(t.Context(), store)
+			root, err := cibio.Read(t.Context(), store)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -163,7 +163,7 @@ func runScript(t *testing.T, config string, lines ...string) (constraints, out s
 			t.Fatalf("setup: %s: %s", line, out)
 		}
 	}
-	root, err := cibsource.Read(t.Context(), store)
+	root, err := cibio.Read(t.Context(), store)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 )
 
 // This test checks that committing a shadow copy takes effect even if this node's CIB is outdated. The shadow copy
@@ -21,7 +21,7 @@ func TestShadowCommitTakesEffectEvenIfTheLocalCIBIsOutdated(t *testing.T) {
 			`"/></cluster_property_set></crm_config></configuration>`
 	}
 	d := &startingDaemon{Store: storeWith(t, maintenance("off")), outdated: storeWith(t, maintenance("on"))}
-	shadow, err := cibsource.Read(t.Context(), d.outdated)
+	shadow, err := cibio.Read(t.Context(), d.outdated)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func TestShadowCommitTakesEffectEvenIfTheLocalCIBIsOutdated(t *testing.T) {
 	if out, code := runOn(t, d, "CIB_shadow_dir="+dir+" crm -F cib commit plan", ""); code != 0 {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
-	root, err := cibsource.Read(t.Context(), d.Store)
+	root, err := cibio.Read(t.Context(), d.Store)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 )
 
 // This test checks that commands do not add a new setting to an attribute set that is shared through an id-ref. If
@@ -29,7 +29,7 @@ func TestCommandsDoNotExtendSharedAttributeSet(t *testing.T) {
 	} {
 		store := storeWith(t, config)
 		text := runOvertaken(t, store, tc.line, "")
-		root, err := cibsource.Read(t.Context(), store)
+		root, err := cibio.Read(t.Context(), store)
 		if err != nil {
 			t.Fatal(err)
 		}

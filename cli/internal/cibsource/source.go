@@ -6,13 +6,12 @@ package cibsource
 import (
 	"context"
 	"errors"
-	"io"
 	"strings"
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/crmd"
@@ -29,15 +28,6 @@ func Open(io *cli.IO) (cib.Store, error) {
 	return dial(io, io.Env("CIB_user"))
 }
 
-// Read returns the whole document.
-func Read(ctx context.Context, store cib.Store) (*etree.Element, error) {
-	res, err := store.Do(ctx, cib.Request{Op: cib.OpQuery})
-	if err != nil {
-		return nil, err
-	}
-	return document.Parse(res.Output)
-}
-
 // Load opens the CIB, reads the whole document, and closes the CIB again.
 func Load(ctx context.Context, sys *cli.IO) (*etree.Element, error) {
 	store, err := Open(sys)
@@ -45,11 +35,8 @@ func Load(ctx context.Context, sys *cli.IO) (*etree.Element, error) {
 		return nil, err
 	}
 	defer func() { _ = store.Close() }()
-	return Read(ctx, store)
+	return cibio.Read(ctx, store)
 }
-
-// Parse reads a document that a user supplies.
-func Parse(r io.Reader) (*etree.Element, error) { return parse(r) }
 
 // Words converts a CIB error into the message that Pacemaker's tools print for it.
 func Words(err error) string {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
@@ -62,7 +63,7 @@ func (c *Cluster) Refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	root, err := cibsource.Read(ctx, c.Store)
+	root, err := cibio.Read(ctx, c.Store)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
@@ -189,7 +190,7 @@ func (c *invocation) awaitLatestCIB(ctx context.Context) error {
 	store, err := cibsource.Open(c.io)
 	if err == nil {
 		defer func() { _ = store.Close() }()
-		err = cibsource.Sync(ctx, store, "cibsecret")
+		err = cibio.Sync(ctx, store, "cibsecret")
 	}
 	if err != nil {
 		return cibsource.Failed("cibsecret: cannot read the configuration", err)

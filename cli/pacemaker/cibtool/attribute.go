@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/admin/node"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
@@ -179,7 +180,7 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 	// names. To delete a cluster option, it also needs the current names, because the option may be stored under a
 	// synonym.
 	if f.scope != "status" && (f.isUpdate() || f.isDelete() && (f.pattern != "" || f.scope == "crm_config")) {
-		if err := cibsource.Sync(ctx, store, "crm_attribute"); err != nil {
+		if err := cibio.Sync(ctx, store, "crm_attribute"); err != nil {
 			return operationError("crm_attribute", err)
 		}
 	}
@@ -380,7 +381,7 @@ func (f *attrFlags) keepValue(ctx context.Context, store cib.Store, root *etree.
 }
 
 // updateIfCurrent tries to update an existing permanent attribute without calling
-// [cibsource.Sync] first. Skipping Sync saves one round trip through the cluster. The change
+// [cibio.Sync] first. Skipping Sync saves one round trip through the cluster. The change
 // is computed from the local copy of the CIB, and the cluster refuses the change if that copy
 // was outdated.
 //
@@ -423,13 +424,13 @@ func (f *attrFlags) reportUpdate(io *cli.IO, root *etree.Element, place attrs.Pl
 }
 
 // confirm sends an empty write to the CIB. It is called if --pattern matches no attribute, in which case the
-// command has no change to write. [cibsource.Confirm] explains why a write is needed anyway. For transient
+// command has no change to write. [cibio.Confirm] explains why a write is needed anyway. For transient
 // attributes, confirm does nothing.
 func (f *attrFlags) confirm(ctx context.Context, store cib.Store) error {
 	if f.scope == "status" {
 		return nil
 	}
-	return operationError("crm_attribute", cibsource.Confirm(ctx, store, "crm_attribute"))
+	return operationError("crm_attribute", cibio.Confirm(ctx, store, "crm_attribute"))
 }
 
 // updateError converts the error from an update into the tool's usual message.

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
@@ -324,7 +325,7 @@ func noConnection(err error) error {
 // the user has addressed a request to a particular node. cibadmin only checks the name and does not forward the
 // request: all nodes have the same CIB, so the local node can answer.
 func checkNodeKnown(ctx context.Context, store cib.Store, name string) error {
-	root, err := cibsource.Read(ctx, store)
+	root, err := cibio.Read(ctx, store)
 	if err != nil {
 		return noConnection(err)
 	}

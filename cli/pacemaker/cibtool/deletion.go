@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/xpath"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/internal/quote"
 )
 
@@ -23,7 +23,7 @@ func ownerDeletionWarning(ctx context.Context, store cib.Store, req cib.Request)
 	if req.XPath == "" || req.Op != cib.OpDelete && req.Op != cib.OpDeleteAll {
 		return ""
 	}
-	root, err := cibsource.Read(ctx, store)
+	root, err := cibio.Read(ctx, store)
 	if err != nil {
 		return "" // the request itself will report the problem
 	}

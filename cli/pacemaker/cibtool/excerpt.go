@@ -10,12 +10,12 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/admin/node"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 )
 
 // fetchCIB reads the CIB for crm_attribute, and also returns where in the CIB the attribute is stored.
@@ -25,7 +25,7 @@ func (f *attrFlags) fetchCIB(ctx context.Context, io *cli.IO, store cib.Store) (
 	if root, place, ok := f.fetchPartialCIB(ctx, io, store); ok {
 		return root, place, nil
 	}
-	root, err := cibsource.Read(ctx, store)
+	root, err := cibio.Read(ctx, store)
 	if err != nil {
 		return nil, attrs.Place{}, operationError("crm_attribute", err)
 	}

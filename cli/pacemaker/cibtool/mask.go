@@ -11,6 +11,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/exit"
@@ -36,7 +37,7 @@ func unmaskedData(ctx context.Context, store cib.Store, req cib.Request) ([]byte
 	if len(masked) == 0 {
 		return req.Data, nil
 	}
-	root, err := cibsource.ReadLatest(ctx, store, req.Client)
+	root, err := cibio.ReadLatest(ctx, store, req.Client)
 	if err != nil {
 		return nil, cibsource.Failed("cibadmin", err)
 	}

@@ -9,10 +9,10 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/cli/internal/patchset"
 )
 
@@ -27,9 +27,9 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 	// Do not use ReadLatest for a patchset that changes only node states. ReadLatest fails if the disk is full, but
 	// such a patchset must still work.
 	if onlyChangesNodeStates(diff) {
-		root, err = cibsource.Read(ctx, store)
+		root, err = cibio.Read(ctx, store)
 	} else {
-		root, err = cibsource.ReadLatest(ctx, store, "cibadmin")
+		root, err = cibio.ReadLatest(ctx, store, "cibadmin")
 	}
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 	case own == nil && onlyChangesNodeStates(diff):
 		return nil, nil
 	case own == nil:
-		return nil, cibsource.Confirm(ctx, store, "cibadmin")
+		return nil, cibio.Confirm(ctx, store, "cibadmin")
 	case document.Child(own, "version") == nil && !onlyChangesNodeStates(diff) && deletesMore(own, diff):
 		patch.IgnoreStatusVersion(own, root)
 	case keepsEpochDespiteChange(own):

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/admin/check"
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib/advice"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/schema"
@@ -91,7 +92,7 @@ func (f *verifyFlags) readInput(ctx context.Context, io *cli.IO) ([]byte, error)
 			return nil, exit.Errorf(cibsource.Code(err), "crm_verify: Couldn't query the live CIB: %s", errorText(err))
 		}
 		defer func() { _ = store.Close() }()
-		root, err := cibsource.Read(ctx, store)
+		root, err := cibio.Read(ctx, store)
 		if err != nil {
 			return nil, exit.Errorf(cibsource.Code(err), "crm_verify: Couldn't query the live CIB: %s", errorText(err))
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/schema"
@@ -76,7 +77,7 @@ func (s *source) view(ctx context.Context, show statusview.Options) (*statusview
 	if s.cluster {
 		wg.Go(func() { s.askController(ask, v) })
 	}
-	root, err := cibsource.Read(ask, s.store)
+	root, err := cibio.Read(ask, s.store)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/beevik/etree"
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
@@ -186,7 +187,7 @@ func (o *adminOptions) listNodes(ctx context.Context, io *cli.IO) error {
 		return exit.Silent(exit.NoInput)
 	}
 	defer func() { _ = store.Close() }()
-	root, err := cibsource.Read(ctx, store)
+	root, err := cibio.Read(ctx, store)
 	if err != nil {
 		return &exit.ErrorCode{Code: exit.NoInput, Err: err, Msg: err.Error()}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/beevik/etree"
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/xpath"
@@ -151,7 +152,7 @@ func removeNode(ctx context.Context, io *cli.IO, c crmd.Controller, name string)
 // because node names are case-insensitive, whereas the XPath expressions that delete a node are case-sensitive. If
 // the CIB has no entry for the node, spellingInCIB returns the name unchanged.
 func spellingInCIB(ctx context.Context, store cib.Store, name string) string {
-	root, err := cibsource.Read(ctx, store)
+	root, err := cibio.Read(ctx, store)
 	if err != nil {
 		// Ignore the error. If the CIB is unreachable, the later attempt to delete the node reports that.
 		return name

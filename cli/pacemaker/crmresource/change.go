@@ -10,12 +10,12 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 )
 
 // printProgress prints a progress message, unless the output is XML or --quiet is given.
@@ -120,7 +120,7 @@ func (k *invocation) setElement(remove bool) error {
 	if known == nil {
 		return notFound("Resource '%s' not found", k.o.resource)
 	}
-	err := cibsource.Edit(k.ctx, k.store, "crm_resource", func(root *etree.Element) error {
+	err := cibio.Edit(k.ctx, k.store, "crm_resource", func(root *etree.Element) error {
 		switch e := document.ByID(document.Section(root, "resources"), known.Tag, document.ID(known)); {
 		case e == nil:
 			return &cib.Error{Code: cib.CodeNoSuch, Msg: exit.NoSuch.String()}

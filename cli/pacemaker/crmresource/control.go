@@ -7,11 +7,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/admin/resource"
-	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/admin/settle"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/crmd"
@@ -23,10 +24,6 @@ import (
 const (
 	cleanupTimeout = 60 * time.Second
 	waitDefault    = time.Hour
-	idlePoll       = 100 * time.Millisecond
-	// settleTime is how long the cluster must stay idle before a wait ends. A new CIB change takes
-	// a moment to reach the DC, so the cluster can briefly look idle before it reacts.
-	settleTime = 300 * time.Millisecond
 )
 
 // withController connects to the local controller and calls f.
@@ -113,82 +110,34 @@ func (k *invocation) waitUpTo(limit time.Duration) error {
 	return k.withController(func(c crmd.Controller) error {
 		ctx, cancel := context.WithTimeout(k.ctx, cmp.Or(limit, waitDefault))
 		defer cancel()
-		return k.awaitIdle(ctx, c, nil)
+		return waitError(k.cluster(c).Idle(ctx))
 	})
 }
 
-// awaitIdle waits until the cluster is idle and the optional "done" callback returns true. It checks
-// both conditions again after each CIB change.
-func (k *invocation) awaitIdle(ctx context.Context, c crmd.Controller, done func() bool) error {
-	changed := make(chan struct{}, 1)
-	w, err := k.store.Watch(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = w.Close() }()
-	go func() {
-		for {
-			if _, err := w.Next(ctx); err != nil {
-				return
-			}
-			select {
-			case changed <- struct{}{}:
-			default:
-			}
-		}
-	}()
-	var since time.Time // the time at which the cluster became idle
-	for {
-		st, err := c.Status(ctx)
-		if err != nil {
-			return err
-		}
-		if err := k.load(); err != nil {
-			return err
-		}
-		switch {
-		case !k.isSettled(st) || done != nil && !done():
-			since = time.Time{}
-		case since.IsZero():
-			since = time.Now()
-		case time.Since(since) >= settleTime:
-			return nil
-		}
-		tick := time.NewTimer(idlePoll)
-		select {
-		case <-ctx.Done():
-			tick.Stop()
-			return k.timedOut()
-		case <-changed:
-			tick.Stop()
-		case <-tick.C:
-		}
+// cluster returns the access that a wait needs.
+func (k *invocation) cluster(c crmd.Controller) settle.Cluster {
+	return settle.Cluster{
+		Status: c.Status,
+		Watch:  k.store.Watch,
+		Read: func() (*etree.Element, *status.Cluster, error) {
+			err := k.load()
+			return k.root, k.c, err
+		},
+		Write: func(ctx context.Context, s resource.Step) error {
+			defer func(own context.Context) { k.ctx = own }(k.ctx)
+			k.ctx = ctx
+			return k.apply(resource.Change{s}, nil)
+		},
 	}
 }
 
-// isSettled reports whether the DC is idle and no operation is pending. It relies on what the local controller
-// knows about the DC.
-func (k *invocation) isSettled(st crmd.Status) bool {
-	return st.DC != "" && st.Idle && (st.State == "S_IDLE" || st.State == "S_NOT_DC") && len(k.pendingOps()) == 0
-}
-
-// pendingOps lists the operations that the status section shows as pending.
-func (k *invocation) pendingOps() []string {
-	var out []string
-	for history := range document.All(document.Section(k.root, "status"), "lrm_resource") {
-		for op := range document.Children(history, "lrm_rsc_op") {
-			if status.IsRunning(history, op) {
-				out = append(out, document.Get(op, "operation_key")+" on "+document.Get(op, "on_node"))
-			}
-		}
+// waitError converts the error of a wait into the tool's message and exit code.
+func waitError(err error) error {
+	if _, ok := errors.AsType[*settle.PendingError](err); ok {
+		return exit.Errorf(exit.Timeout, "%w\nError performing operation: %s", err, exit.Timeout)
 	}
-	return out
-}
-
-func (k *invocation) timedOut() error {
-	lines := []string{"Pending actions:"}
-	for _, op := range k.pendingOps() {
-		lines = append(lines, "\t"+op)
+	if _, ok := errors.AsType[*settle.FailedError](err); ok {
+		return exit.Errorf(exit.Error, "crm_resource: %w", err)
 	}
-	return exit.Errorf(exit.Timeout, "%s\nError performing operation: %s", strings.Join(lines, "\n"), exit.Timeout)
+	return err
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/admin/resource"
+	"github.com/quorate/quorate/admin/settle"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
@@ -101,5 +102,13 @@ func TestRestartIsRefusedIfItIncludesAnUnmanagedCloneInstance(t *testing.T) {
 		if refusal, ok := errors.AsType[*resource.Error](err); (ok && refusal.Reason == resource.NotManaged) != refused {
 			t.Errorf("on node %q: %v", node, err)
 		}
+	}
+}
+
+func TestUnfinishedWaitHasPacemakersExitCode(t *testing.T) {
+	err := waitError(&settle.PendingError{Pending: []string{"db_stop_0 on alpha"}})
+	want := "Pending actions:\n\tdb_stop_0 on alpha\nError performing operation: Timeout occurred"
+	if exit.Of(err) != exit.Timeout || err.Error() != want {
+		t.Errorf("got %q with the code %d", err, exit.Of(err))
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/admin/resource"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cli"
@@ -374,12 +375,12 @@ func (k *invocation) source() *cli.IO {
 }
 
 // runAndConfirm runs a command. If a command that edits the configuration succeeds without writing anything,
-// runAndConfirm sends an empty write to the CIB. [cibsource.Confirm] explains why that write is needed.
+// runAndConfirm sends an empty write to the CIB. [cibio.Confirm] explains why that write is needed.
 func (k *invocation) runAndConfirm(v verb) error {
 	if err := v.run(k); err != nil || !v.edits || k.written {
 		return err
 	}
-	if err := cibsource.Confirm(k.ctx, k.store, "crm_resource"); err != nil {
+	if err := cibio.Confirm(k.ctx, k.store, "crm_resource"); err != nil {
 		return cibError(err)
 	}
 	return nil
@@ -392,7 +393,7 @@ func notFound(format, what string) error {
 // loadFor reads the CIB for a command.
 func (k *invocation) loadFor(v verb) error {
 	if v.edits {
-		if err := cibsource.Sync(k.ctx, k.store, "crm_resource"); err != nil {
+		if err := cibio.Sync(k.ctx, k.store, "crm_resource"); err != nil {
 			return cibError(err)
 		}
 	}
@@ -409,7 +410,7 @@ func (k *invocation) load() error {
 		k.store = store
 	}
 	var err error
-	k.root, err = cibsource.Read(k.ctx, k.store)
+	k.root, err = cibio.Read(k.ctx, k.store)
 	if errors.Is(err, cib.ErrDenied) {
 		return &exit.ErrorCode{Code: exit.InsufficientPriv, Err: err, Msg: "Could not obtain the current CIB: Permission denied\n" +
 			"crm_resource: Error performing operation: " + exit.InsufficientPriv.String()}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/agentstate"
 	"github.com/quorate/quorate/cib/document"
@@ -140,7 +141,7 @@ func (c *invocation) loadLatestCIB(ctx context.Context) (*etree.Element, error) 
 		return nil, cibsource.Failed("Could not connect to CIB", err)
 	}
 	defer func() { _ = store.Close() }()
-	root, err := cibsource.ReadLatest(ctx, store, "crm_shadow")
+	root, err := cibio.ReadLatest(ctx, store, "crm_shadow")
 	if err != nil {
 		return nil, cibsource.Failed("Could not connect to CIB", err)
 	}
@@ -231,7 +232,7 @@ func (c *invocation) replace(ctx context.Context, store cib.Store, shadow *etree
 	const attempts = 5
 	for range attempts {
 		var live *etree.Element
-		if live, err = cibsource.ReadLatest(ctx, store, "crm_shadow"); err != nil {
+		if live, err = cibio.ReadLatest(ctx, store, "crm_shadow"); err != nil {
 			return err
 		}
 		agentstate.Keep(shadow, live)

@@ -5,22 +5,16 @@ package crmticket
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"slices"
 	"strconv"
-	"strings"
-	"time"
 
-	"github.com/beevik/etree"
 	"github.com/spf13/pflag"
 
-	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/xpath"
+	"github.com/quorate/quorate/admin/ticket"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/internal/value"
 )
 
 // ticketChanges holds the changes to a ticket that the command line requests. The options -S and -v
@@ -63,39 +57,26 @@ func (w *ticketChanges) check() error {
 	return nil
 }
 
-// update returns a ticket_state element that contains only the attributes to be set.
-func (w *ticketChanges) update(current *etree.Element, now time.Time) *etree.Element {
-	e := document.New("ticket_state", "id", document.ID(current))
+// change returns the changes as an operation on a ticket.
+func (w *ticketChanges) change(id string) ticket.Change {
+	c := ticket.Change{ID: id, Remove: w.remove}
 	if w.access != "" {
-		document.Set(e, "granted", strconv.FormatBool(w.access == "grant"))
+		c.Set = append(c.Set, "granted", strconv.FormatBool(w.access == "grant"))
 	}
 	if w.mode != "" {
-		document.Set(e, "standby", strconv.FormatBool(w.mode == "standby"))
+		c.Set = append(c.Set, "standby", strconv.FormatBool(w.mode == "standby"))
 	}
 	for i, name := range w.names {
-		document.Set(e, name, w.values[i])
+		c.Set = append(c.Set, name, w.values[i])
 	}
-	if isGranted(e) && !isGranted(current) {
-		document.Set(e, "last-granted", strconv.FormatInt(now.Unix(), 10))
-	}
-	return e
-}
-
-// needsForce reports whether the changes grant or revoke the ticket. Such changes require --force.
-func (w *ticketChanges) needsForce() bool {
-	return w.access != "" || slices.Contains(w.names, "granted") || slices.Contains(w.remove, "granted")
-}
-
-// grants reports whether the changes grant the ticket.
-func (w *ticketChanges) grants() bool {
-	i := slices.Index(w.names, "granted")
-	return w.access == "grant" || i >= 0 && value.True(w.values[i])
+	return c
 }
 
 // modifyTicket writes the attributes that the command line asks for.
 func (c *invocation) modifyTicket(ctx context.Context) error {
-	if !c.force && c.state.needsForce() {
-		if c.state.grants() {
+	change := c.state.change(c.ticket)
+	if !c.force && change.GrantsOrRevokes() {
+		if change.Grants() {
 			c.out.Complain("Another site may hold '%s', and this command does not check other sites. "+
 				"Use --force to grant it anyway.", c.ticket)
 		} else {
@@ -103,58 +84,32 @@ func (c *invocation) modifyTicket(ctx context.Context) error {
 		}
 		return exit.Errorf(exit.InsufficientPriv, "Ticket modification not allowed without --force")
 	}
-	if len(c.state.remove) > 0 {
-		return c.replaceTicket(ctx)
-	}
-	current := document.New("ticket_state", "id", c.ticket)
-	if recorded := c.storedStates(); len(recorded) > 0 {
-		current = recorded[0]
-	}
-	data := document.New("tickets")
-	data.AddChild(c.state.update(current, time.Now()))
-	return c.write(ctx, "modify ticket", cib.Request{Op: cib.OpModify, Data: document.Compact(data), CanCreate: true})
+	return c.toolError("modify ticket", change.Apply(ctx, c.store, "crm_ticket", c.root))
 }
 
-// replaceTries limits how often replaceTicket retries its write after a concurrent change.
-const replaceTries = 20
-
-// replaceTicket deletes attributes of a ticket. Attributes can be deleted only by replacing the whole ticket_state
-// element. The write fails if another client has changed the element after replaceTicket read it. In that case,
-// replaceTicket reads the element again and retries. Without this check, the write could undo a concurrent
-// revocation of the ticket.
-func (c *invocation) replaceTicket(ctx context.Context) error {
-	for range replaceTries {
-		recorded := c.storedStates()
-		if len(recorded) == 0 {
-			return exit.Errorf(exit.NoSuch, "No such ticket '%s'", c.ticket)
-		}
-		e := document.Clone(recorded[0])
-		for _, name := range c.state.remove {
-			document.Unset(e, name)
-		}
-		for _, a := range c.state.update(recorded[0], time.Now()).Attr {
-			document.Set(e, a.Key, a.Value)
-		}
-		err := c.write(ctx, "modify ticket", cib.Request{Op: cib.OpReplace, XPath: exactPath(recorded[0]), Data: document.Compact(e)})
-		if exit.Of(err) != exit.NoSuch {
-			return err
-		}
-		if c.root, err = cibsource.Read(ctx, c.store); err != nil {
-			return cibsource.Failed("Could not get local CIB", err)
-		}
+// cleanup deletes the state of a ticket.
+func (c *invocation) cleanup(ctx context.Context) error {
+	err := ticket.Delete(ctx, c.store, "crm_ticket", c.root, c.ticket, c.force)
+	if err == nil && len(ticket.Stored(c.root, c.ticket)) > 0 {
+		c.out.Printf("Cleaned up %s\n", c.ticket)
 	}
-	return exit.Errorf(exit.Old, "Could not modify ticket: another client keeps changing it; try again")
+	return c.toolError("clean up ticket", err)
 }
 
-// exactPath returns an XPath expression that matches a ticket_state element only if it has exactly the
-// attributes and values of the given element.
-func exactPath(ticket *etree.Element) string {
-	var path strings.Builder
-	fmt.Fprintf(&path, "/cib/status/tickets/ticket_state[count(@*)=%d]", len(ticket.Attr))
-	for _, a := range ticket.Attr {
-		fmt.Fprintf(&path, "[@%s=%s]", a.FullKey(), xpath.Literal(a.Value))
+// toolError converts the error of an operation into Pacemaker's message and exit code.
+func (c *invocation) toolError(what string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, ticket.ErrNotFound):
+		return exit.Errorf(exit.NoSuch, "No such ticket '%s'", c.ticket)
+	case errors.Is(err, ticket.ErrGranted):
+		c.warnOfLoss()
+		return exit.Silent(exit.InsufficientPriv)
+	case errors.Is(err, ticket.ErrContended):
+		return exit.Errorf(exit.Old, "Could not %s: %w", what, err)
 	}
-	return path.String()
+	return cibsource.Failed("Could not "+what, err)
 }
 
 // warnOfLoss explains the consequences of losing a ticket.
@@ -164,39 +119,4 @@ func (c *invocation) warnOfLoss() {
 		"crm_ticket --ticket %[1]s --constraints lists those resources; crm_ticket --ticket %[1]s --standby stops them in "+
 		"an orderly way first.\n"+
 		"Use --force to proceed anyway.", c.ticket)
-}
-
-// cleanup deletes the state of a ticket.
-func (c *invocation) cleanup(ctx context.Context) error {
-	states := c.ticketStates()
-	switch {
-	case len(states) == 0 && !c.force:
-		return exit.Errorf(exit.NoSuch, "No such ticket '%s'", c.ticket)
-	case len(states) > 0 && isGranted(states[0]) && !c.force:
-		c.warnOfLoss()
-		return exit.Silent(exit.InsufficientPriv)
-	}
-	// Send the delete request even if this node's copy of the CIB has no state for the ticket. The local copy
-	// might be outdated.
-	path := "/cib/status/tickets/ticket_state[@id=" + xpath.Literal(c.ticket) + "]"
-	if !c.force {
-		// Delete the ticket's state only if its "granted" attribute still has the value that was read. Another client
-		// might have just granted the ticket.
-		path += "[string(@granted)=" + xpath.Literal(document.Get(states[0], "granted")) + "]"
-	}
-	if err := c.write(ctx, "clean up ticket", cib.Request{Op: cib.OpDelete, XPath: path}); err != nil {
-		return err
-	}
-	if len(c.storedStates()) > 0 {
-		c.out.Printf("Cleaned up %s\n", c.ticket)
-	}
-	return nil
-}
-
-func (c *invocation) write(ctx context.Context, what string, req cib.Request) error {
-	req.Section, req.Client = "status", "crm_ticket"
-	if _, err := c.store.Do(ctx, req); err != nil {
-		return cibsource.Failed("Could not "+what, err)
-	}
-	return nil
 }

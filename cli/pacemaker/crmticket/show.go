@@ -5,51 +5,22 @@ package crmticket
 
 import (
 	"context"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/ticket"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/internal/value"
 )
 
-// ticketStates returns the ticket_state elements, sorted by ID. With --ticket, it
-// returns only the named ticket's element. A ticket that appears only in constraints gets
-// an element with just an ID.
-func (c *invocation) ticketStates() []*etree.Element {
-	var all []*etree.Element
-	add := func(id string, e *etree.Element) {
-		known := slices.ContainsFunc(all, func(e *etree.Element) bool { return document.ID(e) == id })
-		if id != "" && !known && (c.ticket == "" || c.ticket == id) {
-			all = append(all, e)
-		}
-	}
-	for e := range document.Children(document.At(c.root, "status", "tickets"), "ticket_state") {
-		add(document.ID(e), e)
-	}
-	for e := range document.Children(document.Section(c.root, "constraints"), "rsc_ticket") {
-		id := document.Get(e, "ticket")
-		add(id, document.New("ticket_state", "id", id))
-	}
-	slices.SortFunc(all, func(a, b *etree.Element) int { return strings.Compare(document.ID(a), document.ID(b)) })
-	return all
-}
-
-// storedStates returns the ticket_state elements that actually exist in the CIB.
-func (c *invocation) storedStates() []*etree.Element {
-	return slices.DeleteFunc(c.ticketStates(), func(e *etree.Element) bool { return e.Parent() == nil })
-}
-
-func isGranted(e *etree.Element) bool { return value.True(document.Get(e, "granted")) }
-
 // list shows the tickets and their status.
 func (c *invocation) list(context.Context) error {
-	states := c.ticketStates()
+	states := ticket.States(c.root, c.ticket)
 	if len(states) == 0 {
 		if c.ticket != "" {
 			return exit.Errorf(exit.NoSuch, "No such ticket '%s'", c.ticket)
@@ -100,7 +71,7 @@ func (c *invocation) formatTicket(e *etree.Element) string {
 }
 
 func status(e *etree.Element) string {
-	if isGranted(e) {
+	if ticket.IsGranted(e) {
 		return "granted"
 	}
 	return "revoked"
@@ -132,7 +103,7 @@ func summary(e *etree.Element) *etree.Element {
 
 // query shows the state of tickets as it is in the CIB.
 func (c *invocation) query(context.Context) error {
-	states := c.storedStates()
+	states := ticket.Stored(c.root, c.ticket)
 	if len(states) == 0 {
 		return notFoundError("query ticket XML")
 	}
@@ -188,7 +159,7 @@ func addResourceOnce(resources *etree.Element, id string) {
 // showAttribute shows one attribute of a ticket.
 func (c *invocation) showAttribute(context.Context) error {
 	v, has := c.fallback, c.hasFallback
-	for _, e := range c.ticketStates() {
+	for _, e := range ticket.States(c.root, c.ticket) {
 		if found, ok := document.Lookup(e, c.arg); ok && c.arg != "id" {
 			v, has = found, true
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
@@ -112,7 +113,7 @@ func (c *invocation) run(ctx context.Context, io *cli.IO) error {
 	}
 	defer func() { _ = c.store.Close() }()
 	if c.verb == "cleanup" && !c.force { // --cleanup refuses to delete a granted ticket, so it needs an up-to-date CIB
-		if err := cibsource.Sync(ctx, c.store, "crm_ticket"); err != nil {
+		if err := cibio.Sync(ctx, c.store, "crm_ticket"); err != nil {
 			return cibsource.Failed("Could not clean up ticket", err)
 		}
 	}
@@ -124,7 +125,7 @@ func (c *invocation) run(ctx context.Context, io *cli.IO) error {
 
 func (c *invocation) document(ctx context.Context) (*etree.Element, error) {
 	if c.file == "" {
-		root, err := cibsource.Read(ctx, c.store)
+		root, err := cibio.Read(ctx, c.store)
 		if err != nil {
 			return nil, cibsource.Failed("Could not get local CIB", err)
 		}

@@ -22,6 +22,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/internal/cibsource"
@@ -83,7 +84,7 @@ func (c *collector) configuration(ctx context.Context) *etree.Element {
 		return nil
 	}
 	defer func() { _ = store.Close() }()
-	root, err := cibsource.Read(ctx, store)
+	root, err := cibio.Read(ctx, store)
 	if err != nil {
 		return nil
 	}

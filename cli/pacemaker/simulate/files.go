@@ -15,6 +15,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
@@ -82,7 +83,7 @@ func readLive(ctx context.Context, stdio *cli.IO) (*etree.Element, error) {
 		return nil, liveCIBError(err)
 	}
 	defer store.Close()
-	root, err := cibsource.Read(ctx, store)
+	root, err := cibio.Read(ctx, store)
 	if err != nil {
 		return nil, liveCIBError(err)
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/admin/fence"
 	"github.com/quorate/quorate/cib/document"
-	ciboptions "github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
@@ -166,13 +166,13 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 	case "list-targets":
 		return o.listTargets(ctx, io)
 	case "register":
-		return editCIB(ctx, io, func(root *etree.Element) error { return o.register(io, root) })
+		return o.editCIB(ctx, io, func(root *etree.Element) error { return o.register(io, root) })
 	case "deregister":
-		return editCIB(ctx, io, o.deregister)
+		return o.editCIB(ctx, io, fence.Device{ID: o.arg}.Deregister)
 	case "register-level":
-		return editCIB(ctx, io, o.registerLevel)
+		return o.editCIB(ctx, io, fence.Level{Target: o.arg, Index: o.index, Devices: o.members}.Register)
 	case "deregister-level":
-		return editCIB(ctx, io, o.deregisterLevel)
+		return o.editCIB(ctx, io, fence.Level{Target: o.arg, Index: o.index}.Deregister)
 	case "fence", "reboot", "unfence", "confirm":
 		if err := cibsource.RequireCluster(io); err != nil {
 			return err
@@ -227,8 +227,7 @@ func (o *options) askController(ctx context.Context, io *cli.IO, c crmd.Controll
 	return o.showHistory(ctx, io, c)
 }
 
-// requireQuorum refuses to fence without quorum, unless --force is given. Such a partition uses its own copy of the
-// configuration. It could switch an outlet that the majority has since corrected, and report success.
+// requireQuorum refuses to fence without quorum, unless --force is given.
 func (o *options) requireQuorum(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	if o.force {
 		return nil
@@ -239,8 +238,8 @@ func (o *options) requireQuorum(ctx context.Context, io *cli.IO, c crmd.Controll
 	if err != nil || st.Quorate {
 		return err
 	}
-	if root, err := cibsource.Load(ctx, io); err == nil && ciboptions.Read(root, time.Now()).Text("no-quorum-policy") == "ignore" {
-		return nil // The cluster itself fences without quorum.
+	if root, err := cibsource.Load(ctx, io); err == nil && !fence.NeedsQuorum(root, time.Now()) {
+		return nil
 	}
 	return exit.Errorf(exit.Quorum, "stonith_admin: not fencing %s, because this node has no quorum and its fence devices "+
 		"may be outdated. Use a node with quorum, or run \"stonith_admin --%s %[1]s --force\" and check that %[1]s is really down",
@@ -265,8 +264,8 @@ func (o *options) warnIfUnknownNode(ctx context.Context, io *cli.IO) {
 // fence asks the cluster to fence a node, and converts a failure to a message and an exit code.
 func (o *options) fence(ctx context.Context, io *cli.IO, c crmd.Controller, action string) error {
 	if o.tolerance > 0 {
-		done, err := o.fencedRecently(ctx, c, action)
-		if err != nil || done {
+		events, err := c.FenceHistory(ctx, o.arg)
+		if err != nil || fence.IsRecent(events, action, time.Now(), o.tolerance) {
 			return err
 		}
 	}
@@ -289,10 +288,6 @@ func (o *options) fence(ctx context.Context, io *cli.IO, c crmd.Controller, acti
 		why, code = "Timer expired", exit.Timeout
 	case ok && failed.Cause != "":
 		code = codeOf(fencing.Cause(failed.Cause))
-	// If the DC runs an older Quorate release, its reply contains no error code. Identify the failure by its error
-	// text instead.
-	case ok && strings.Contains(why, "no fence device"):
-		code = exit.NoSuch
 	}
 	return &exit.ErrorCode{Code: code, Err: err, Msg: "stonith_admin: Couldn't " + verb + " " + o.arg + ": " + why}
 }
@@ -305,25 +300,6 @@ func codeOf(cause fencing.Cause) exit.Code {
 		return exit.NoSuch
 	}
 	return exit.Error
-}
-
-// fencedRecently reports whether the same action succeeded on the node within the --tolerance period.
-func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action string) (bool, error) {
-	events, err := c.FenceHistory(ctx, o.arg)
-	for _, e := range events {
-		switch {
-		case e.State != "success":
-		case e.Action == action:
-			// The event's timestamp comes from the DC's clock. If the timestamp is in the
-			// future, the event's real age is unknown, so the event does not count as recent.
-			age := time.Since(e.Completed)
-			return age >= 0 && age < o.tolerance, err
-		case action != "reboot" || e.Action == "on":
-			// This newer event might have undone the effect of an older one, so ignore all older events.
-			return false, err
-		}
-	}
-	return false, err
 }
 
 // listDevices lists the registered fence devices. If node is not "", it lists only

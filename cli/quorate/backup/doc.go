@@ -1,13 +1,5 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package backup implements "quorate backup" and "quorate restore".
-//
-// A backup is a tar archive, compressed with gzip, that holds the cluster's configuration and the files that a node
-// needs to join the cluster. A restore has three stages. It validates the whole archive, then compares the archive
-// with the node and shows the differences, and only then applies them. If a step fails, the earlier ones are rolled back.
-//
-// A restore never brings back the CIB's identity, term or version numbers. In a running cluster, it is an ordinary
-// configuration change. On a node that has no CIB, it creates one with the lowest version. An old backup therefore
-// cannot outrank a CIB that has acknowledged writes.
+// Package backup implements "quorate backup" and "quorate restore", which are front ends of package admin/backup.
 package backup

@@ -86,7 +86,7 @@ func TestRingThatLacksANodeNeedsForce(t *testing.T) {
 		"unnamed node": func(n *testNode) { n.write(corosyncConf, 0o644, strings.Replace(ringWith("x"), "name: x\n", "", 1)) },
 		"only the stored CIB is left": func(n *testNode) {
 			n.must(os.Remove(n.root + corosyncConf))
-			n.write(cibLocation.path+"/cib.xml", 0o600, strings.Replace(cibText, "</nodes>", `<node id="2" uname="node2"/></nodes>`, 1))
+			n.write(cibDir+"/cib.xml", 0o600, strings.Replace(cibText, "</nodes>", `<node id="2" uname="node2"/></nodes>`, 1))
 		},
 	} {
 		t.Run(title, func(t *testing.T) {
@@ -102,9 +102,9 @@ func TestRingThatLacksANodeNeedsForce(t *testing.T) {
 func TestRestoreKeepsTheCIBDirectoryClosed(t *testing.T) {
 	_, saved := backedUpNode(t)
 	n := emptyNode(t)
-	n.must(os.MkdirAll(n.root+cibLocation.path, 0o700))
+	n.must(os.MkdirAll(n.root+cibDir, 0o700))
 	n.run(exit.OK, `is restored`, "restore", saved)
-	if info, err := os.Stat(n.root + cibLocation.path); err != nil || info.Mode().Perm() != 0o700 {
+	if info, err := os.Stat(n.root + cibDir); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("got %v, %v, want the mode 0700", info, err)
 	}
 }

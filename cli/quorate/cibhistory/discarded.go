@@ -11,6 +11,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/disk"
@@ -79,7 +80,7 @@ func (c *invocation) restore(ctx context.Context, saved *etree.Element) error {
 	}
 	defer func() { _ = store.Close() }()
 	var notes []string
-	err = cibsource.Edit(ctx, store, "quorate", func(root *etree.Element) error {
+	err = cibio.Edit(ctx, store, "quorate", func(root *etree.Element) error {
 		conf := config.New(root, nil)
 		conf.Restore(trial.Without(saved), c.modes)
 		notes = conf.Notes()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
@@ -111,7 +112,7 @@ func (c *invocation) changes() history.Changes {
 }
 
 func (c *invocation) show(ctx context.Context, store cib.Store, version cib.Version) error {
-	now, err := cibsource.Read(ctx, store)
+	now, err := cibio.Read(ctx, store)
 	if err != nil {
 		return cibsource.Failed("quorate cib", err)
 	}
@@ -125,12 +126,12 @@ func (c *invocation) show(ctx context.Context, store cib.Store, version cib.Vers
 
 func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Version) error {
 	if !c.dry {
-		if err := cibsource.Sync(ctx, store, "quorate"); err != nil {
+		if err := cibio.Sync(ctx, store, "quorate"); err != nil {
 			return cibsource.Failed("quorate cib", err)
 		}
 	}
 	for try := 1; ; try++ {
-		now, err := cibsource.Read(ctx, store)
+		now, err := cibio.Read(ctx, store)
 		if err != nil {
 			return cibsource.Failed("quorate cib", err)
 		}
@@ -139,7 +140,7 @@ func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Vers
 			return withExitCode(err)
 		}
 		if diff == nil && !c.dry {
-			if err := cibsource.Confirm(ctx, store, "quorate"); err != nil {
+			if err := cibio.Confirm(ctx, store, "quorate"); err != nil {
 				return cibsource.Failed("quorate cib: undo", err)
 			}
 		}

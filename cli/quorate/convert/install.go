@@ -18,11 +18,11 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/client"
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/cli/quorate/convert/plan"
 	"github.com/quorate/quorate/internal/atomicfile"
 )
@@ -173,7 +173,7 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 		return err
 	}
 	defer func() { _ = store.Close() }()
-	old, err := cibsource.ReadLatest(ctx, store, "convert")
+	old, err := cibio.ReadLatest(ctx, store, "convert")
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/preview"
 	"github.com/quorate/quorate/agents/secret"
@@ -24,31 +25,29 @@ import (
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/schema"
-	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/messaging/conf"
 )
 
 // planCIB compares the configuration in the backup with that of the node.
-func (r *restore) planCIB(ctx context.Context) error {
-	if !hasLiveCIB(ctx, r.io) {
+func (r *Restore) planCIB(ctx context.Context) error {
+	if !r.node.hasLiveCIB(ctx) {
 		return r.planStoredCIB()
 	}
-	store, err := cibsource.Open(r.io)
+	store, err := r.node.OpenCIB()
 	if err != nil {
-		return cibsource.Failed("quorate restore", err)
+		return &Error{Reason: CIBUnusable, Err: err}
 	}
 	defer func() { _ = store.Close() }()
 	ctx, cancel := context.WithTimeout(ctx, cibTimeout)
 	defer cancel()
-	if r.current, err = cibsource.ReadLatest(ctx, store, client); err != nil {
-		return cibsource.Failed("quorate restore", err)
+	if r.current, err = cibio.ReadLatest(ctx, store, client); err != nil {
+		return &Error{Reason: CIBUnusable, Err: err}
 	}
 	r.checkCluster(identityOfCIB(r.backup.cib), identityOfCIB(r.current))
 	next := document.Clone(r.current)
 	if err := r.replaceConfiguration(next); err != nil {
-		return exit.Errorf(exit.Config, "quorate restore: %w", err)
+		return fail(BadConfig, "%w", err)
 	}
 	if r.changesCIB = !sameConfiguration(r.current, next); !r.changesCIB {
 		return nil
@@ -82,7 +81,7 @@ func sameConfiguration(a, b *etree.Element) bool {
 
 // replaceConfiguration replaces the configuration in a CIB with the saved one. The CIB keeps its version, its status, its
 // nodes and what [config.Config.Restore] keeps. It also keeps its schema, unless the saved configuration needs a newer one.
-func (r *restore) replaceConfiguration(root *etree.Element) error {
+func (r *Restore) replaceConfiguration(root *etree.Element) error {
 	from := r.backup.cib
 	if up, err := schema.Upgrade(from, schema.Of(root)); err == nil {
 		from = up.CIB
@@ -96,7 +95,7 @@ func (r *restore) replaceConfiguration(root *etree.Element) error {
 		keepNodes(document.Child(old, "nodes"), nodes, r.ring)
 	}
 	conf := config.New(root, nil)
-	conf.Restore(from, r.modes)
+	conf.Restore(from, r.options.Modes)
 	for _, text := range conf.Notes() {
 		r.note("Note: %s.", text)
 	}
@@ -112,16 +111,16 @@ func (r *restore) replaceConfiguration(root *etree.Element) error {
 }
 
 // writeCIB restores the configuration of a running cluster, unless it has changed since the user saw the differences.
-func (r *restore) writeCIB(ctx context.Context) error {
+func (r *Restore) writeCIB(ctx context.Context) error {
 	// Ignore signals, because an interrupted write would leave it open whether the files must be rolled back.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cibTimeout)
 	defer cancel()
-	store, err := cibsource.Open(r.io)
+	store, err := r.node.OpenCIB()
 	if err != nil {
 		return cib.NotSent(err)
 	}
 	defer func() { _ = store.Close() }()
-	return cibsource.Edit(ctx, store, client, func(root *etree.Element) error {
+	return cibio.Edit(ctx, store, client, func(root *etree.Element) error {
 		if !config.Same(r.current, root) {
 			return cib.NotSent(errors.New("somebody has changed the configuration in the meantime; run the command again"))
 		}
@@ -131,15 +130,15 @@ func (r *restore) writeCIB(ctx context.Context) error {
 
 // planStoredCIB plans the restore of the configuration on a stopped node. It never replaces a stored CIB, which may be
 // the only one that has the latest acknowledged writes.
-func (r *restore) planStoredCIB() error {
-	entries, err := os.ReadDir(r.io.Paths.CIBDir())
+func (r *Restore) planStoredCIB() error {
+	entries, err := os.ReadDir(r.node.Paths.CIBDir())
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return exit.Errorf(exit.IOErr, "quorate restore: %w", err)
+		return fail(Unreadable, "%w", err)
 	}
 	if slices.ContainsFunc(entries, func(e os.DirEntry) bool {
 		return strings.HasPrefix(e.Name(), "cib") || strings.HasPrefix(e.Name(), "changes-")
 	}) {
-		if stored, err := disk.ReadLatest(r.io.Paths.CIBDir()); err != nil || !config.Same(r.backup.cib, stored) {
+		if stored, err := disk.ReadLatest(r.node.Paths.CIBDir()); err != nil || !config.Same(r.backup.cib, stored) {
 			r.refuse("this stopped node has another CIB, which can be replaced only while the cluster runs. " +
 				"Restore the files with --only ring,settings,secrets, start the cluster, and run this command again")
 		}
@@ -157,7 +156,7 @@ func (r *restore) planStoredCIB() error {
 		daemons.user, daemons.group = ipc.UserName, ipc.GroupName
 	}
 	r.note("The CIB is a new one. If another node still has the cluster's CIB, that one replaces it.")
-	return errors.Join(
+	return cmp.Or(
 		r.planFile(cibLocation, file{path: cibLocation.path, isDir: true, mode: 0o700, owner: daemons}),
 		r.planFile(cibLocation, file{path: filepath.Join(cibLocation.path, cibName), mode: 0o600, owner: daemons, data: document.Format(seed)}))
 }
@@ -207,7 +206,7 @@ func (id identity) String() string {
 }
 
 // checkCluster refuses the restore if the backup and the node belong to different clusters, unless it is forced.
-func (r *restore) checkCluster(saved, here identity) {
+func (r *Restore) checkCluster(saved, here identity) {
 	if r.isForeign || !saved.differsFrom(here) {
 		return
 	}

@@ -65,7 +65,7 @@ func nodesOfRing(text []byte) []conf.NodeConf {
 
 // checkRing refuses to restore a corosync.conf that lacks some of the cluster's nodes, unless it is forced. With the
 // shorter list, this node could have quorum at the same time as the rest of the cluster.
-func (r *restore) checkRing() {
+func (r *Restore) checkRing() {
 	saved := nodesOfRing(r.backup.contents(corosyncConf))
 	if r.isForeign || len(saved) == 0 || !slices.ContainsFunc(r.files, func(c fileChange) bool { return c.path == corosyncConf }) {
 		return
@@ -79,7 +79,7 @@ func (r *restore) checkRing() {
 		}
 	}
 	if len(r.ring) == 0 {
-		stored, _ := disk.ReadLatest(r.io.Paths.CIBDir()) // a node without a CIB knows no other nodes
+		stored, _ := disk.ReadLatest(r.node.Paths.CIBDir()) // a node without a CIB knows no other nodes
 		for n := range document.Children(document.Section(stored, "nodes"), "node") {
 			if name := document.Get(n, "uname"); !isRemote(n) && !mayInclude(saved, name) {
 				missing = append(missing, name)

@@ -24,61 +24,60 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/trial"
-	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/cibsource"
 	"github.com/quorate/quorate/internal/atomicfile"
 	"github.com/quorate/quorate/internal/envfile"
-	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// create writes a backup of the node to dest. If dest is "", it chooses a name in the current directory.
-func create(ctx context.Context, io *cli.IO, dest string) error {
+// A Summary describes a backup that [Create] has written.
+type Summary struct {
+	Path     string
+	Contents string // such as "configuration 0.12 and 3 files"
+}
+
+// Create writes a backup of the node to dest. If dest is "", it chooses a name in the current directory. The backup
+// records the release, so that a program that cannot read its format can name one that can.
+func Create(ctx context.Context, node Node, release, dest string) (Summary, error) {
 	host, _ := os.Hostname() // without a name, the machine's own key is not restored
-	a := &archive{Format: format, Release: cli.Release, Created: time.Now().UTC().Truncate(time.Second), Host: host}
+	a := &archive{Format: format, Release: release, Created: time.Now().UTC().Truncate(time.Second), Host: host}
 	for _, l := range locations {
-		if err := a.collect(io, l.path); errors.Is(err, fs.ErrPermission) {
-			return exit.Errorf(exit.InsufficientPriv, "quorate backup: %w; run the command as root", err)
+		if err := a.collect(node, l.path); errors.Is(err, fs.ErrPermission) {
+			return Summary{}, fail(Denied, "%w; run the command as root", err)
 		} else if err != nil {
-			return exit.Errorf(exit.IOErr, "quorate backup: %w", err)
+			return Summary{}, fail(Unreadable, "%w", err)
 		}
 	}
-	root, err := readCIB(ctx, io)
+	root, err := readCIB(ctx, node)
 	if err != nil {
-		return cibsource.Failed("quorate backup: cannot read the CIB", err)
+		return Summary{}, &Error{Reason: CIBUnusable, Err: err}
 	}
 	if root == nil && len(a.files) == 0 {
-		return exit.Errorf(exit.NoInput, "quorate backup: this machine has no cluster configuration to back up")
+		return Summary{}, fail(NoInput, "this machine has no cluster configuration to back up")
 	}
-	a.setCIB(io, root)
-	warnOfOutsideKeys(io, a)
+	a.setCIB(node, root)
+	warnOfOutsideKeys(node, a)
 	data, err := a.encode()
 	if err == nil {
 		_, err = decode(bytes.NewReader(data))
 	}
 	if err != nil {
-		return exit.Errorf(exit.DataErr, "quorate backup: the backup could not be restored, so it was not written: %w", err)
+		return Summary{}, fail(BadArchive, "the backup could not be restored, so it was not written: %w", err)
 	}
 	dest = cmp.Or(dest, "quorate-"+host+"-"+a.Created.Format("20060102T150405Z")+".tar.gz")
 	if err := writePrivately(dest, data); err != nil {
-		return exit.Errorf(exit.CantCreat, "quorate backup: cannot write %s: %w", dest, err)
+		return Summary{}, fail(Unwritable, "cannot write %s: %w", dest, err)
 	}
-	io.Printf("Saved %s in %s\nThe file contains keys and passwords. Protect it like root's password.\n", a.describe(), dest)
-	return nil
-}
-
-func warn(io *cli.IO, format string, args ...any) {
-	io.Errorf("WARNING: %s\n", quote.Line(fmt.Sprintf(format, args...)))
+	return Summary{Path: dest, Contents: a.describe()}, nil
 }
 
 // collect adds a file or a directory tree to the archive, if it exists. For a symbolic link to a file, it adds the
 // contents of that file.
-func (a *archive) collect(io *cli.IO, name string) error {
-	onDisk := io.Paths.Abs(name)
+func (a *archive) collect(node Node, name string) error {
+	onDisk := node.Paths.Abs(name)
 	link, err := os.Lstat(onDisk)
 	if errors.Is(err, fs.ErrNotExist) || strings.HasPrefix(path.Base(name), tempPrefix) {
 		return nil
@@ -92,7 +91,7 @@ func (a *archive) collect(io *cli.IO, name string) error {
 		return err
 	}
 	if err != nil || !info.Mode().IsRegular() && !link.IsDir() && (!info.IsDir() || name != l.anchor) {
-		warn(io, "%s is not in the backup, because it is neither a file, a link to a file, nor a directory", onDisk)
+		node.warn("%s is not in the backup, because it is neither a file, a link to a file, nor a directory", onDisk)
 		return nil
 	}
 	if info.Size() > maxSize {
@@ -108,7 +107,7 @@ func (a *archive) collect(io *cli.IO, name string) error {
 	a.files = append(a.files, f)
 	for _, child := range children {
 		if err == nil {
-			err = a.collect(io, name+"/"+child.Name())
+			err = a.collect(node, name+"/"+child.Name())
 		}
 	}
 	return err
@@ -134,38 +133,38 @@ func (o owner) withNames() owner {
 }
 
 // readCIB returns the newest CIB that the node can get, or nil if it has none.
-func readCIB(ctx context.Context, io *cli.IO) (*etree.Element, error) {
-	if !hasLiveCIB(ctx, io) {
-		root, err := disk.ReadLatest(io.Paths.CIBDir())
+func readCIB(ctx context.Context, node Node) (*etree.Element, error) {
+	if !node.hasLiveCIB(ctx) {
+		root, err := disk.ReadLatest(node.Paths.CIBDir())
 		if errors.Is(err, fs.ErrNotExist) {
-			warn(io, "this machine has no CIB, so the backup holds only files")
+			node.warn("this machine has no CIB, so the backup holds only files")
 			return nil, nil //nolint:nilnil // no CIB is not an error
 		}
 		if err == nil {
-			warn(io, "the cluster is not running on this node, so the other nodes may have a newer configuration")
+			node.warn("the cluster is not running on this node, so the other nodes may have a newer configuration")
 		}
 		return root, err
 	}
-	store, err := cibsource.Open(io)
+	store, err := node.OpenCIB()
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = store.Close() }()
 	ctx, cancel := context.WithTimeout(ctx, cibTimeout)
 	defer cancel()
-	if err := cibsource.Sync(ctx, store, "quorate backup"); err != nil && ctx.Err() == nil {
-		warn(io, "this node cannot confirm that its CIB is up to date, so the other nodes may have a newer configuration")
+	if err := cibio.Sync(ctx, store, "quorate backup"); err != nil && ctx.Err() == nil {
+		node.warn("this node cannot confirm that its CIB is up to date, so the other nodes may have a newer configuration")
 	}
-	return cibsource.Read(ctx, store)
+	return cibio.Read(ctx, store)
 }
 
 // setCIB adds a CIB to the archive, without its status and without the means to roll back an unconfirmed commit.
-func (a *archive) setCIB(io *cli.IO, root *etree.Element) {
+func (a *archive) setCIB(node Node, root *etree.Element) {
 	if root == nil {
 		return
 	}
 	if _, pending := trial.Pending(root); pending {
-		warn(io, "the backup includes a commit that has not been confirmed yet")
+		node.warn("the backup includes a commit that has not been confirmed yet")
 	}
 	a.cib = trial.Without(root)
 	if status := document.Child(a.cib, "status"); status != nil {
@@ -175,14 +174,14 @@ func (a *archive) setCIB(io *cli.IO, root *etree.Element) {
 }
 
 // warnOfOutsideKeys warns if the settings name a key file in a directory that a backup does not cover.
-func warnOfOutsideKeys(io *cli.IO, a *archive) {
-	keys := []string{envfile.OfDaemons(io.Paths, slog.New(slog.DiscardHandler)).Get("PCMK_authkey_location")}
+func warnOfOutsideKeys(node Node, a *archive) {
+	keys := []string{envfile.OfDaemons(node.Paths, slog.New(slog.DiscardHandler)).Get("PCMK_authkey_location")}
 	if ring, err := conf.Read(corosyncConf, a.contents(corosyncConf)); err == nil {
 		keys = append(keys, ring.Keyfile)
 	}
 	for _, key := range keys {
-		if key != "" && a.contents(path.Clean(strings.TrimPrefix(key, io.Paths.Root))) == nil {
-			warn(io, "the key %s is not in the backup; copy it separately", key)
+		if key != "" && a.contents(path.Clean(strings.TrimPrefix(key, node.Paths.Root))) == nil {
+			node.warn("the key %s is not in the backup; copy it separately", key)
 		}
 	}
 }

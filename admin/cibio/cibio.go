@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package cibsource
+package cibio
 
 import (
 	"context"
@@ -13,6 +13,15 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
 )
+
+// Read returns the whole document.
+func Read(ctx context.Context, store cib.Store) (*etree.Element, error) {
+	res, err := store.Do(ctx, cib.Request{Op: cib.OpQuery})
+	if err != nil {
+		return nil, err
+	}
+	return document.Parse(res.Output)
+}
 
 // Sync waits until the local copy of the CIB contains every write that the cluster has acknowledged.
 // Without Sync, a query may return an outdated copy, for example while the cluster starts.

@@ -1,37 +1,26 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package crmresource
+package settle
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// idleController is a controller whose cluster is always idle.
-type idleController struct{ crmd.Controller }
-
-func (idleController) Status(context.Context) (crmd.Status, error) {
-	return crmd.Status{DC: "alpha", State: "S_IDLE", Idle: true}, nil
-}
-
-// A quietStore is a CIB store that can be watched, but never reports a change.
-type quietStore struct{ cib.Store }
-
-func (quietStore) Watch(context.Context) (cib.Watch, error) { return quietWatcher{}, nil }
-
+// A quietWatcher never reports a change.
 type quietWatcher struct{}
 
 func (quietWatcher) Next(context.Context) (cib.Change, error) { return cib.Change{}, cib.ErrClosed }
@@ -55,30 +44,59 @@ func TestRestartEndsWhenTheClusterHasGivenUp(t *testing.T) {
 	for _, tt := range []struct {
 		task, failCount string
 		stopResult      int
-		code            exit.Code
 		message         string
 	}{
-		{"start", "INFINITY", 0, exit.Error, "db failed to start on alpha: bad file"},
-		{"stop", "INFINITY", 1, exit.Error, "db failed to stop on alpha: busy"},
-		{"start", "1", 0, exit.Timeout, "Pending actions"}, // the cluster will try again
+		{"start", "INFINITY", 0, "db failed to start on alpha: bad file"},
+		{"stop", "INFINITY", 1, "db failed to stop on alpha: busy"},
+		{"start", "1", 0, "Pending actions"}, // the cluster will try again
 	} {
-		b := newFixture(t)
-		if err := os.WriteFile(b.path, fmt.Appendf(nil, failedOnce, tt.failCount, tt.stopResult), 0o600); err != nil {
-			t.Fatal(err)
-		}
 		synctest.Test(t, func(t *testing.T) {
-			k := &invocation{o: &options{resource: "db"}, ctx: t.Context(), io: &cli.IO{
-				Stdout: io.Discard, Stderr: io.Discard, Env: func(name string) string { return map[string]string{"CIB_file": b.path}[name] },
-			}}
-			if err := k.load(); err != nil {
+			root, err := document.Parse(fmt.Appendf(nil, failedOnce, tt.failCount, tt.stopResult))
+			if err != nil {
 				t.Fatal(err)
 			}
-			k.store = quietStore{k.store}
+			c := Cluster{
+				Status: func(context.Context) (crmd.Status, error) {
+					return crmd.Status{DC: "alpha", State: "S_IDLE", Idle: true}, nil
+				},
+				Watch: func(context.Context) (cib.Watch, error) { return quietWatcher{}, nil },
+				Read: func() (*etree.Element, *status.Cluster, error) {
+					state, err := status.Unpack(root, status.Settings{Now: time.Now()})
+					return root, state, err
+				},
+			}
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 			defer cancel()
-			err := k.awaitStep(ctx, idleController{}, tt.task, func(*status.Cluster) bool { return false })
-			if exit.Of(err) != tt.code || !strings.Contains(fmt.Sprint(err), tt.message) {
+			err = c.awaitTask(ctx, "db", tt.task, func(*status.Cluster) bool { return false })
+			if !strings.Contains(fmt.Sprint(err), tt.message) {
 				t.Errorf("%+v: got %v", tt, err)
+			}
+		})
+	}
+}
+
+func TestWaitEndsOnlyInALastingState(t *testing.T) {
+	for _, tt := range []struct {
+		seen   []Progress // the last value repeats
+		checks int
+		err    error
+	}{
+		{[]Progress{Done}, 4, nil},
+		{[]Progress{Done, Done, Busy, Done}, 7, nil},
+		{[]Progress{Idle, Idle, Idle, Idle, Done}, 8, nil},
+		{[]Progress{Idle, Busy, Idle}, 8, ErrIdle},
+		{[]Progress{Busy}, 10, context.DeadlineExceeded},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), 950*time.Millisecond)
+			defer cancel()
+			checks := 0
+			err := Wait(ctx, Options{Poll: 100 * time.Millisecond, GiveUp: 500 * time.Millisecond}, func() (Progress, error) {
+				checks++
+				return tt.seen[min(checks, len(tt.seen))-1], nil
+			})
+			if checks != tt.checks || !errors.Is(err, tt.err) {
+				t.Errorf("%+v: got %v after %d checks", tt, err, checks)
 			}
 		})
 	}
