@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/admin/check"
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/preview"
-	"github.com/quorate/quorate/cli/internal/jsonout"
+	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/crmd/survival"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -83,7 +83,7 @@ func (sh *shell) reportAsJSON(r *review, commit func() error) error {
 	sh.io = &diverted
 	err := commit()
 	sh.io = original
-	return errors.Join(err, jsonout.Write(sh.io.Stdout, "commit", r.toJSON(err)))
+	return errors.Join(err, output.WriteJSON(sh.io.Stdout, "commit", r.toJSON(err)))
 }
 
 // These types are documented in docs/operations/json/commit.md.

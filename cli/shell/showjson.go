@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cli/internal/jsonout"
+	"github.com/quorate/quorate/cli/internal/output"
 )
 
 // These types are documented in docs/operations/json/configuration.md.
@@ -52,7 +52,7 @@ func (sh *shell) printSelectionJSON(c selection) error {
 		}
 		out.Objects = append(out.Objects, item)
 	}
-	return jsonout.Write(sh.io.Stdout, "configuration", out)
+	return output.WriteJSON(sh.io.Stdout, "configuration", out)
 }
 
 // elementToJSON converts an element without its member resources, which are objects of their own.

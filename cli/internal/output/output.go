@@ -27,6 +27,7 @@ const (
 	XML  Format = "xml"
 	HTML Format = "html"
 	None Format = "none"
+	JSON Format = "json"
 )
 
 // ParseFormat parses the value of --output-as. The remaining arguments list the formats

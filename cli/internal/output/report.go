@@ -4,14 +4,12 @@
 package output
 
 import (
-	"bufio"
-	"errors"
+	"cmp"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/beevik/etree"
-	"github.com/spf13/pflag"
+	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
@@ -24,7 +22,7 @@ type Report struct {
 	tool    string
 	args    []string
 	request []string // the command line as the XML result repeats it
-	as, to  string
+	as      string
 	format  Format
 	stdout  io.Writer
 	stderr  io.Writer
@@ -36,11 +34,10 @@ type Report struct {
 // NewReport returns a Report for a tool that was called with the given arguments.
 func NewReport(tool string, args []string) *Report { return &Report{tool: tool, args: args} }
 
-// Flags declares the options that control the output.
-func (r *Report) Flags(fs *pflag.FlagSet) {
-	fs.StringVar(&r.as, "output-as", "text", "Output `format`: text, xml, none")
-	fs.StringVar(&r.to, "output-to", "", "Write the output to this `file` instead of standard output (-)")
-	fs.CountVarP(&r.verbose, "verbose", "V", "Show more detail")
+// Declare adds --verbose and the output options to a command. See [Add].
+func (r *Report) Declare(cmd *cobra.Command, sys *cli.IO) {
+	Add(cmd, sys, r.args, &r.as).HandlesNone = true
+	cmd.Flags().CountVarP(&r.verbose, "verbose", "V", "Show more detail")
 }
 
 // Verbose reports whether --verbose was given.
@@ -83,25 +80,9 @@ func (r *Report) Log(level, format string, args ...any) {
 // an error, that error sets the exit code. Any error message is reported last, prefixed with the
 // tool's name.
 func (r *Report) Run(sys *cli.IO, work func() error) error {
-	var err error
-	if r.format, err = ParseFormat(r.as, Text, XML, None); err != nil {
-		return exit.Errorf(exit.Error, "%s: %w", r.tool, err)
-	}
 	r.stdout, r.stderr, r.request = sys.Stdout, sys.Stderr, sys.CommandLine(r.tool, r.args)
-	if r.to == "" || r.to == "-" {
-		return r.finish(work())
-	}
-	f, err := os.Create(r.to)
-	if err != nil {
-		return exit.Errorf(exit.CantCreat, "%s: %w", r.tool, err)
-	}
-	buffer := bufio.NewWriter(f)
-	r.stdout = buffer
-	err = r.finish(work())
-	if werr := errors.Join(buffer.Flush(), f.Close()); werr != nil {
-		return exit.Errorf(exit.IOErr, "%s: %w", r.tool, werr)
-	}
-	return err
+	r.format = cmp.Or(Format(r.as), Text)
+	return r.finish(work())
 }
 
 func (r *Report) finish(err error) error {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/spf13/pflag"
+	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
@@ -22,18 +22,19 @@ import (
 func report(t *testing.T, args ...string) (stdout, stderr string, err error) {
 	t.Helper()
 	r := NewReport("tool", args)
-	fs := pflag.NewFlagSet("tool", pflag.ContinueOnError)
-	r.Flags(fs)
-	if err := fs.Parse(args); err != nil {
-		t.Fatal(err)
-	}
 	var out, complaints bytes.Buffer
-	err = r.Run(&cli.IO{Stdout: &out, Stderr: &complaints}, func() error {
-		r.Printf("seen\n")
-		r.Add(document.New("seen"))
-		r.Complain("doubtful")
-		return exit.Errorf(exit.NoSuch, "gone")
-	})
+	sys := &cli.IO{Stdout: &out, Stderr: &complaints}
+	cmd := &cobra.Command{Use: "tool", SilenceErrors: true, SilenceUsage: true, RunE: func(*cobra.Command, []string) error {
+		return r.Run(sys, func() error {
+			r.Printf("seen\n")
+			r.Add(document.New("seen"))
+			r.Complain("doubtful")
+			return exit.Errorf(exit.NoSuch, "gone")
+		})
+	}}
+	r.Declare(cmd, sys)
+	cmd.SetArgs(args)
+	err = cmd.Execute()
 	return out.String(), complaints.String(), err
 }
 

@@ -17,23 +17,19 @@ import (
 	"github.com/quorate/quorate/cli/internal/output"
 )
 
-// addOutputAsFlag adds the --output-as option to cibadmin. As in Pacemaker 3, XML output wraps the normal
+// addOutputFlags adds the output options to cibadmin. As in Pacemaker 3, XML output wraps the normal
 // text output in the standard result envelope.
-func (f *adminFlags) addOutputAsFlag(cmd *cobra.Command, io *cli.IO, args []string) {
-	as := cmd.Flags().String("output-as", "text", "Output format: text, xml")
+func (f *adminFlags) addOutputFlags(cmd *cobra.Command, io *cli.IO, args []string) {
+	var as string
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, operands []string) error {
-		format, err := output.ParseFormat(*as, output.Text, output.XML)
-		if err != nil {
-			return exit.Errorf(exit.Error, "cibadmin: %w", err)
-		}
-		if format != output.XML {
+		if output.Format(as) != output.XML {
 			return run(cmd, operands)
 		}
 		var captured bytes.Buffer
 		stdout := io.Stdout
 		f.quiet, io.Stdout = true, &captured
-		err = run(cmd, operands)
+		err := run(cmd, operands)
 		io.Stdout = stdout
 		res := output.Result{Request: io.CommandLine("cibadmin", args), Code: exit.Of(err)}
 		switch {
@@ -50,4 +46,5 @@ func (f *adminFlags) addOutputAsFlag(cmd *cobra.Command, io *cli.IO, args []stri
 		}
 		return errors.Join(res.Write(stdout), withoutMessage(err))
 	}
+	output.Add(cmd, io, args, &as)
 }

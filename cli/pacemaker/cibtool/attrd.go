@@ -19,7 +19,6 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/internal/value"
 )
@@ -54,7 +53,6 @@ func attrdUpdater(ctx context.Context, io *cli.IO, args []string) int {
 	fs.BoolVarP(&f.private, "private", "p", false, "If the update creates a new attribute, never write that attribute to the CIB")
 	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Accepted for compatibility")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")
-	fs.StringVar(&f.as, "output-as", "text", "Output format: text, xml")
 	fs.StringVarP(&f.wait, "wait", "W", "no", waitUsage)
 	fs.StringVarP(&f.pattern, "pattern", "P", "", "Operate on all attributes matching this pattern")
 	fs.BoolVarP(&f.utilization, "utilization", "z", false, "If the update creates a new attribute, make it a utilization attribute")
@@ -62,16 +60,12 @@ func attrdUpdater(ctx context.Context, io *cli.IO, args []string) int {
 	argv.Alias(fs, "lifetime", "section", "S")
 	_ = fs.MarkHidden("quiet")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), io) }
-	output.ToFile(cmd, io)
-	formats.Add(cmd, io, args)
+	output.Add(cmd, io, args, &f.as)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (f *attrdFlags) run(ctx context.Context, io *cli.IO) error {
-	as, err := output.ParseFormat(f.as, output.Text, output.XML)
-	if err != nil {
-		return exit.Errorf(exit.Error, "attrd_updater: %w", err)
-	}
+	as := output.Format(f.as)
 	if err := cli.RefuseMask("attrd_updater", f.update); err != nil {
 		return err
 	}

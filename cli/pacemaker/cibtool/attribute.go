@@ -25,7 +25,6 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/optionlist"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/internal/sensitive"
@@ -57,8 +56,7 @@ func crmAttribute(ctx context.Context, io *cli.IO, args []string) int {
 		f.hasFallback = cmd.Flags().Changed("default")
 		return f.run(cmd.Context(), io)
 	}
-	output.ToFile(cmd, io)
-	formats.Add(cmd, io, args)
+	output.Add(cmd, io, args, &f.as)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
@@ -79,7 +77,6 @@ func (f *attrFlags) declare(fs *pflag.FlagSet) {
 	addSwitch(fs, "utilization", "z", "Operate on a utilization attribute of the node", func() { f.utilization, f.scope = true, "nodes" })
 	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Print only the value on stdout")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")
-	fs.StringVar(&f.as, "output-as", "text", "Output format: text, xml")
 	cli.AddVerb(fs, &f.verb, &f.list, "list-options", "L", true, "List all options of this `kind`: cluster")
 	fs.Bool("score", false, "Accepted for compatibility: values such as value++ are always evaluated")
 	fs.StringVarP(&f.wait, "wait", "W", "no", waitUsage)
@@ -102,15 +99,12 @@ type queryResult struct {
 }
 
 func (f *attrFlags) run(ctx context.Context, io *cli.IO) error {
-	as, err := output.ParseFormat(f.as, output.Text, output.XML)
-	if err != nil {
-		return exit.Errorf(exit.Error, "crm_attribute: %w", err)
-	}
+	as := output.Format(f.as)
 	if f.verb == "list-options" {
 		return f.listOptions(io, as)
 	}
 	var found []queryResult
-	err = f.execute(ctx, io, &found)
+	err := f.execute(ctx, io, &found)
 	if as == output.XML {
 		res := output.Result{Request: f.args, Code: exit.Of(err)}
 		for _, a := range found {

@@ -25,7 +25,6 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/cli/internal/patchset"
 	"github.com/quorate/quorate/internal/value"
@@ -57,9 +56,7 @@ func cibadmin(ctx context.Context, io *cli.IO, args []string) int {
 	}
 	f.declare(cmd.Flags())
 	argv.AllowAbbreviations(cmd.Flags(), "score", "update-status", "feature-list", "obj_type")
-	f.addOutputAsFlag(cmd, io, args)
-	output.ToFile(cmd, io)
-	formats.Add(cmd, io, args)
+	f.addOutputFlags(cmd, io, args)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
@@ -169,7 +166,7 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 	case len(operands) > 0:
 		return exit.Errorf(exit.Usage, "cibadmin: %w", cli.StrayWord(operands[0]))
 	case f.feature:
-		io.Printf("Pacemaker %s (Build: %s): %s\n", cli.PacemakerVersion, formats.Build, formats.Features)
+		io.Printf("Pacemaker %s (Build: %s): %s\n", cli.PacemakerVersion, output.Build, output.Features)
 		return nil
 	case f.empty != "":
 		return f.printEmpty(io)

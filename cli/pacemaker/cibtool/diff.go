@@ -13,7 +13,6 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/cli/internal/patchset"
 )
@@ -42,8 +41,7 @@ func crmDiff(ctx context.Context, io *cli.IO, args []string) int {
 		"Treat the inputs as CIBs: include a digest, ignore the order of attributes, and apply a patch only if its version matches")
 	fs.BoolVarP(&f.stdin, "stdin", "s", false, "Read the inputs from stdin")
 	fs.BoolVarP(&f.noVersion, "no-version", "u", false, "Generate the difference without version details")
-	f.out.Flags(fs)
-	formats.Add(cmd, io, args).HandlesNone = true
+	f.out.Declare(cmd, io)
 	return cli.Execute(ctx, io, cmd, args)
 }
 

@@ -22,7 +22,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/lrmd/classes"
@@ -48,18 +47,13 @@ func crmVerify(ctx context.Context, io *cli.IO, args []string, schedule func(*et
 	fs.StringVarP(&f.save, "save-xml", "S", "", "Save the verified XML to the named file (most useful with -L)")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Show more detail (may be given multiple times)")
 	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Do not print problems; only set the exit code")
-	fs.StringVar(&f.as, "output-as", "text", "Output format: text, xml")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), io) }
-	output.ToFile(cmd, io)
-	formats.Add(cmd, io, args)
+	output.Add(cmd, io, args, &f.as)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (f *verifyFlags) run(ctx context.Context, io *cli.IO) error {
-	as, err := output.ParseFormat(f.as, output.Text, output.XML)
-	if err != nil {
-		return exit.Errorf(exit.Error, "crm_verify: %w", err)
-	}
+	as := output.Format(f.as)
 	messages, err := f.check(ctx, io)
 	if as == output.XML {
 		res := output.Result{Request: f.args, Code: exit.Of(err), Errors: messages}

@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 )
 
@@ -51,8 +50,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	fs.BoolVarP(&list, "list", "l", false, "List all known codes (the default if no CODE is given)")
 	cli.AddVerb(fs, &kind, nil, "exit", "X", false, "Interpret the codes as exit codes of tools")
 	cli.AddVerb(fs, &kind, nil, "rc", "r", false, "Interpret the codes as return codes of functions")
-	out.Flags(fs)
-	formats.Add(cmd, io, args).HandlesNone = true
+	out.Declare(cmd, io)
 	return cli.Execute(ctx, io, cmd, args)
 }
 

@@ -21,7 +21,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/argv"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/cli/internal/statusview"
 	"github.com/quorate/quorate/internal/value"
@@ -36,7 +35,7 @@ func Tools() []cli.Tool {
 type options struct {
 	show    statusview.Options
 	request []string
-	style   *formats.Style
+	style   *output.Style
 	tool    string // the name under which the tool was called, for messages
 
 	as, to, title, stylesheet string
@@ -85,19 +84,19 @@ func (o *options) command(io *cli.IO, args []string) *cobra.Command {
 				err = o.run(cmd.Context(), sys)
 			}
 			if err != nil && err.Error() != "" && o.as == "json" {
-				return formats.Status.Fail(io.Stdout, o.request, err)
+				return output.Status.Fail(io.Stdout, o.request, err)
 			}
 			return err
 		},
 	}
 	o.defineFlags(cmd.Flags())
-	o.style = formats.Declare(cmd, io, args)
+	o.style = output.DeclareStyles(cmd, io, args)
 	return cmd
 }
 
 func (o *options) defineFlags(fs *pflag.FlagSet) {
-	fs.StringVar(&o.as, "output-as", "", "output format: console (default), html, none, text, xml")
-	fs.StringVar(&o.to, "output-to", "", "write the output to this `file` (- means standard output)")
+	output.FormatFlag(fs, &o.as, "", "console (default)", output.HTML, output.None, output.Text, output.XML)
+	output.FileFlag(fs, &o.to)
 	fs.BoolVar(&o.cgi, "html-cgi", false, "add CGI headers (with --output-as=html)")
 	fs.StringVar(&o.stylesheet, "html-stylesheet", "", "link to a style sheet (with --output-as=html)")
 	fs.StringVar(&o.title, "html-title", "Cluster Status", "title of the page (with --output-as=html)")
@@ -296,7 +295,7 @@ func (o *options) isStructured() bool { return o.as == "xml" || o.as == "json" }
 // writeResult writes a result as XML or as JSON.
 func (o *options) writeResult(w io.Writer, res output.Result) error {
 	if o.as == "json" {
-		return formats.Status.Write(w, res)
+		return output.Status.Write(w, res)
 	}
 	return res.Write(w)
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/internal/value"
@@ -50,17 +49,15 @@ func RunAdmin(ctx context.Context, io *cli.IO, args []string) int {
 	fs.StringVarP(&o.timeout, "timeout", "t", "30s", "`time` to wait for an answer")
 	fs.BoolVarP(&o.bash, "bash-export", "B", false, "with -N, print the nodes as shell export commands")
 	fs.BoolVarP(&o.quiet, "quiet", "q", false, "print only the value")
-	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
 	fs.StringP("ipc-name", "i", "", "accepted for compatibility")
 	fs.BoolP("health", "H", false, "accepted for compatibility")
 	_, _ = fs.MarkHidden("ipc-name"), fs.MarkHidden("health")
-	output.ToFile(cmd, io)
 	fs.CountP("verbose", "V", "accepted for compatibility")
-	formats.Add(cmd, io, args).List = o.listHeading
+	output.Add(cmd, io, args, &o.as).List = o.listHeading
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-// listHeading implements [formats.Style.List].
+// listHeading implements [output.Style.List].
 func (o *adminOptions) listHeading() (heading, prefix string) {
 	if o.verb == "nodes" {
 		return "nodes", ""
@@ -69,9 +66,6 @@ func (o *adminOptions) listHeading() (heading, prefix string) {
 }
 
 func (o *adminOptions) run(ctx context.Context, io *cli.IO) error {
-	if _, err := output.ParseFormat(o.as, output.Text, output.XML); err != nil {
-		return exit.Errorf(exit.Error, "crmadmin: %v", err)
-	}
 	timeout, ok := value.Duration(o.timeout)
 	if !ok {
 		return exit.Errorf(exit.Usage, "crmadmin: invalid timeout: %s", o.timeout)

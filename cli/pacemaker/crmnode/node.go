@@ -23,7 +23,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/crmd"
 )
@@ -56,24 +55,19 @@ func RunNode(ctx context.Context, io *cli.IO, args []string) int {
 	fs.BoolP("quiet", "Q", false, "accepted for compatibility")
 	fs.BoolP("corosync", "C", false, "accepted for compatibility")
 	_ = fs.MarkHidden("corosync")
-	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
-	output.ToFile(cmd, io)
-	formats.Add(cmd, io, args)
+	output.Add(cmd, io, args, &o.as)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
 // runAndPrint runs the command and prints its result in the requested format.
 func (o *nodeOptions) runAndPrint(ctx context.Context, io *cli.IO, args []string) error {
-	as, err := output.ParseFormat(o.as, output.Text, output.XML)
-	if err != nil {
-		return exit.Errorf(exit.Error, "crm_node: %w", err)
-	}
+	as := output.Format(o.as)
 	if as != output.XML {
 		return o.run(ctx, io)
 	}
 	silent := *io
 	silent.Stdout = stdio.Discard
-	err = o.run(ctx, &silent)
+	err := o.run(ctx, &silent)
 	res := output.Result{Request: io.CommandLine("crm_node", args), Code: exit.Of(err)}
 	if err != nil {
 		res.Errors = strings.Split(err.Error(), "\n")

@@ -22,7 +22,6 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/cli/internal/statusview"
 	"github.com/quorate/quorate/internal/ipc"
@@ -147,8 +146,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	o.flags(cmd.Flags())
-	output.ToFile(cmd, io)
-	formats.Add(cmd, io, args).List = o.listHeading
+	output.Add(cmd, io, args, &o.as).List = o.listHeading
 	return cli.Execute(ctx, io, cmd, args)
 }
 
@@ -230,14 +228,13 @@ func (o *options) defineModifierFlags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.force, "force", "f", false, "override safety checks")
 	fs.BoolVarP(&o.quiet, "quiet", "Q", false, "print less output")
 	fs.CountVarP(&o.verbose, "verbose", "V", "show the agent's output")
-	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
 	fs.StringVarP(&o.file, "xml-file", "x", "", "")
 	for _, name := range []string{"list-cts", "set-property", "get-property", "host-uname", "property-value", "master", "xml-file", "if-value"} {
 		_ = fs.MarkHidden(name)
 	}
 }
 
-// listHeading implements [formats.Style.List].
+// listHeading implements [output.Style.List].
 func (o *options) listHeading() (heading, prefix string) {
 	list := map[string][2]string{
 		"list-raw":              {"Resource Names", "resource: "},
@@ -253,9 +250,6 @@ func (o *options) listHeading() (heading, prefix string) {
 }
 
 func (o *options) run(ctx context.Context, io *cli.IO) error {
-	if _, err := output.ParseFormat(o.as, output.Text, output.XML); err != nil {
-		return exit.Errorf(exit.Error, "crm_resource: %v", err)
-	}
 	o.attributeKind = map[string]resource.Kind{"meta": resource.Meta, "utilization": resource.Utilization}[o.kind]
 	o.element = o.kind == "element"
 	if o.expired && o.verb != "clear" {

@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/internal/iso8601"
 )
@@ -51,8 +50,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	fs.StringArrayVarP(&o.rules, "rule", "r", nil, "The `id` of a rule to check; may be given more than once")
 	fs.StringVarP(&o.date, "date", "d", "", "Evaluate the rules for this `date` instead of the current time")
 	fs.StringVarP(&o.xml, "xml-text", "X", "", "Look for the rules in this `XML` instead of the CIB (- means standard input)")
-	o.out.Flags(fs)
-	formats.Add(cmd, io, args).HandlesNone = true
+	o.out.Declare(cmd, io)
 	return cli.Execute(ctx, io, cmd, args)
 }
 

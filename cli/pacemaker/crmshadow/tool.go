@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 )
 
@@ -51,7 +50,8 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	c.flags(cmd.Flags())
-	formats.Add(cmd, io, args).HandlesNone = true
+	c.out.Declare(cmd, io)
+	argv.AllowAbbreviations(cmd.Flags(), "output-as", "output-to", "xml-legacy", "xml-simple-list", "xml-substitute", "text-fancy")
 	return cli.Execute(ctx, io, cmd, args)
 }
 
@@ -73,8 +73,6 @@ func (c *invocation) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&c.batch, "batch", "b", false, "Do not start a shell that works on the copy")
 	fs.BoolVarP(&c.all, "all", "a", false, "With --commit, commit the whole CIB. A running cluster keeps its own status section")
 	fs.StringVarP(&c.schema, "validate-with", "v", "", "With --create-empty, the `schema` of the configuration")
-	c.out.Flags(fs)
-	argv.AllowAbbreviations(fs, "output-as", "output-to")
 }
 
 func (c *invocation) run(ctx context.Context) error {

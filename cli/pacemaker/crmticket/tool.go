@@ -16,7 +16,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 )
 
@@ -50,7 +49,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		},
 	}
 	c.flags(cmd.Flags())
-	formats.Add(cmd, io, args).HandlesNone = true
+	c.out.Declare(cmd, io)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
@@ -75,7 +74,6 @@ func (c *invocation) flags(fs *pflag.FlagSet) {
 	for _, hidden := range []string{"set-name", "nvpair", "quiet"} {
 		_ = fs.MarkHidden(hidden)
 	}
-	c.out.Flags(fs)
 }
 
 // verbs maps each command to its implementation. The entry with the empty key is the default command,

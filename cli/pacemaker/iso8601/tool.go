@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/internal/iso8601"
 )
@@ -47,7 +46,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	}
 	o.flags(cmd.Flags())
 	o.given = cmd.Flags().Changed
-	formats.Add(cmd, io, args).HandlesNone = true
+	o.out.Declare(cmd, io)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
@@ -64,7 +63,6 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.local, "local", "L", false, "Show times in their own time zone, not in UTC")
 	fs.BoolVarP(&o.ordinal, "ordinal", "O", false, "Show dates as year and day of the year")
 	fs.BoolVarP(&o.week, "week", "W", false, "Show dates as year, week and day of the week")
-	o.out.Flags(fs)
 }
 
 func (o *options) run() error {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/optionlist"
+	"github.com/quorate/quorate/cli/internal/output"
 )
 
 // dir is the directory under /usr in which clients such as crmsh expect Pacemaker's daemons.
@@ -56,7 +56,7 @@ func (p program) run(io *cli.IO, args []string) int {
 	}
 	switch strings.TrimLeft(args[0], "-") {
 	case "version", "$":
-		io.Printf("CRM Version: %s (%s)\n", cli.PacemakerVersion, formats.Build)
+		io.Printf("CRM Version: %s (%s)\n", cli.PacemakerVersion, output.Build)
 		return 0
 	case "metadata", "meta-data":
 		io.Printf("<?xml version=\"1.0\"?>\n%s", document.Format(optionlist.Metadata(p.documents, p.name, p.short)))

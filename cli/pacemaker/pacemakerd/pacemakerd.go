@@ -13,7 +13,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 )
 
@@ -30,8 +29,6 @@ func runPacemakerd(ctx context.Context, io *cli.IO, args []string) int {
 	fs.BoolP("standby", "s", false, "Not supported: set PCMK_node_start_state=standby in /etc/default/pacemaker")
 	fs.BoolP("foreground", "f", false, "Not supported: use quorate run to run the stack in the foreground")
 	fs.StringP("pid-file", "p", "", "Not supported: use systemctl is-active pacemaker instead of a PID `file`")
-	out.Flags(fs)
-	formats.Add(cmd, io, args).HandlesNone = true
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return out.Run(io, func() error {
 			switch {
@@ -44,6 +41,7 @@ func runPacemakerd(ctx context.Context, io *cli.IO, args []string) int {
 			return refuseStart(cmd)
 		})
 	}
+	out.Declare(cmd, io)
 	return cli.Execute(ctx, io, cmd, args)
 }
 
@@ -66,10 +64,10 @@ func refuseStart(cmd *cobra.Command) error {
 }
 
 func showFeatures(out *output.Report) {
-	out.Printf("Pacemaker %s (Build: %s)\n Supporting v%s: %s\n", cli.PacemakerVersion, formats.Build, cli.FeatureSet, formats.Features)
-	e := document.New("pacemakerd", "version", cli.PacemakerVersion, "build", formats.Build, "feature_set", cli.FeatureSet)
+	out.Printf("Pacemaker %s (Build: %s)\n Supporting v%s: %s\n", cli.PacemakerVersion, output.Build, cli.FeatureSet, output.Features)
+	e := document.New("pacemakerd", "version", cli.PacemakerVersion, "build", output.Build, "feature_set", cli.FeatureSet)
 	list := document.Add(e, "features")
-	for name := range strings.FieldsSeq(formats.Features) {
+	for name := range strings.FieldsSeq(output.Features) {
 		document.Add(list, "feature").SetText(name)
 	}
 	out.Add(e)

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/argv"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
+	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/internal/ssh"
 )
 
@@ -142,7 +142,7 @@ func (c *call) dispatch(ctx context.Context) error {
 	}
 	switch {
 	case c.features:
-		c.io.Printf("%s-%s: %s\n", cli.PacemakerVersion, formats.Build, formats.Features)
+		c.io.Printf("%s-%s: %s\n", cli.PacemakerVersion, output.Build, output.Features)
 		return nil
 	case len(c.tests) > 0:
 		return c.reportTests(ctx)

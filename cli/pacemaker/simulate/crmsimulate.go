@@ -17,7 +17,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/internal/iso8601"
 	"github.com/quorate/quorate/pengine/simulate"
@@ -66,10 +65,11 @@ func runSimulate(ctx context.Context, stdio *cli.IO, args []string) int {
 	f.defineSourceFlags(fs)
 	f.defineWhyFlag(fs)
 	fs.BoolVarP(&f.o.Quiet, "quiet", "Q", false, "Display only essential output")
-	fs.StringVarP(&f.as, "output-as", "o", "text", "Specify output `FORMAT` as one of: text (default), xml")
-	fs.StringVar(&f.to, "output-to", "", "Write the output to the file `DEST` (or \"-\" for stdout)")
+	f.as = string(output.Text)
+	output.FormatFlag(fs, &f.as, "o", output.Text, output.XML, output.None)
+	output.FileFlag(fs, &f.to)
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output (may be specified multiple times)")
-	formats.Add(cmd, stdio, args).HandlesNone = true
+	output.ApplyStyles(cmd, stdio, args).HandlesNone = true
 	return cli.Execute(ctx, stdio, cmd, args)
 }
 

@@ -20,7 +20,6 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/formats"
 	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/cli/internal/statusview"
 	"github.com/quorate/quorate/crmd"
@@ -64,8 +63,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd.Context(), io) },
 	}
 	o.flags(cmd.Flags())
-	output.ToFile(cmd, io)
-	style := formats.Add(cmd, io, args)
+	style := output.Add(cmd, io, args, &o.as)
 	style.AddHTML(cmd)
 	style.List = func() (heading, prefix string) { return listHeadings[o.verb], "  * " }
 	return cli.Execute(ctx, io, cmd, args)
@@ -117,7 +115,6 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&o.cleanup, "cleanup", "c", false, "with --history, clear the history on all nodes")
 	fs.BoolVar(&o.force, "force", false, "with --fence or --reboot, act even if this node has no quorum")
 	fs.BoolP("broadcast", "b", false, "accepted for compatibility; every node has the whole history")
-	fs.StringVar(&o.as, "output-as", "", "output format: text, xml, html")
 	fs.CountVarP(&o.verbose, "verbose", "V", "show more output")
 	fs.BoolVarP(&o.quiet, "quiet", "q", false, "show less output")
 }
@@ -133,9 +130,6 @@ func (o *options) setTolerance(text string) error {
 }
 
 func (o *options) run(ctx context.Context, io *cli.IO) error {
-	if _, err := output.ParseFormat(o.as, output.Text, output.XML); err != nil {
-		return exit.Errorf(exit.Error, "stonith_admin: %v", err)
-	}
 	err := o.do(ctx, io)
 	if o.as != "xml" || o.verb == "" {
 		return err

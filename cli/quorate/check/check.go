@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/admin/health"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/jsonout"
 	"github.com/quorate/quorate/cli/internal/observe"
+	"github.com/quorate/quorate/cli/internal/output"
 )
 
 const short = "report each problem of the cluster with its cause and the next command"
@@ -44,7 +44,8 @@ func runCheck(ctx context.Context, io *cli.IO, args []string) int {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&o.format, "output-as", "text", "print the result in this `format`: text or json")
+	o.format = string(output.Text)
+	output.FormatFlag(cmd.Flags(), &o.format, "", output.Text, output.JSON)
 	cmd.Flags().StringSliceVar(&o.ignore, "ignore", nil, "leave out the findings with these `codes`, such as no-fencing,standby")
 	if cli.Execute(ctx, io, cmd, args) != 0 {
 		worst = health.Unknown // monitoring systems accept no other exit code for a usage error
@@ -101,5 +102,5 @@ func writeJSON(io *cli.IO, findings []health.Finding) error {
 		result.Findings = append(result.Findings,
 			finding{strings.ToLower(f.Severity.String()), string(f.Code), f.Subjects, f.Text, f.Command, f.On})
 	}
-	return jsonout.Write(io.Stdout, "check", result)
+	return output.WriteJSON(io.Stdout, "check", result)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/cib/history"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
-	"github.com/quorate/quorate/cli/internal/jsonout"
+	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/internal/quote"
 )
 
@@ -62,7 +62,7 @@ func (c *invocation) printLog(ctx context.Context, only cib.Version) error {
 			c.io.Paths.CIBDir())
 	}
 	if c.as == asJSON {
-		return jsonout.Write(c.io.Stdout, "cib-log", map[string]any{"changes": entries})
+		return output.WriteJSON(c.io.Stdout, "cib-log", map[string]any{"changes": entries})
 	}
 	return nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/internal/cibsource"
+	"github.com/quorate/quorate/cli/internal/output"
 )
 
 const short = "list and undo configuration changes, and show earlier configurations"
@@ -62,7 +63,8 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	fs := cmd.Flags()
 	fs.IntVarP(&c.number, "number", "n", 20, "Maximum number of changes that the log command shows; 0 shows all")
 	fs.BoolVarP(&c.patch, "patch", "p", false, "Make the log command show the changes as patchsets for cibadmin --patch")
-	fs.StringVar(&c.as, "output-as", asText, "Output format of the log command: text, json")
+	c.as = asText
+	output.FormatFlag(fs, &c.as, "", output.Text, "json (only for the log command)")
 	fs.BoolVar(&c.dry, "dry-run", false, "Show what the undo or restore command would do, without changing anything")
 	fs.BoolVarP(&io.Force, "force", "f", io.Force, "Undo or restore even without quorum, although a later merge could discard the change")
 	fs.BoolVar(&c.modes, "modes", false, "Make the restore command also restore the saved standby and maintenance settings, moves and bans")

@@ -1,14 +1,13 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package formats
+package output
 
 import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/internal/output"
 )
 
 const (
@@ -18,9 +17,9 @@ const (
 	Features = "cibsecrets corosync-ge-2 lha monotonic remote systemd"
 )
 
-// Declare adds the style options to a command that has --output-as, and makes --version honor the XML and JSON formats.
-// The caller must apply the styles itself. Most tools call [Add] instead.
-func Declare(cmd *cobra.Command, io *cli.IO, args []string) *Style {
+// DeclareStyles adds the style options to a command that has --output-as, and makes --version honor the XML and JSON
+// formats. The caller must apply the styles itself. Most tools call [Add] instead.
+func DeclareStyles(cmd *cobra.Command, io *cli.IO, args []string) *Style {
 	s := &Style{}
 	fs := cmd.Flags()
 	fs.BoolVar(&s.Legacy, "xml-legacy", false, "")
@@ -39,7 +38,7 @@ func Declare(cmd *cobra.Command, io *cli.IO, args []string) *Style {
 		}
 		res := version(io.CommandLine(cmd.Name(), args))
 		switch {
-		case selected(cmd) == output.XML:
+		case selected(cmd) == XML:
 			cmd.RunE = func(*cobra.Command, []string) error { return res.Write(io.Stdout) }
 		case selected(cmd) == JSON && s.hasJSON:
 			cmd.RunE = func(*cobra.Command, []string) error { return versionKind.Write(io.Stdout, res) }
@@ -49,12 +48,12 @@ func Declare(cmd *cobra.Command, io *cli.IO, args []string) *Style {
 }
 
 // selected returns the value of --output-as.
-func selected(cmd *cobra.Command) output.Format {
-	return output.Format(cmd.Flags().Lookup("output-as").Value.String())
+func selected(cmd *cobra.Command) Format {
+	return Format(cmd.Flags().Lookup("output-as").Value.String())
 }
 
-func version(request []string) output.Result {
-	res := output.Result{Request: request}
+func version(request []string) Result {
+	res := Result{Request: request}
 	res.Body = append(res.Body, document.New("version", "program", "Pacemaker", "version", cli.PacemakerVersion,
 		"author", "the Quorate authors", "build", Build, "features", Features))
 	return res

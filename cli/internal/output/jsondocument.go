@@ -1,9 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package jsonout writes the JSON output of all tools in one envelope. The pages in docs/operations/json describe
-// the fields.
-package jsonout
+package output
 
 import (
 	"encoding/json/jsontext"
@@ -12,18 +10,19 @@ import (
 	"io"
 )
 
-// Version is the version of the JSON formats. It rises when a field is removed or changes its meaning, but not when a
+// jsonVersion is the version of the JSON formats. It rises when a field is removed or changes its meaning, but not when a
 // field is added.
-const Version = 1
+const jsonVersion = 1
 
-// Write writes one JSON document. The kind names the format of data, such as "check". A nil slice is written as an
+// WriteJSON writes a document in the envelope that all tools share.
+// The kind names the format of data, such as "check". A nil slice is written as an
 // empty array, and invalid UTF-8, which agents can print, is replaced.
-func Write(w io.Writer, kind string, data any) error {
+func WriteJSON(w io.Writer, kind string, data any) error {
 	document := struct {
 		Version int    `json:"version"`
 		Kind    string `json:"kind"`
 		Data    any    `json:"data"`
-	}{Version, kind, data}
+	}{jsonVersion, kind, data}
 	text, err := json.Marshal(document, jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true), json.Deterministic(true))
 	if err != nil {
 		return fmt.Errorf("encoding the %s output as JSON: %w", kind, err)

@@ -1,22 +1,19 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package formats
+package output
 
 import (
 	"bytes"
 	"errors"
 	"fmt"
 	"html"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/output"
 )
 
 // A Style holds the style options of a command line.
@@ -42,10 +39,10 @@ type page struct {
 	cgi         bool
 }
 
-// Add is like [Declare], but also applies the styles to the command's output. It adds the format "none" too, and
-// the format "json" if the tool has a [Kind].
-func Add(cmd *cobra.Command, io *cli.IO, args []string) *Style {
-	s := Declare(cmd, io, args)
+// ApplyStyles is like [DeclareStyles], but also applies the styles to the command's output. It adds the format "none" too,
+// and the format "json" if the tool has a [Kind].
+func ApplyStyles(cmd *cobra.Command, io *cli.IO, args []string) *Style {
+	s := DeclareStyles(cmd, io, args)
 	selectVersion := cmd.PreRun
 	// PreRun replaces RunE, so the conversion encloses every other wrapper of RunE, regardless of the order of the calls.
 	cmd.PreRun = func(cmd *cobra.Command, operands []string) {
@@ -68,21 +65,22 @@ func Add(cmd *cobra.Command, io *cli.IO, args []string) *Style {
 func (s *Style) AddHTML(cmd *cobra.Command) {
 	s.page = &page{}
 	fs := cmd.Flags()
+	fs.Lookup("output-as").Usage += ", html"
 	fs.BoolVar(&s.page.cgi, "html-cgi", false, "add CGI headers (with --output-as=html)")
 	fs.StringArrayVar(&s.page.stylesheets, "html-stylesheet", nil, "link to the style sheet at this `URI` (with --output-as=html)")
 	fs.StringVar(&s.page.title, "html-title", cmd.Name(), "`title` of the page (with --output-as=html)")
 }
 
 // converter returns the function that converts the tool's output, or nil if the output needs no conversion.
-func (s *Style) converter(format output.Format) func(string) string {
+func (s *Style) converter(format Format) func(string) string {
 	switch {
-	case format == output.None && !s.HandlesNone:
+	case format == None && !s.HandlesNone:
 		return func(string) string { return "" }
-	case format == output.HTML && s.page != nil:
+	case format == HTML && s.page != nil:
 		return s.page.render
-	case format == output.XML && (s.Legacy || s.simpleLists):
+	case format == XML && (s.Legacy || s.simpleLists):
 		return s.restyleXML
-	case (format == output.Text || format == "") && s.fancy && s.List != nil:
+	case (format == Text || format == "") && s.fancy && s.List != nil:
 		return s.decorateList
 	}
 	return nil
@@ -90,28 +88,18 @@ func (s *Style) converter(format output.Format) func(string) string {
 
 // runAndConvert runs a command, and writes its converted output to the destination that --output-to names.
 func runAndConvert(cmd *cobra.Command, io *cli.IO, run func() error, convert func(string) string) error {
-	fs := cmd.Flags()
-	if selected(cmd) != output.XML {
-		_ = fs.Set("output-as", string(output.Text)) // Setting a string cannot fail.
+	if selected(cmd) != XML {
+		_ = cmd.Flags().Set("output-as", string(Text)) // Setting a string cannot fail.
 	}
-	file := fs.Lookup("output-to").Value.String()
-	_ = fs.Set("output-to", "-")
-	var captured bytes.Buffer
-	stdout := io.Stdout
-	if file != "" && file != "-" {
-		f, err := os.Create(file)
-		if err != nil {
-			return exit.Errorf(exit.CantCreat, "%s: %w", cmd.Name(), err)
-		}
-		defer f.Close()
-		stdout = f
-	}
-	original := io.Stdout
-	io.Stdout = &captured
-	err := run()
-	io.Stdout = original
-	_, writeErr := fmt.Fprint(stdout, convert(captured.String()))
-	return errors.Join(err, writeErr)
+	return redirect(cmd, io, func() error {
+		var captured bytes.Buffer
+		stdout := io.Stdout
+		io.Stdout = &captured
+		err := run()
+		io.Stdout = stdout
+		_, writeErr := fmt.Fprint(stdout, convert(captured.String()))
+		return errors.Join(err, writeErr)
+	})
 }
 
 // restyleXML names each generic list after its content. For --xml-legacy, it also replaces the result envelope with the

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package formats
+package output
 
 // simulationObjects describes the output of crm_simulate. docs/operations/json/simulation.md gives the meaning of each field.
 var simulationObjects = objects{

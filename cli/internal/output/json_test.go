@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package formats_test
+package output_test
 
 import (
 	"bytes"
@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/cli/internal/formats"
+	"github.com/quorate/quorate/cli/internal/output"
 	"github.com/quorate/quorate/cli/pacemaker/crmmon"
 	"github.com/quorate/quorate/cli/pacemaker/crmresource"
 	"github.com/quorate/quorate/cli/pacemaker/simulate"
@@ -69,7 +69,7 @@ func documented(t *testing.T) map[string]string {
 
 func TestManualListsExactlyTheJSONFields(t *testing.T) {
 	words := map[string]string{"flag": "boolean", "count": "integer", "kind": "string", "strings": "map of string", "integers": "map of integer"}
-	declared := formats.Declared()
+	declared := output.Declared()
 	for name, typ := range declared {
 		if word, ok := words[typ]; ok {
 			typ = word
@@ -277,7 +277,7 @@ func checkAgainstXML(t *testing.T, line string) map[string]any {
 	if err != nil || code != xmlCode {
 		t.Fatalf("the exit code is %d for JSON and %d for XML (%v)", code, xmlCode, err)
 	}
-	for _, lost := range formats.Lost(strings.Fields(line)[0], root) {
+	for _, lost := range output.Lost(strings.Fields(line)[0], root) {
 		if !slices.Contains(redundant, lost) {
 			t.Errorf("%s is in the XML output, but not in JSON; add it to the tables and the manual", lost)
 		}

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package jsonout
+package output
 
 import (
 	"strings"
@@ -10,7 +10,7 @@ import (
 
 func TestEnvelopeSurvivesInvalidTextAndEmptyLists(t *testing.T) {
 	var out strings.Builder
-	if err := Write(&out, "example", map[string]any{"text": "a\xffb", "list": []int(nil)}); err != nil {
+	if err := WriteJSON(&out, "example", map[string]any{"text": "a\xffb", "list": []int(nil)}); err != nil {
 		t.Fatal(err)
 	}
 	const want = `{"version":1,"kind":"example","data":{"list":[],"text":"a` + "\ufffd" + `b"}}`

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package formats
+package output
 
 // versionObjects describes the output of --version. docs/operations/json/version.md gives the meaning of each field.
 var versionObjects = objects{

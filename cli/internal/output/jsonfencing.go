@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package formats
+package output
 
 // fencingObjects describes the output of stonith_admin. docs/operations/json/fencing.md gives the meaning of each field.
 var fencingObjects = objects{

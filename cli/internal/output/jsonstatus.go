@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package formats
+package output
 
 // statusObjects describes the output of crm_mon. docs/operations/json/status.md gives the meaning of each field.
 var statusObjects = objects{

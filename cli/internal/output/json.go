@@ -1,13 +1,11 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package formats
+package output
 
 import (
 	"cmp"
-	"errors"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,12 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
-	"github.com/quorate/quorate/cli/internal/jsonout"
-	"github.com/quorate/quorate/cli/internal/output"
 )
-
-// JSON is the value of --output-as that selects JSON.
-const JSON output.Format = "json"
 
 // A Kind is the format of one tool's JSON output.
 type Kind struct {
@@ -42,18 +35,18 @@ var kinds = map[string]Kind{
 }
 
 // Write writes a tool's result as JSON.
-func (k Kind) Write(w io.Writer, res output.Result) error {
+func (k Kind) Write(w io.Writer, res Result) error {
 	root := res.Element()
-	return jsonout.Write(w, k.name, append(convertObject(root, commonFields), convertObject(root, fieldsOf(k.root))...))
+	return WriteJSON(w, k.name, append(convertObject(root, commonFields), convertObject(root, fieldsOf(k.root))...))
 }
 
 // Fail writes an error as JSON. It returns an error that has the same exit code and no message.
 func (k Kind) Fail(w io.Writer, request []string, err error) error {
-	return k.finish(w, output.Result{Request: request}, err)
+	return k.finish(w, Result{Request: request}, err)
 }
 
 // finish writes a result, after adding the error with which the tool has ended.
-func (k Kind) finish(w io.Writer, res output.Result, err error) error {
+func (k Kind) finish(w io.Writer, res Result, err error) error {
 	res.Code = exit.Of(err)
 	if err != nil {
 		res.Errors = append(res.Errors, lines(err.Error())...)
@@ -76,35 +69,37 @@ func lines(text string) []string {
 type resultTaker struct {
 	io.Writer
 
-	result output.Result
+	result Result
 }
 
-// TakeResult is called by [output.Result.Write].
-func (t *resultTaker) TakeResult(res output.Result) { t.result = res }
+// TakeResult is called by [Result.Write].
+func (t *resultTaker) TakeResult(res Result) { t.result = res }
 
 // run runs a command in XML mode, and writes its result as JSON to the destination that --output-to names.
-func (k Kind) run(cmd *cobra.Command, sys *cli.IO, request []string, run func() error) (err error) {
-	fs, stdout := cmd.Flags(), sys.Stdout
-	to := stdout
-	if path := fs.Lookup("output-to").Value.String(); path != "" && path != "-" {
-		f, createErr := os.Create(path)
-		if createErr != nil {
-			return k.Fail(stdout, request, exit.Errorf(exit.CantCreat, "%s: %w", cmd.Name(), createErr))
-		}
-		defer func() { err = errors.Join(err, f.Close()) }()
-		to = f
+func (k Kind) run(cmd *cobra.Command, sys *cli.IO, request []string, run func() error) error {
+	_ = cmd.Flags().Set("output-as", string(XML)) // Setting a string cannot fail.
+	hasRun := false
+	err := redirect(cmd, sys, func() error {
+		hasRun = true
+		return k.convert(sys, request, run)
+	})
+	if !hasRun {
+		return k.Fail(sys.Stdout, request, err)
 	}
-	_, _ = fs.Set("output-as", string(output.XML)), fs.Set("output-to", "-") // Setting a string cannot fail.
-	taker := &resultTaker{Writer: sys.Stderr, result: output.Result{Request: request}}
+	return err
+}
+
+func (k Kind) convert(sys *cli.IO, request []string, run func() error) error {
+	taker := &resultTaker{Writer: sys.Stderr, result: Result{Request: request}}
 	var printed strings.Builder
-	stderr := sys.Stderr
+	stdout, stderr := sys.Stdout, sys.Stderr
 	sys.Stdout, sys.Stderr = taker, io.MultiWriter(stderr, &printed)
-	err = run()
+	err := run()
 	sys.Stdout, sys.Stderr = stdout, stderr
 	if err != nil && err.Error() == "" && len(taker.result.Errors) == 0 {
 		taker.result.Errors = lines(printed.String()) // The tool has explained its failure only on standard error.
 	}
-	return k.finish(to, taker.result, err)
+	return k.finish(stdout, taker.result, err)
 }
 
 // declare lists JSON in the command's help, and reports errors in the command line as JSON if it asks for that format.

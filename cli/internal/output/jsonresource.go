@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package formats
+package output
 
 // resourceObjects describes the output of crm_resource. docs/operations/json/resource.md gives the meaning of each field.
 var resourceObjects = objects{
