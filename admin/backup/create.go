@@ -16,7 +16,6 @@ import (
 	"os"
 	"os/user"
 	"path"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -204,24 +203,12 @@ func (a *archive) describe() string {
 	return fmt.Sprintf("configuration %s.%s and %s", document.Get(a.cib, "admin_epoch"), document.Get(a.cib, "epoch"), files)
 }
 
-// writePrivately creates a file that only the caller can read. It replaces an earlier backup atomically. Unlike
-// [atomicfile.WriteFile], it does not keep the earlier file's owner, who might be another user.
+// writePrivately creates a file that only the caller can read. It replaces an earlier backup atomically.
 func writePrivately(dest string, data []byte) error {
 	if !isReplaceable(dest) {
 		return errors.New("it exists and is not a backup; choose another file name")
 	}
-	f, err := os.CreateTemp(filepath.Dir(dest), tempPrefix)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), dest)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return atomicfile.SyncDir(filepath.Dir(dest))
+	return atomicfile.WritePrivate(dest, data)
 }
 
 // isReplaceable reports whether a path is unused, or names an empty file or a backup.

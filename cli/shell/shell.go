@@ -13,7 +13,6 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/admin/words"
@@ -335,7 +334,7 @@ func (sh *shell) loadLatestCIB(ctx context.Context) (*etree.Element, error) {
 		return nil, cibsource.Failed("cannot read the configuration", err)
 	}
 	defer func() { _ = store.Close() }()
-	root, err := cibio.ReadLatest(ctx, store, "crm")
+	root, err := cibsource.ReadLatest(ctx, store, "crm")
 	if err != nil {
 		return nil, cibsource.Failed("cannot read the configuration", err)
 	}

@@ -52,7 +52,6 @@ func TestAttributeUpdateIsRetriedOnlyAfterRefusal(t *testing.T) {
 	}{
 		"accepted":        {ops: direct},
 		"outdated":        {failure: &cib.Error{Code: cib.CodeOld}, ops: repeated},
-		"older release":   {failure: &cib.Error{Code: cib.CodeUsage}, ops: repeated},
 		"unknown outcome": {failure: &cib.Error{Code: cib.CodeTimeout, What: cib.OutcomeOpen}, ops: direct, code: cib.CodeTimeout},
 		"not stored":      {failure: &cib.Error{Code: cib.CodeError, What: cib.OutcomeMade}, ops: direct, code: cib.CodeError},
 	} {

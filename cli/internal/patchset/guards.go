@@ -17,8 +17,7 @@ import (
 // These constants name the guard attributes that [AddGuards] adds to <change> elements. A
 // patchset without version numbers can be applied to a document that other clients have
 // changed in the meantime. Without the guards, the patchset could then silently reorder a
-// group or overwrite a newer change. Pacemaker and older Quorate releases ignore these
-// attributes.
+// group or overwrite a newer change. Pacemaker ignores these attributes.
 const (
 	// attrAfter is used when a change creates or moves a member of a group or resource set. It
 	// holds the ID of the preceding member, or "" if there is none. The change's numeric

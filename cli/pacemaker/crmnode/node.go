@@ -120,9 +120,7 @@ func Remove(ctx context.Context, io *cli.IO, name string) error {
 // removeNode asks the local controller to remove a node from the cluster, and then deletes the node's entry from
 // the CIB configuration.
 //
-// The tool deletes the entry itself even though the local controller normally deletes it too. There are two
-// reasons. First, in older Quorate releases only the DC deletes the entry, and the local controller does not.
-// Second, the controller replies before its deletion has been written to disk.
+// The local controller deletes the entry too, but it replies before its deletion has been written to disk.
 func removeNode(ctx context.Context, io *cli.IO, c crmd.Controller, name string) error {
 	store, err := cibsource.Open(io)
 	if err == nil {

@@ -129,23 +129,6 @@ func (c *call) fetch(ctx context.Context, dir, node string, here bool) error {
 	return err
 }
 
-// Extract unpacks a report archive into a directory.
-func Extract(archive, dir string) error {
-	f, err := os.Open(archive)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	z, err := gzip.NewReader(f)
-	if err == nil {
-		err = untar.Extract(io.LimitReader(z, maxNode), dir, untar.Strict)
-	}
-	if err != nil {
-		return fmt.Errorf("cannot unpack the report %s: %w", archive, err)
-	}
-	return nil
-}
-
 // pack archives a directory and then removes it.
 func pack(base string) (string, error) {
 	f, err := os.OpenFile(base+archiveSuffix, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)

@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/internal/plural"
 	"github.com/quorate/quorate/internal/quote"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
@@ -324,15 +325,8 @@ func (o *options) printList(io *cli.IO, header string, names []string, what stri
 		io.Printf("%s\n", n)
 	}
 	if !o.quiet {
-		io.Printf("%s found\n", plural(len(names), what))
+		io.Printf("%s found\n", plural.Count(len(names), what))
 	}
-}
-
-func plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return strconv.Itoa(n) + " " + what + "s"
 }
 
 // nodeName returns the name of the node on the command line, resolving an ID if --as-node-id is set.
@@ -420,7 +414,7 @@ func (o *options) showHistory(ctx context.Context, io *cli.IO, c crmd.Controller
 		io.Printf("%s\n", quote.Line(statusview.FenceText(ev)))
 	}
 	if !o.quiet {
-		io.Printf("%s found\n", plural(len(events), "event"))
+		io.Printf("%s found\n", plural.Count(len(events), "event"))
 	}
 	return nil
 }

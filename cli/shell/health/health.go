@@ -13,7 +13,6 @@ import (
 
 	"github.com/quorate/quorate/admin/health"
 	"github.com/quorate/quorate/crmd/machine"
-	"github.com/quorate/quorate/pengine/status"
 )
 
 // Script is a shell script that prints facts about a node, one "NAME VALUE" pair per line.
@@ -61,12 +60,6 @@ func (f *Findings) fail(format string, args ...any) {
 
 func (f *Findings) warn(format string, args ...any) {
 	f.Warnings = append(f.Warnings, fmt.Sprintf(format, args...))
-}
-
-// OfMachines looks for problems in the facts that each node reported. It also looks for differences
-// between nodes.
-func OfMachines(answers []Answer) Findings {
-	return OfCluster(health.Observation{Machines: []machine.Report{{Node: "this machine"}}}, answers)
 }
 
 // OfCluster judges an observation together with the answers. The answers add what only a login can show: the state of
@@ -139,9 +132,4 @@ func (f *Findings) add(findings []health.Finding) {
 			f.warn("%s", found)
 		}
 	}
-}
-
-// AddCluster adds findings about the cluster status.
-func (f *Findings) AddCluster(c *status.Cluster) {
-	f.add(health.Check(health.Observation{Now: c.Now, CIB: c.Root, Status: c}))
 }

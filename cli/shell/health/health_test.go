@@ -8,8 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/admin/health"
+	"github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/pengine/status"
 )
+
+func ofMachines(answers []Answer) Findings {
+	return OfCluster(health.Observation{Machines: []machine.Report{{Node: "this machine"}}}, answers)
+}
 
 func TestEachProblemProducesOneFinding(t *testing.T) {
 	const well = "clock 1000\nrelease 1\ncorosync.conf a\nauthkey k\nstopped\nboot enabled disabled\ndisk 40\nlinks 0\n"
@@ -27,7 +33,7 @@ func TestEachProblemProducesOneFinding(t *testing.T) {
 		"disk 99":                {err: "99% full"},
 		"links 1":                {err: "link(s) are down"},
 	} {
-		f := OfMachines([]Answer{answer("a", well), answer("b", fact+"\n"+well)})
+		f := ofMachines([]Answer{answer("a", well), answer("b", fact+"\n"+well)})
 		if !only(f.Errors, want.err) || !only(f.Warnings, want.warning) {
 			t.Errorf("%s: %q", fact, f)
 		}
@@ -36,14 +42,14 @@ func TestEachProblemProducesOneFinding(t *testing.T) {
 
 func TestClusterThatNowhereStartsAtBootIsHealthy(t *testing.T) {
 	const manual = "boot disabled disabled\ndisk 40\n"
-	if f := OfMachines([]Answer{{Node: "a", Text: manual}, {Node: "b", Text: manual}}); len(f.Errors)+len(f.Warnings) > 0 {
+	if f := ofMachines([]Answer{{Node: "a", Text: manual}, {Node: "b", Text: manual}}); len(f.Errors)+len(f.Warnings) > 0 {
 		t.Errorf("%q", f)
 	}
 }
 
 func TestHealthCheckReportsOfflineNodesAndMissingFencing(t *testing.T) {
-	var f Findings
-	f.AddCluster(&status.Cluster{Quorate: true, Nodes: []*status.Node{{Name: "a", Online: true}, {Name: "b"}}})
+	c := &status.Cluster{Quorate: true, Nodes: []*status.Node{{Name: "a", Online: true}, {Name: "b"}}}
+	f := OfCluster(health.Observation{Status: c}, nil)
 	if !only(f.Errors, "b is offline") || !only(f.Warnings, "no fencing") {
 		t.Errorf("%q", f)
 	}
