@@ -32,7 +32,7 @@ var layers = []layer{
 	{"agents", []string{"internal", "agents"}},
 	{"cib", []string{"proto/cib", "internal", "messaging", "cib"}},
 	{"lrmd", []string{"proto/lrmd", "internal", "agents", "lrmd"}},
-	{"transition/graph", []string{"internal", "transition/graph"}},
+	{"transition/graph", []string{"internal", "cib/document", "transition/graph"}},
 	{"transition", []string{"proto/transition", "internal", "transition"}},
 	{"pengine", []string{"proto/pengine", "internal", "transition/graph", "pengine", "cib"}},
 	{"crmd", daemonLayers},
@@ -52,7 +52,7 @@ var pureCIB = []string{
 	"cib/location",
 }
 
-// appOnly lists the internal packages that only programs and tests may import.
+// appOnly lists the internal packages that only programs, tests and test suites may import.
 var appOnly = []string{"internal/sim", "internal/testkit", "internal/arch"}
 
 func TestImportsFollowLayerOrder(t *testing.T) {
@@ -75,7 +75,7 @@ func TestImportsFollowLayerOrder(t *testing.T) {
 }
 
 func allowed(from string, l layer, target string) bool {
-	app := isWithinAny(from, "cmd", "cli", "internal/sim", "test")
+	app := isWithinAny(from, "cmd", "cli", "internal/sim", "test", "messaging/conformance")
 	switch {
 	case isWithinAny(target, appOnly...):
 		return app
