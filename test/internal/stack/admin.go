@@ -366,7 +366,6 @@ func (w *world) forgetNode(l Line, m *machine) {
 
 func (w *world) onNodeListChanged() {
 	w.noteNewWork()
-	w.ledger.weakenAll()
 	for _, m := range w.nodes {
 		if m.procs[messagingDaemon].running() {
 			m.bus.publishView()

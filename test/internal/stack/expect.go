@@ -61,8 +61,8 @@ func validateExpectation(l Line) error {
 		return errors.New("resource goes with runs, not-on, promoted or count")
 	case l.has("times") && !l.has("trace"):
 		return errors.New("times goes with trace")
-	case l.has("within") && l.has("for"):
-		return errors.New("use either within or for")
+	case len(l.values("within"))+len(l.values("for"))+len(l.values("at")) > 1:
+		return errors.New("use only one of within, for and at")
 	}
 	return nil
 }
@@ -85,6 +85,17 @@ func (w *world) expect(l Line) {
 		}
 	}
 	poll()
+}
+
+// expectAtEnd checks the "expect" lines with the argument at=end. Call it when all faults have ended and the cluster has
+// come to rest.
+func (w *world) expectAtEnd() {
+	for _, l := range w.script.final {
+		w.checkTargets(l)
+		if problem := w.unmetCondition(l); problem != "" {
+			w.fail(unmetExpectation, l.String(), "%s", problem)
+		}
+	}
 }
 
 // unmetCondition describes the first condition of the line that does not hold, or returns "".

@@ -22,6 +22,7 @@ const (
 // A script runs the steps of a scenario one after the other.
 type script struct {
 	steps   []Line
+final []Line // the expectations for the end of the run
 	next    int
 	awaited string              // the kind of event that the next step waits for
 	moment  moment              // the most recent event that a step waited for
@@ -35,6 +36,14 @@ type moment struct {
 	kind       string
 	node, peer *machine // peer is the other end of a migration or a fencing
 	resource   string
+}
+
+func (s *script) add(l Line) {
+	if l.Verb == "expect" && l.has("at") {
+		s.final = append(s.final, l)
+	} else {
+		s.steps = append(s.steps, l)
+	}
 }
 
 func (s *script) done() bool { return s.next == len(s.steps) }

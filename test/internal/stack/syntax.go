@@ -31,7 +31,7 @@ var configSyntax = map[string]string{
 	"cluster": "nodes=N token=D fencing=device|watchdog|none fence-time=D fence-lag=D boot-time=D start-spread=D " +
 		"compute-time=D latency=D small=S unplugged=S timing=N start-standby=S evidence=true|late|wrong " +
 		"auto-tie-breaker=S faults=none no-quorum-policy=S batch-limit=N node-action-limit=N stonith-action=reboot|off " +
-		"options=S check=promised unchecked=G3|G4|G3,G4" +
+		"options=S timings=S tier=full check=promised unchecked=G3|G4|G3,G4" +
 		syntaxOf(extraClusterOptions, extraOperationOptions),
 	"device": "kind=switch|strips|fabric|reservation level=N time=D delay=S action-limit=N paths=N",
 	"remote": "name=S reconnect=S prefer=S after=S meta=S",
@@ -96,7 +96,7 @@ func stepTable() map[string]verb {
 		"remove-node":   {(*world).removeNode, "node=M"},
 
 		"expect": {(*world).expect, "resource=S runs=M not-on=M promoted=M count=N fenced=M up=M down=M dc=M quorate=M " +
-			"trace=R times=N no-trace=R since=S cib=S no-cib=S node=M within=D for=D"},
+			"trace=R times=N no-trace=R since=S cib=S no-cib=S node=M within=D for=D at=end"},
 	}
 }
 
