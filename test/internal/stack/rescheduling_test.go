@@ -21,10 +21,7 @@ import (
 // settledWorld boots a cluster and lets it run for a minute. The function edit may change the initial CIB.
 func settledWorld(t *testing.T, text string, edit func(root *etree.Element)) *world {
 	t.Helper()
-	s, err := Parse(text + "\nwrite after=3h")
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := parse(t, text+"\nwrite after=3h")
 	w := newWorld(s, io.Discard)
 	if edit != nil {
 		edit(w.nodes[0].disk.stored)
@@ -88,7 +85,7 @@ func mustHaveNothingToDo(t *testing.T, w *world) {
 // This test checks that the DC plans again after it has deleted the transient attributes of a lost node. Node2 is in
 // maintenance until its next reboot, and loses power. The maintenance ends when the DC deletes the node's attributes.
 func TestExpiryOfLostNodesAttributesTriggersScheduling(t *testing.T) {
-	for name, fencing := range map[string]string{"control with a fence device": "device", "watchdog": "watchdog"} {
+	for name, fencing := range sampleMap(map[string]string{"control with a fence device": "device", "watchdog": "watchdog"}) {
 		t.Run(name, func(t *testing.T) {
 			w := settledWorld(t, "cluster nodes=3 fencing="+fencing+`
 resource name=web prefer=node2
@@ -102,7 +99,7 @@ power-off node=node2 for=2h after=90s`, nil)
 
 // This test checks that the failure of a migration, which has no fail count, expires on time. A failed start is the control.
 func TestFailureWithoutFailCountExpiresOnTime(t *testing.T) {
-	for _, action := range []string{"start", "migrate_to", "migrate_from"} {
+	for _, action := range sample([]string{"start", "migrate_to", "migrate_from"}) {
 		t.Run(action, func(t *testing.T) {
 			kind := "vm"
 			if action == "start" {
@@ -126,14 +123,14 @@ remote reconnect=60s
 resource name=web prefer=far
 freeze node=far for=40s after=70s
 standby node=host:far for=2h after=1ms`
-	for _, c := range []struct {
+	for _, c := range sample([]struct {
 		name, recheck string
 		wait          time.Duration
 	}{
 		{"control with frequent rechecks", "20s", 10 * time.Minute},
 		{"default recheck interval", "15min", 10 * time.Minute},
 		{"no periodic recheck", "0", time.Hour},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			w := settledWorld(t, fmt.Sprintf(text, c.recheck), func(root *etree.Element) {
 				for _, node := range []string{"node1", "node2", "node3"} {
@@ -156,14 +153,14 @@ standby node=host:far for=2h after=1ms`
 // This test checks that an instance is not promoted after the DC has seen that its promotion score is -INFINITY. The
 // score is withdrawn while the former primary is being demoted, as replication agents do if a replica is outdated.
 func TestInstanceIsNotPromotedAfterItsScoreWasWithdrawn(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range sample([]struct {
 		name, options string
 		lead          time.Duration // how long before the end of the demotion the score is withdrawn
 	}{
 		{"control with an early withdrawal", "", 4 * time.Second},
 		{"just before the demotion ends", "", 20 * time.Millisecond},
 		{"with transition-delay", "transition-delay=5s", 4 * time.Second},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			w := settledWorld(t, "cluster nodes=2 "+c.options+"\nresource name=db kind=promotable demote=5s promote=1s", nil)
 			primary, replica := w.nodes[0], w.nodes[1]
@@ -196,17 +193,17 @@ func TestInstanceIsNotPromotedAfterItsScoreWasWithdrawn(t *testing.T) {
 // This test checks that a resource does not start after the DC has seen its prerequisite fail, even if the failure
 // arrives during a scheduler run. The plan of that run starts "disk" and then "app", which also needs "db".
 func TestDependentDoesNotStartIfPrerequisiteFailsDuringSchedulerRun(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range sample([]struct {
 		name, options, start string
 		from                 int // the shortest time between the crash and the change, in milliseconds
 	}{
 		{"control with a failure before the scheduler run", "transition-delay=5s", "4s", 6000},
 		{"default options", "", "10ms", 8200},
 		{"with transition-delay", "transition-delay=5s", "4s", 3400},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			var problems []string
-			for ms := c.from; ms < c.from+1500; ms += 100 {
+			for _, ms := range sampleRange(c.from, c.from+1400, 100) {
 				w := settledWorld(t, fmt.Sprintf(`cluster nodes=3 compute-time=1s timing=%d %s
 resource name=db prefer=node2
 resource name=disk start=%s
@@ -245,9 +242,9 @@ resource name=app after=db`, ms, c.options, c.start), func(root *etree.Element) 
 // This test checks that no resource is stopped after the DC has seen maintenance-mode, even if that setting is the third
 // of several changes in quick succession. The first change disables "web".
 func TestMaintenanceModeHoldsAfterSeveralQuickChanges(t *testing.T) {
-	for name, changes := range map[string]int{"control with no change in between": 0, "two changes in between": 2} {
+	for name, changes := range sampleMap(map[string]int{"control with no change in between": 0, "two changes in between": 2}) {
 		t.Run(name, func(t *testing.T) {
-			for timing := range 4 {
+			for _, timing := range sampleTimings(4) {
 				w := settledWorld(t, fmt.Sprintf("cluster nodes=3 compute-time=2s timing=%d\nresource name=web stop=1s", timing), nil)
 				plans := w.transitions
 				w.configure(Line{}, "", w.cfg.resource("web").attribute("meta_attributes", "meta", "target-role", "Stopped"))
@@ -263,6 +260,65 @@ func TestMaintenanceModeHoldsAfterSeveralQuickChanges(t *testing.T) {
 				if w.transitions == plans && w.runUntil(time.Minute, func() bool { return w.isActing("web", "stop") }) {
 					t.Errorf("timing %d: web is stopped %v after the DC saw maintenance-mode", timing, (w.now - seenAt).Round(time.Millisecond))
 				}
+			}
+		})
+	}
+}
+
+// A location constraint with rsc-pattern may build an attribute's name from a submatch, as in "ping-%1". The cluster
+// must react to that attribute as quickly as if the rule named it in full. The resource web may run only where its
+// connectivity attribute is positive. It is stopped for lack of that attribute, and must start once a node reports
+// connectivity.
+func TestAttributeNamedByPatternSubmatchTriggersScheduling(t *testing.T) {
+	for name, tc := range sampleMap(map[string]struct{ attribute, recheck string }{
+		"control":                  {"ping-web", "15min"},
+		"submatch":                 {"ping-%1", "15min"},
+		"submatch without recheck": {"ping-%1", "0"},
+	}) {
+		t.Run(name, func(t *testing.T) {
+			s, err := Parse(`cluster nodes=3
+				resource name=web prefer=node1
+				disable resource=web for=30s
+				write after=2h`)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var trace strings.Builder
+			w := newWorld(s, &trace)
+			w.begin()
+			runUntil := func(limit time.Duration, event string) (hasHappened bool) {
+				trace.Reset()
+				for end := w.now + limit; w.failure == nil && w.now < end && !hasHappened; {
+					w.advance()
+					hasHappened = strings.Contains(trace.String(), event)
+					trace.Reset()
+				}
+				if w.failure != nil {
+					t.Fatal(w.failure)
+				}
+				return hasHappened
+			}
+			const start = "agent: start of web begins"
+			if !runUntil(time.Minute, "agent: stop of web begins") {
+				t.Fatal("web was not stopped")
+			}
+			var options xmlText
+			options.add(`<cluster_property_set id="timing">`)
+			options.pair("timing", "cluster-recheck-interval", tc.recheck)
+			options.add(`</cluster_property_set>`)
+			w.configure(s[0], options.String(), fmt.Sprintf(`<constraints><rsc_location id="connected" rsc-pattern="^(web)$">
+				<rule id="disconnected" score="-INFINITY" boolean-op="or">
+					<expression id="unknown" attribute="%s" operation="not_defined"/>
+					<expression id="zero" attribute="%[1]s" operation="lte" value="0"/>
+				</rule></rsc_location></constraints>`, tc.attribute))
+			if runUntil(time.Minute, start) {
+				t.Fatal("web has started without connectivity")
+			}
+			server := w.machine("node1").cib
+			up := cib.AttrUpdate{Node: "node1", Name: "ping-web", Value: "1000"}
+			server.post(requestStream, func() { server.setAttr(up, func(cib.Result, error) {}) })
+			if !runUntil(2*time.Minute, start) {
+				t.Error("web is still stopped two minutes after node1 reported connectivity")
 			}
 		})
 	}

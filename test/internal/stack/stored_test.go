@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 var show = flag.Bool("show", false, "print the trace of each stored scenario that runs")
@@ -92,10 +94,18 @@ func forStored(t *testing.T, isUnfixed bool, test func(t *testing.T, s Scenario,
 	}
 }
 
+// A scenario with tier=full runs only in the full tier. The argument "timings" lists seeds for the random delays, of
+// which the quick tier uses the last.
 func TestGuaranteesHoldInStoredScenarios(t *testing.T) {
 	forStored(t, false, func(t *testing.T, s Scenario, trace io.Writer) {
-		if f := Run(s, trace); f != nil {
-			t.Error(f)
+		cluster := s.cluster()
+		if cluster.has("tier") && !*show {
+			tier.RequireFull(t)
+		}
+		for _, timing := range sample(strings.Split(cluster.text("timings", cluster.text("timing", "0")), ",")) {
+			if f := Run(s.withTiming(timing), trace); f != nil {
+				t.Errorf("timing %s: %v", timing, f)
+			}
 		}
 	})
 }
@@ -119,11 +129,23 @@ func TestUnfixedScenariosStillFail(t *testing.T) {
 func withEachTiming(s Scenario) []Scenario {
 	const timings = 40
 	list := []Scenario{s}
-	at := slices.IndexFunc(s, func(l Line) bool { return l.Verb == "cluster" })
-	for timing := 0; at >= 0 && timing < timings; timing++ {
-		other := slices.Clone(s)
-		other[at] = s[at].without("timing").withArg("timing", timing)
-		list = append(list, other)
+	for timing := range timings {
+		list = append(list, s.withTiming(timing))
 	}
 	return list
+}
+
+func (s Scenario) cluster() Line {
+	for _, l := range s {
+		if l.Verb == "cluster" {
+			return l
+		}
+	}
+	return Line{Verb: "cluster"}
+}
+
+// withTiming returns a copy of the scenario that uses another seed for its random delays.
+func (s Scenario) withTiming(timing any) Scenario {
+	rest := slices.DeleteFunc(slices.Clone(s), func(l Line) bool { return l.Verb == "cluster" })
+	return slices.Insert(rest, 0, s.cluster().without("timing").withArg("timing", timing))
 }
