@@ -235,9 +235,7 @@ refresh resource=app node=node3 after=` + after)
 				}
 				if !started && w.script.next > 0 && w.script.steps[w.script.next-1].Verb == "refresh" {
 					started = true
-					w.machine("node3").services["app"] = &service{
-						name: "app", spec: w.cfg.resource("app"), started: true, forgotten: true, startedAt: w.now,
-					}
+					w.machine("node3").startByHand("app")
 				}
 			}
 			if complaint := followsWithin("STEP refresh", "node3 agent: stop of app", 5)(trace.String()); complaint != "" {

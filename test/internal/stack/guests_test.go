@@ -231,7 +231,7 @@ func playWithManualBoot(t *testing.T, text string) {
 	w := newWorld(s, &trace)
 	startByHand := func(m *machine, name string) {
 		w.logf(m, "an administrator starts %s", name)
-		m.services[name] = &service{name: name, spec: w.cfg.resource(name), started: true, forgotten: true, startedAt: w.now}
+		m.startByHand(name)
 	}
 	w.begin()
 	for events, booted := 0, false; w.failure == nil && !w.finished; events++ {

@@ -256,3 +256,10 @@ func withLocation(rsc, role, node, score string) func(*etree.Element) {
 			"id", rsc+"-on-"+node, "rsc", rsc, "role", role, "node", node, "score", score)
 	}
 }
+
+// startByHand starts a service on the machine, outside the cluster.
+func (m *machine) startByHand(name string) *service {
+	s := &service{name: name, spec: m.w.cfg.resource(name), size: "0", agent: "Service", started: true, forgotten: true, startedAt: m.w.now}
+	m.services[name] = s
+	return s
+}

@@ -38,9 +38,7 @@ shutdown node=node3 for=2h after=90s`
 				node3 := w.machine("node3")
 				if !hasStarted && node3.on && node3.boots > 1 {
 					hasStarted = true
-					node3.services["app"] = &service{
-						name: "app", spec: w.cfg.resource("app"), size: "0", started: true, forgotten: true, startedAt: w.now,
-					}
+					node3.startByHand("app")
 				}
 				if node3.on && node3.services["app"].active() && w.machine("node1").services["app"].active() {
 					return "app is active on node1 and on node3, which was neither probed for it nor fenced"
@@ -98,9 +96,7 @@ resource name=web prefer=node1 after=app`, ms)
 				}
 				if guest := w.machine("g1"); !hasBooted && guest.on {
 					hasBooted = true
-					guest.services["web"] = &service{
-						name: "web", spec: w.cfg.resource("web"), size: "0", started: true, forgotten: true, startedAt: w.now,
-					}
+					guest.startByHand("web")
 				}
 				return watch(w)
 			})

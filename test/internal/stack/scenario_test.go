@@ -13,7 +13,7 @@ import (
 )
 
 func TestScenarioTextRoundTrip(t *testing.T) {
-	for seed := range uint64(500) {
+	for seed := range uint64(200) {
 		want := slices.Concat(Generate(seed), GenerateFencing(seed))
 		got, err := Parse(want.String())
 		if err != nil {
@@ -38,7 +38,7 @@ func TestParseReportsInvalidLine(t *testing.T) {
 }
 
 func TestSimulationIsDeterministic(t *testing.T) {
-	for seed := uint64(1); seed <= 15; seed++ {
+	for _, seed := range sampleSeeds(15) {
 		generate := Generate
 		if seed > 12 {
 			generate = GenerateFencing

@@ -22,7 +22,7 @@ const (
 // A script runs the steps of a scenario one after the other.
 type script struct {
 	steps   []Line
-final []Line // the expectations for the end of the run
+	final   []Line // the expectations for the end of the run
 	next    int
 	awaited string              // the kind of event that the next step waits for
 	moment  moment              // the most recent event that a step waited for

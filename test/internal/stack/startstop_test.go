@@ -105,7 +105,7 @@ shutdown node=node2 for=5m after=` + c.after)
 			for started := false; w.failure == nil && !w.finished; w.advance() {
 				if !started && node2.on && node2.boots > firstBoot {
 					started = true
-					node2.services["db"] = &service{name: "db", spec: w.cfg.resource("db"), size: "0", started: true, forgotten: true, startedAt: w.now}
+					node2.startByHand("db")
 				}
 			}
 			if w.failure != nil {

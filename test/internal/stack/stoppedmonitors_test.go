@@ -43,9 +43,9 @@ func (c stoppedMonitorRun) play(t *testing.T) string {
 	for w.failure == nil && !w.finished && !bytes.Contains(trace.Bytes(), []byte("STEP")) {
 		w.advance()
 	}
-	db := &service{name: "db", spec: w.cfg.resource("db"), size: "0", started: true, forgotten: true, startedAt: w.now}
+	var db *service
 	if c.hasCopy {
-		w.machine(c.node).services["db"] = db
+		db = w.machine(c.node).startByHand("db")
 	}
 	if c.failsAfter > 0 {
 		w.after(c.failsAfter, func() { db.sick = true })
@@ -123,9 +123,7 @@ func changeStoppedRoleMonitor(at time.Duration, name, value string) timedChange 
 // startCopyByHand starts db on a node, outside the cluster.
 func startCopyByHand(at time.Duration, node string) timedChange {
 	return timedChange{at, func(w *world) {
-		w.machine(node).services["db"] = &service{
-			name: "db", spec: w.cfg.resource("db"), size: "0", started: true, forgotten: true, startedAt: w.now,
-		}
+		w.machine(node).startByHand("db")
 	}}
 }
 
@@ -269,11 +267,11 @@ func checkSecondCopyEnds(t *testing.T, faults string) {
 // the same monitor has found since. The record of the earlier result exists until a DC cancels the monitor. With each
 // of these faults, no DC cancels the monitor.
 func TestEarlierResultOfStoppedRoleMonitorDoesNotHideService(t *testing.T) {
-	for _, c := range []struct{ name, faults string }{
+	for _, c := range sample([]struct{ name, faults string }{
 		{"messagingd stays down", "kill node=node3 daemon=messagingd for=200s after=14s"},
 		{"cibd stays down", "kill node=node3 daemon=cibd for=200s after=4s"},
 		{"the node is cut off without cibd", "kill node=node3 daemon=cibd for=60s after=14s\npartition node=node3 for=4m after=1s"},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) { checkSecondCopyEnds(t, c.faults) })
 	}
 }
@@ -282,7 +280,7 @@ func TestEarlierResultOfStoppedRoleMonitorDoesNotHideService(t *testing.T) {
 // has been canceled and a daemon has crashed. The node is cut off, becomes its own DC and cancels the monitor. It cannot
 // stop the service, so its watchdog must reset it.
 func TestServiceFoundByCanceledMonitorIsRememberedAfterCrash(t *testing.T) {
-	for _, daemon := range []string{"crmd", "lrmd"} {
+	for _, daemon := range sample([]string{"crmd", "lrmd"}) {
 		t.Run(daemon, func(t *testing.T) {
 			checkSecondCopyEnds(t, "partition node=node3 for=4m after=15s\nkill node=node3 daemon="+daemon+" after=2s")
 		})

@@ -67,7 +67,7 @@ func (u *unseenStart) bootLastNode(withStack bool) {
 	} else {
 		u.bootWithout(last.name, time.Hour, messagingDaemon, cibDaemon, executorDaemon, controllerDaemon)
 	}
-	last.services["web"] = &service{name: "web", spec: u.cfg.resource("web"), started: true, forgotten: true, startedAt: u.now}
+	last.startByHand("web")
 }
 
 func (u *unseenStart) endMaintenanceOnNode1() {
@@ -144,7 +144,7 @@ func playWithOutsideStart(t *testing.T, node, when, text string, edits ...func(*
 	for read := 0; w.failure == nil && !w.finished && w.now < 5*time.Minute; w.advance() {
 		if !started && bytes.Contains(trace.Bytes()[read:], []byte(when)) {
 			started = true
-			m.services["db"] = &service{name: "db", spec: w.cfg.resource("db"), size: "0", started: true, forgotten: true, startedAt: w.now}
+			m.startByHand("db")
 		}
 		read = trace.Len()
 	}
@@ -284,9 +284,7 @@ partition node=node3 for=2m after=` + after)
 			for ; w.failure == nil && !w.finished && w.now < 5*time.Minute; w.advance() {
 				if !started && m.boots == 2 {
 					started = true
-					m.services["db:1"] = &service{
-						name: "db:1", spec: w.cfg.resource("db"), size: "0", started: true, forgotten: true, startedAt: w.now,
-					}
+					m.startByHand("db:1")
 				}
 			}
 			if !started || w.failure != nil {
@@ -401,9 +399,7 @@ partition node=node3 for=2m after=` + c.after)
 			for ; w.failure == nil && !w.finished && w.now < 5*time.Minute; w.advance() {
 				if !started && w.ledger.last == 2 { // The second write is the step "write".
 					started = true
-					w.machine("node3").services["db"] = &service{
-						name: "db", spec: w.cfg.resource("db"), size: "0", started: true, forgotten: true, startedAt: w.now,
-					}
+					w.machine("node3").startByHand("db")
 					w.configure(Line{}, "", `<constraints><rsc_location id="db-on-node3" resource-discovery="always"/></constraints>`)
 				}
 			}

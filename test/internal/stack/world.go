@@ -102,7 +102,7 @@ func newWorld(s Scenario, trace io.Writer) *world {
 	w.network.w, w.script.labels = w, map[string]*machine{}
 	for _, l := range s {
 		if l.isStep() {
-			w.script.steps = append(w.script.steps, l)
+			w.script.add(l)
 		}
 		if l.Verb == "expect" {
 			w.record = &record{marks: map[string]mark{"start": {}, "step": {}}}
@@ -155,6 +155,7 @@ func (w *world) tick() {
 		switch {
 		case !owed && w.isQuietFor(25*time.Second+5*w.cfg.token) && w.now > w.faultsUntil+25*time.Second:
 			w.checkWritesAtEnd()
+			w.expectAtEnd()
 			w.finished = true
 		case w.now > w.faultsUntil+maxSettleTime:
 			w.fail("G4", "the cluster never comes to rest", "%v after the last fault", maxSettleTime)
