@@ -5,7 +5,6 @@ package stack
 
 import (
 	"flag"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -37,24 +36,25 @@ var storedScenarios = sync.OnceValues(func() ([]storedScenario, error) {
 			return nil, err
 		}
 		for _, f := range archive.Files {
-			if slices.ContainsFunc(list, func(s storedScenario) bool { return s.name == f.Name }) {
-				return nil, fmt.Errorf("%s: another scenario is already called %s", file, f.Name)
-			}
 			list = append(list, storedScenario{strings.TrimSuffix(filepath.Base(file), ".txtar"), f.Name, string(f.Data), i >= len(fixed)})
 		}
 	}
 	return list, nil
 })
 
-// loadScenario returns the stored scenario with the given name. If there is none, it reads the file with that name.
+// loadScenario returns the stored scenario called NAME or SUBJECT/NAME. If there is none, it reads a file.
 func loadScenario(t *testing.T, name string) Scenario {
 	t.Helper()
 	list, err := storedScenarios()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if i := slices.IndexFunc(list, func(s storedScenario) bool { return s.name == name }); i >= 0 {
-		return parse(t, list[i].text)
+	list = slices.DeleteFunc(slices.Clone(list), func(s storedScenario) bool { return s.name != name && s.subject+"/"+s.name != name })
+	if len(list) > 1 {
+		t.Fatalf("several scenarios are called %s; write %s/%[1]s", name, list[0].subject)
+	}
+	if len(list) == 1 {
+		return parse(t, list[0].text)
 	}
 	text, err := os.ReadFile(name)
 	if err != nil {
