@@ -20,8 +20,7 @@ type Detector interface {
 	ReportGone(ctx context.Context, e Evidence) error
 }
 
-// A SilenceWatch is a subscription to the members that the local node has not heard for about a second. It lists nobody
-// while a member runs a release that does not know about evidence.
+// A SilenceWatch is a subscription to the members that the local node has not heard for about a second.
 type SilenceWatch interface {
 	// Next returns the current list, sorted by node, on the first call. Later calls wait for a change. A slow reader
 	// sees only the latest list.

@@ -168,11 +168,11 @@ type Node struct {
 	Votes  uint32
 	Member bool
 	// JoinedRing is the sequence number of the ring in which the node last joined the local node. It is 0 if the node
-	// is not a member, or if the daemon is too old to report it. If it differs between two views, the node was absent
+	// is not a member. If it differs between two views, the node was absent
 	// or restarted its messaging daemon in between, even if both views list it as a member.
 	JoinedRing uint64
 	// Unused is true if the node is a member, and no controller has run on it since its machine booted. The cluster has
-	// then started nothing there. A node of an older release is never reported as unused.
+	// then started nothing there.
 	Unused bool
 }
 

@@ -100,7 +100,7 @@ type Config struct {
 	Entries  []messaging.CmapEntry // for cmap, in the order of the file
 	Warnings []Warning
 	// Violations lists the settings that a [Rule] refuses. They do not keep the file from loading, because a node whose
-	// file an earlier release accepted must still be able to start.
+	// file ad9bb27 accepted must still be able to start.
 	Violations []Violation
 
 	root *Section

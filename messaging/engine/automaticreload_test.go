@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conformance"
 	"github.com/quorate/quorate/messaging/engine"
@@ -38,6 +39,7 @@ func moveNode(c *engine.Config, id messaging.NodeID, to netip.Addr) {
 // nodes are assumed to be down. An automatic reload must not assume that about nodes 1 and 2. At most one side may have
 // quorum. In the control case, node 3 gets the edited file by restarting instead.
 func TestAutomaticReloadAfterAnAddressChangeCausesNoSplitBrain(t *testing.T) {
+	tier.RequireFull(t)
 	for _, c := range []struct{ name, before, after string }{
 		{"add a server", "", serverSection("203.0.113.1")},
 		{"add a disk", "", diskSection("/a")},
@@ -135,6 +137,7 @@ func removeFourthNode(t *testing.T, isInterrupted bool) *fileLab {
 // votes. Only node 3 applies the reload at first. Nodes 1 and 2 apply it once the network has recovered. Node 1 then
 // fails, and nodes 2 and 3 must keep quorum. In the control case, the reload is not interrupted.
 func TestRemovingANodeLowersExpectedVotesEvenIfReloadIsInterrupted(t *testing.T) {
+	tier.RequireFull(t)
 	for _, c := range []struct {
 		name  string
 		first []side // the first step of the network's recovery

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conformance"
 	"github.com/quorate/quorate/messaging/engine"
@@ -152,8 +153,8 @@ func TestRingSurvivesMTUBlackHoleOnBadPath(t *testing.T) {
 		{"two links, delay of 340 ms", badPath{mtu: 1400, delay: 340 * ms, hasTwoLinks: true}, 6},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			if testing.Short() {
-				tc.seeds = 1 // The race detector makes each run several times slower.
+			if !tier.IsFull() {
+				tc.seeds = 1
 			}
 			for seed := range tc.seeds {
 				if members := playBadPath(t, tc.path, seed); members != nil {

@@ -173,7 +173,7 @@ var deviceChanges = []struct {
 // quorum. The control case reloads the configuration before the restart.
 func TestNoSplitBrainAfterRestartWithNewQuorumDevice(t *testing.T) {
 	tier.RequireFull(t)
-	for _, c := range deviceChanges {
+	for _, c := range variants(deviceChanges...) {
 		t.Run(c.name, func(t *testing.T) {
 			withControl(t, func(t *testing.T, beforeReload bool) {
 				count := len(c.sides[0]) + len(c.sides[1])
@@ -203,10 +203,7 @@ func TestNoSplitBrainAfterRestartWithNewQuorumDevice(t *testing.T) {
 // the reload. At most one side may have quorum. In the control case, the network splits one second after the
 // reload.
 func TestNoSplitBrainAfterInterruptedReloadOfQuorumDevice(t *testing.T) {
-	if testing.Short() {
-		t.Skip("this test simulates several minutes")
-	}
-	for _, c := range deviceChanges {
+	for _, c := range variants(deviceChanges...) {
 		t.Run(c.name, func(t *testing.T) {
 			withControl(t, func(t *testing.T, duringReload bool) {
 				count := len(c.sides[0]) + len(c.sides[1])
@@ -244,10 +241,7 @@ func TestNoSplitBrainAfterInterruptedReloadOfQuorumDevice(t *testing.T) {
 //   - In the fault case, the records are deleted, as if the machines had been replaced.
 //     The nodes restart and rejoin the whole cluster, and then the network splits.
 func TestNoSplitBrainWhenOneSideChangesQuorumDevice(t *testing.T) {
-	if testing.Short() {
-		t.Skip("this test simulates several minutes")
-	}
-	for _, c := range deviceChanges {
+	for _, c := range variants(deviceChanges...) {
 		t.Run(c.name, func(t *testing.T) {
 			withControl(t, func(t *testing.T, isReplaced bool) {
 				l := newDeviceLab(t, len(c.sides[0])+len(c.sides[1]), c.before)

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conformance"
 	"github.com/quorate/quorate/messaging/engine"
@@ -69,10 +70,10 @@ func diskLab(t *testing.T, lag time.Duration) *conformance.Lab {
 }
 
 // atEachPhase runs a scenario five times, with delays that are spread evenly between zero and
-// the given period. With -short, it runs the scenario only once, with a delay of zero.
+// the given period. In the quick tier, it runs the scenario only once, with a delay of zero.
 func atEachPhase(t *testing.T, period time.Duration, scenario func(t *testing.T, delay time.Duration)) {
 	phases := time.Duration(5)
-	if testing.Short() {
+	if !tier.IsFull() {
 		phases = 1
 	}
 	for i := range phases {

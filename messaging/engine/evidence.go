@@ -41,9 +41,6 @@ type finding struct {
 
 // detection holds the engine's state for failure detection by evidence.
 type detection struct {
-	// current is the set of members whose sync messages show that their release supports evidence.
-	current   map[messaging.NodeID]bool
-	isUniform bool                         // every member is in current
 	found     map[messaging.NodeID]finding // this node's evidence about members whose loss has not been logged yet
 	lost      map[messaging.NodeID]bool    // the members that have dropped out since the last synchronization
 	silences  silenceBox
@@ -51,7 +48,7 @@ type detection struct {
 }
 
 func (d *detection) init() {
-	d.current, d.found, d.lost = map[messaging.NodeID]bool{}, map[messaging.NodeID]finding{}, map[messaging.NodeID]bool{}
+	d.found, d.lost = map[messaging.NodeID]finding{}, map[messaging.NodeID]bool{}
 	d.silences.changed = make(chan struct{})
 }
 
@@ -96,17 +93,9 @@ func (e *Engine) IsOwnPacket(quoted []byte) bool {
 	return bytes.Contains(quoted, boot[:])
 }
 
-// Rejected handles a "port unreachable" error that says nothing about the peer's daemon. Older releases
-// take any such error for evidence, so this node does the same while one of them is a member. Otherwise a firewall
-// could make the two sides of a partition notice it at different times.
+// Rejected handles a "port unreachable" error that says nothing about the peer's daemon.
 func (e *Engine) Rejected(link int, dst netip.Addr) {
-	e.post(func() {
-		if e.detection.isUniform {
-			e.recordLinkFault(link, dst, portClosed)
-		} else {
-			e.onPeerRefused(refused{link, dst})
-		}
-	})
+	e.post(func() { e.recordLinkFault(link, dst, portClosed) })
 }
 
 // noteEvidence remembers the first evidence that a member is gone.
@@ -127,7 +116,6 @@ func (e *Engine) noteNewBoot(id messaging.NodeID) {
 func (e *Engine) noteDepartures(c *totem.ConfChange) {
 	d := &e.detection
 	for _, id := range c.Left {
-		delete(d.current, id) // the node may return with another release
 		if slices.Contains(c.LeftClean, id) {
 			delete(d.found, id)
 		} else {
@@ -136,16 +124,9 @@ func (e *Engine) noteDepartures(c *totem.ConfChange) {
 	}
 }
 
-// updateMonitoredMembers passes the ring's members to the link monitor, and whether they all support evidence.
+// updateMonitoredMembers passes the ring's members to the link monitor, together with the lost members that it still tolerates.
 func (e *Engine) updateMonitoredMembers() {
-	d := &e.detection
-	if len(d.unnoticed.nodes) > 0 {
-		// The lost members use the timeouts of the previous ring, which was uniform.
-		e.links.SetMembers(slices.Sorted(slices.Values(slices.Concat(e.ringSet, d.unnoticed.nodes))), true)
-		return
-	}
-	d.isUniform = !slices.ContainsFunc(e.ringSet, func(id messaging.NodeID) bool { return !d.current[id] })
-	e.links.SetMembers(e.ringSet, d.isUniform)
+	e.links.SetMembers(slices.Sorted(slices.Values(slices.Concat(e.ringSet, e.detection.unnoticed.nodes))))
 }
 
 // findings returns this node's evidence about the lost members, for its sync message.
@@ -163,9 +144,6 @@ func (d *detection) findings() (out []finding) {
 func (e *Engine) adoptFindings(payloads map[messaging.NodeID]*syncPayload) {
 	d := &e.detection
 	for _, witness := range slices.Sorted(maps.Keys(payloads)) {
-		if slices.Contains(e.ringSet, witness) {
-			d.current[witness] = payloads[witness].KnowsEvidence
-		}
 		for _, f := range payloads[witness].Findings {
 			if !d.lost[f.Node] || !isValidSource(f.Source) {
 				continue
@@ -183,7 +161,6 @@ func (e *Engine) adoptFindings(payloads map[messaging.NodeID]*syncPayload) {
 		delete(d.found, id)
 	}
 	clear(d.lost)
-	e.updateMonitoredMembers()
 }
 
 // evidenceKey returns the cmap key that holds the evidence for a node's latest loss.

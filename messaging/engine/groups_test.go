@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conformance"
 )
@@ -64,6 +65,7 @@ func isChange(ev messaging.Event, members int, joined, left messaging.Reason) bo
 // group must see exactly one change for each of these events: a member joins, a node fails, and the failed node
 // returns.
 func TestMembershipChangesWithManyGroups(t *testing.T) {
+	tier.RequireFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()

@@ -99,9 +99,8 @@ func TestNoSplitBrainAfterInterruptedClusterExpansion(t *testing.T) {
 // nodes 1 to 4 is absent during a reload that adds node 5. The absent node then returns with its old nodelist,
 // either before or after node 5 starts.
 func TestOutdatedNodelistDoesNotCauseEviction(t *testing.T) {
-	skipIfShort(t)
-	for away := messaging.NodeID(1); away <= 4; away++ {
-		for _, how := range []string{"restart", "partition", "before the new node"} {
+	for _, away := range variants[messaging.NodeID](1, 2, 3, 4) {
+		for _, how := range variants("restart", "partition", "before the new node") {
 			t.Run(fmt.Sprintf("node%d/%s", away, how), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) { returnWithOldNodelist(t, away, how) })
 			})

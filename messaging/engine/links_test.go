@@ -95,7 +95,9 @@ func ringOf(t *testing.T, l *conformance.Lab) messaging.RingID {
 // link fails in one direction. The ring must not change, and no message may be delayed by more than a few token
 // retransmissions.
 func TestRingSurvivesAlternatingLinkFailures(t *testing.T) {
-	for name, mode := range map[string]link.Mode{"passive": link.Passive, "active": link.Active, "rr": link.RoundRobin} {
+	modes := map[string]link.Mode{"passive": link.Passive, "active": link.Active, "rr": link.RoundRobin}
+	for _, name := range variants("passive", "active", "rr") {
+		mode := modes[name]
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { runLinkFaults(t, mode) })
 		})

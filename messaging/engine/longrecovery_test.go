@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conformance"
 	"github.com/quorate/quorate/messaging/engine"
@@ -21,6 +22,7 @@ import (
 // Node 1 loses some of its incoming packets while node 2 sends a lot of data, so node 1 falls far behind. Node 4
 // then dies. The three survivors must form a ring and report the loss, at the latest when the packet loss has ended.
 func TestRingFormsWhenANodeDiesWhileAMemberIsFarBehind(t *testing.T) {
+	tier.RequireFull(t)
 	const lossPercent, megabytes, packetsBeforeDeath = 25, 32, 22000
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 4)

@@ -14,10 +14,10 @@ import (
 // seeds returns one valid message of each type.
 func seeds(t testing.TB) (out [][]byte) {
 	for _, v := range []any{
-		&syncPayload{Info: quorum.Info{Votes: 1, Expected: 3, Flags: 1, Tie: 2}, ConfVersion: 7, Name: "node1"},
+		&syncPayload{Info: quorum.Info{Votes: 1, Expected: 3, Flags: 1}, ConfVersion: 7, Name: "node1"},
 		&syncPayload{Stamp: reload.Stamp{Number: 3, Digest: []byte("digest")}},
 		&operation{Op: opVotes, Node: 3, Value: 2, Ask: 9},
-		&operation{Op: opInfo, Info: &quorum.Info{Votes: 1, Epoch: 8, Base: 4}},
+		&operation{Op: opInfo, Info: &quorum.Info{Votes: 1, Epoch: 8}},
 		&syncPayload{Info: quorum.Info{Memory: &quorum.Memory{Rule: quorum.Rule{Expected: 3, Tie: 1}, Informed: true}}},
 		&operation{Op: opPropose, Rule: &quorum.Rule{Expected: 2, Voters: map[messaging.NodeID]uint32{1: 1, 2: 1}}},
 		&operation{Op: opReload, Reload: &reload.Message{

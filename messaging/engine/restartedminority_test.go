@@ -6,6 +6,8 @@ package engine_test
 import (
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // This test checks that a reload of an unchanged file does not let an isolated node form a second quorum. The
@@ -35,6 +37,7 @@ func TestNoSplitBrainAfterIsolatedNodeReloadsAndRegistersQuorumDevice(t *testing
 // splits, and node 5 restarts. It meets nodes 1 and 2, and later nodes 3 and 4. Finally, nodes 1 to 4 merge without node
 // 5. In the control case, node 5 does not restart.
 func TestNoSplitBrainAfterNodeWithQuorumDeviceMeetsPeersSeparately(t *testing.T) {
+	tier.RequireFull(t)
 	withControl(t, func(t *testing.T, restarted bool) {
 		l := newLabAfterServerOutage(t, side{1, 2, 3, 4, 5}, true)
 		splitInto(l.Lab, side{1, 2, 5}, side{3, 4})

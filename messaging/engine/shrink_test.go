@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/conformance"
@@ -40,7 +41,7 @@ func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 // automatically, but only if every node has exactly one vote. In any other cluster,
 // last_man_standing would run without that protection.
 func TestLastManStandingRequiresOneVotePerNode(t *testing.T) {
-	skipIfShort(t)
+	tier.RequireFull(t)
 	for name, tc := range map[string]struct {
 		first, reloaded []uint32
 		running         messaging.NodeID

@@ -71,9 +71,6 @@ func slowPathLab(t *testing.T) (*conformance.Lab, *slowPath) {
 // healthy path, so node 2 must take over as leader and have quorum. In the control case, the writes of node 1 fail
 // instead of being slow.
 func TestHealthyNodeReplacesSlowLeaderOfQuorumDisk(t *testing.T) {
-	if testing.Short() {
-		t.Skip("this test simulates several minutes")
-	}
 	withControl(t, func(t *testing.T, slow bool) {
 		l, path := slowPathLab(t)
 		path.everyWrite.Store(int64(800 * time.Millisecond))

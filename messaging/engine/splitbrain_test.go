@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/conformance"
@@ -26,7 +27,9 @@ type side = []messaging.NodeID
 // false, and omits the condition under test. The second run is the fault case: the scenario receives true, and
 // includes that condition.
 func withControl(t *testing.T, scenario func(t *testing.T, decisive bool)) {
-	t.Run("control", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, false) }) })
+	if tier.IsFull() { // The quick tier runs only the fault.
+		t.Run("control", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, false) }) })
+	}
 	t.Run("fault", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, true) }) })
 }
 
@@ -165,7 +168,6 @@ func TestNoSplitBrainWhenNodesDisagreeOnTieBreaker(t *testing.T) {
 // lowered the expected votes. The cluster first splits into {1, 2, 3} and {4, 5}. Just before the larger side
 // lowers the expected votes, node 3 moves to the side of nodes 4 and 5.
 func TestNoSplitBrainAfterMissedVoteReduction(t *testing.T) {
-	skipIfShort(t)
 	t.Run("wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 1") })
 	t.Run("no wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 0") })
 }
@@ -198,7 +200,6 @@ func testMissedLowering(t *testing.T, option string) {
 // shuts down cleanly. The cluster has expected_votes set to 3, but has grown to seven nodes. It splits into partitions
 // of four and three nodes. The test then shuts down a node in the smaller partition.
 func TestCleanShutdownDoesNotMakeMinorityQuorate(t *testing.T) {
-	skipIfShort(t)
 	withControl(t, func(t *testing.T, clean bool) {
 		l := votingLab(t, 7, "allow_downscale: 1\nexpected_votes: 3\nwait_for_all: 0", nil)
 		splitInto(l, side{1, 2, 3, 4}, side{5, 6, 7})
@@ -229,11 +230,10 @@ func TestClusterShrinksAndGrowsWithLastManStanding(t *testing.T) {
 	})
 }
 
-// skipIfShort skips a slow test of the membership or quorum rules if the -short flag is set. That flag is set when
-// the tests run with the race detector. "make test" still runs the slow test.
-func skipIfShort(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("this test is too slow for -short")
+// variants returns all variants of a scenario in the full tier, and only the first one in the quick tier.
+func variants[T any](all ...T) []T {
+	if tier.IsFull() {
+		return all
 	}
+	return all[:1]
 }

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging/engine"
 	"github.com/quorate/quorate/messaging/qdevice/disk"
 	"github.com/quorate/quorate/messaging/qdevice/disk/file"
@@ -57,7 +58,7 @@ func attachSharedDisk(t *testing.T) func(*engine.Config) {
 // 1 has to save a new ring number, so node 1 blocks and cannot form a ring. Node 2 must keep quorum. Once the disk
 // recovers, node 1 must get the device's vote again.
 func TestNodeWithHungDiskReleasesVoteOfQuorumDevice(t *testing.T) {
-	skipIfShort(t)
+	tier.RequireFull(t)
 	const diskDevice = "device {\nmodel: disk\ndisk {\npath: /disk\n}\n}"
 	for name, tc := range map[string]struct {
 		options string

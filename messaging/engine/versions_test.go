@@ -116,8 +116,7 @@ func TestOutdatedNodeIsRejectedWithExplanation(t *testing.T) {
 // is compatible with both. The third node must form a stable ring with one of the incompatible nodes. The same
 // would happen if the link between the incompatible nodes were broken.
 func TestIncompatibleNodesNeverShareRing(t *testing.T) {
-	skipIfShort(t)
-	for _, middle := range []messaging.NodeID{1, 2, 3} {
+	for _, middle := range variants[messaging.NodeID](1, 2, 3) {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)
 			speak := withProtocolRanges(l)

@@ -31,7 +31,7 @@ type syncPayload struct {
 	Stamp reload.Stamp
 	// Unused is the result of [Config.IsUnused].
 	Unused bool `codec:",omitempty"`
-	// KnowsEvidence is false in older releases; see [link.Core.SetMembers].
+	// KnowsEvidence is always true. Without it, ad9bb27 would ignore evidence and use shorter timeouts than this node.
 	KnowsEvidence bool `codec:",omitempty"`
 	// Findings holds the evidence on which this node has removed members since the last synchronization.
 	Findings []finding `codec:",omitempty"`

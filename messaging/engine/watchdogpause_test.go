@@ -27,8 +27,7 @@ const pauseToken = 10 * time.Second
 type pauseCase struct {
 	first, second string
 	after         time.Duration // the time between the events
-	// ignoresDeafFlag simulates an older release. A peer that receives no packets reports this fault with a flag in its
-	// heartbeats, and the older release ignores that flag.
+	// ignoresDeafFlag makes the nodes miss the flag with which a peer reports that it receives no packets.
 	ignoresDeafFlag bool
 }
 
@@ -99,7 +98,7 @@ func (p pauseCase) check(t *testing.T) {
 func TestRingRecoversFromTwoNodeFailuresBeforeWatchdogsFire(t *testing.T) {
 	for _, first := range []string{"deaf", "off"} {
 		for _, second := range []string{"deaf", "off"} {
-			for _, after := range []time.Duration{0, 5 * time.Second, 9 * time.Second, 26 * time.Second} {
+			for _, after := range variants(26*time.Second, 0, 5*time.Second, 9*time.Second) {
 				pauseCase{first: first, second: second, after: after}.check(t)
 			}
 		}

@@ -21,8 +21,7 @@ type Beat struct {
 	Probe bool
 	// Deaf warns the recipient that the sender receives few or no packets. The sender sets it
 	// for a short time after it has declared all of its peers down, either because of packet
-	// loss or because they all fell silent at once. Quorate's second release (commit 70c3bf3)
-	// and earlier releases ignore the flag.
+	// loss or because they all fell silent at once.
 	Deaf bool
 	// Seq is the heartbeat's sequence number on its link. The receiver detects packet loss from gaps in these numbers.
 	// A probe has a Seq of 0 if it might exceed the path MTU. The loss of such a probe therefore does not count against

@@ -20,10 +20,9 @@ type Config struct {
 	// token timeout. A pause or network outage therefore makes a peer count as dead only if it is long enough to break
 	// the ring anyway.
 	NodeLimit time.Duration
-	// Tolerance replaces NodeLimit if it is longer. It applies only in a uniform ring; see [Core.SetMembers].
+	// Tolerance replaces NodeLimit if it is longer.
 	Tolerance time.Duration
-	// If IgnoreRefusals is set, a peer gets the whole timeout despite "port unreachable" errors. This too applies only in
-	// a uniform ring.
+	// If IgnoreRefusals is set, a peer gets the whole timeout despite "port unreachable" errors.
 	IgnoreRefusals bool
 	// Refusals is the number of consecutive "port unreachable" errors after which a peer's
 	// daemon is assumed to be dead. Any packet from the peer resets the count.

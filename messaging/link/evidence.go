@@ -39,23 +39,12 @@ type suspicion struct {
 	priorStall time.Duration
 }
 
-// SetMembers records which nodes are in the ring. The argument isUniform must be true only if every
-// member is known to support [Config.Tolerance], [Config.IgnoreRefusals] and [Core.Gone]. Otherwise
-// all of them are disabled.
-//
-// The reason is that an older release assumes that a node notices its isolation when the others do. If this node waited
-// longer, or removed a node sooner, an older member could start resources that the isolated node still runs.
-func (c *Core) SetMembers(members []messaging.NodeID, isUniform bool) {
-	c.members, c.isUniform = slices.Clone(members), isUniform
-	c.applyConfig()
-}
+// SetMembers records which nodes are in the ring.
+func (c *Core) SetMembers(members []messaging.NodeID) { c.members = slices.Clone(members) }
 
 // applyConfig derives the settings that are in force from the configured ones.
 func (c *Core) applyConfig() {
 	c.cfg = c.configured
-	if !c.isUniform {
-		return
-	}
 	c.cfg.NodeLimit = max(c.cfg.NodeLimit, c.cfg.Tolerance)
 	if c.cfg.IgnoreRefusals {
 		c.cfg.RefusedSilence = max(c.cfg.RefusedSilence, c.cfg.NodeLimit)
@@ -80,7 +69,7 @@ func (c *Core) extraWait() time.Duration {
 // Silences returns the members for which [Core.Gone] would accept evidence, sorted by node.
 func (c *Core) Silences() (out []messaging.Silence) {
 	for _, id := range c.members {
-		if ps := c.peers[id]; c.isUniform && ps != nil && ps.up && ps.suspicion.period != 0 {
+		if ps := c.peers[id]; ps != nil && ps.up && ps.suspicion.period != 0 {
 			out = append(out, messaging.Silence{Node: id, Period: ps.suspicion.period})
 		}
 	}
@@ -131,7 +120,7 @@ func (c *Core) isRefused(p *path) bool {
 // hasEvidence reports whether there is evidence that a peer is gone. Refusals count only if every link has them.
 func (c *Core) hasEvidence(id messaging.NodeID) bool {
 	ps := c.peers[id]
-	if c.isUniform && ps.suspicion.source != "" {
+	if ps.suspicion.source != "" {
 		return true
 	}
 	return slices.ContainsFunc(ps.links, func(l int) bool { return ps.paths[l].up }) &&
@@ -173,7 +162,7 @@ func (c *Core) actOnEvidence(out []Action) []Action {
 				out = append(out, markLinkDown(id, ps.paths[l]))
 			}
 		}
-		if !c.isUniform || !c.cfg.IgnoreRefusals || ps.suspicion.source != "" {
+		if !c.cfg.IgnoreRefusals || ps.suspicion.source != "" {
 			out = append(out, gone) // otherwise the peer has had the whole timeout
 		}
 		out = append(out, c.markPeerDown(id, why))

@@ -107,11 +107,10 @@ type peerState struct {
 
 // A Core monitors the links to all peers. It is not safe for concurrent use.
 type Core struct {
-	// cfg holds the settings that are in force. They differ from the configured ones if the ring is uniform.
+	// cfg holds the settings that are in force. [Core.applyConfig] derives them from the configured ones.
 	cfg, configured Config
 	members         []messaging.NodeID // see [Core.SetMembers]
-	isUniform       bool
-	lastPeriod      uint64 // the number of the latest period of silence
+	lastPeriod      uint64             // the number of the latest period of silence
 	stall           stall
 
 	sizes []int
@@ -139,7 +138,9 @@ func New(cfg Config) (*Core, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	return &Core{cfg: cfg, configured: cfg, sizes: probeSizesUpTo(cfg.MTU), peers: map[messaging.NodeID]*peerState{}}, nil
+	c := &Core{configured: cfg, sizes: probeSizesUpTo(cfg.MTU), peers: map[messaging.NodeID]*peerState{}}
+	c.applyConfig()
+	return c, nil
 }
 
 // Add registers a link to a peer. The link number must be less than MaxLinks.

@@ -51,7 +51,7 @@ func newSleepingCluster(t *rapid.T) *sleepingCluster {
 				c.Add(messaging.NodeID(peer+1), l)
 			}
 		}
-		c.SetMembers([]messaging.NodeID{1, 2, 3}[:len(r.cores)], true)
+		c.SetMembers([]messaging.NodeID{1, 2, 3}[:len(r.cores)])
 		r.cores[i] = c
 		r.now += drawTime(t, "start", cfg.Tick())
 		c.Tick(r.now)

@@ -28,7 +28,7 @@ func newSettledCluster(t *testing.T, nodes int, token time.Duration) *sleepingCl
 				c.Add(messaging.NodeID(peer+1), 0)
 			}
 		}
-		c.SetMembers([]messaging.NodeID{1, 2, 3}[:nodes], true)
+		c.SetMembers([]messaging.NodeID{1, 2, 3}[:nodes])
 		c.Tick(0)
 		r.cores = append(r.cores, c)
 	}

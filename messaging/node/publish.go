@@ -23,7 +23,7 @@ var configPrefixes = []string{
 }
 
 // textKeys lists the numeric settings that corosync stores as strings. The typed functions of libcmap fail on any other
-// type. The types change only here, because nodes compare the parsed entries with those of older releases.
+// type. The types change only here, because nodes compare the parsed entries with those of ad9bb27.
 var textKeys = []string{
 	"quorum.device.net.port", "quorum.device.net.connect_timeout", "quorum.device.heuristics.timeout",
 	"quorum.device.heuristics.sync_timeout", "quorum.device.heuristics.interval", "quorum.disallowed", "totem.max_network_delay_const",

@@ -149,21 +149,9 @@ type Info struct {
 	// The Epoch field is the sequence number of the last ring in which the sending node had quorum. Epoch is 0 if
 	// the node has not had quorum since it started. Sequence numbers increase even across restarts, so the node
 	// with the highest Epoch had quorum most recently.
-	//
-	// The Tie field identifies the node that was the tie breaker in that same ring. Tie is 0 if the ring had no
-	// tie breaker.
-	Tie   messaging.NodeID
 	Epoch uint64
-	// Base determines which nodes may vote after the expected votes have been lowered. It is the sequence number of the
-	// last ring that changed the set of voting nodes, or 0 if the set has never changed. The set changes when a ring
-	// lowers the expected votes. It also changes when a ring admits another voter after such a reduction.
-	//
-	// The expected votes do not include a node that was absent from ring Base. The votes of
-	// such a node are ignored until it has rejoined a quorate ring.
-	Base uint64
 	// The Memory field tells the other members which tie breaker and expected votes the sender has agreed to (see
-	// [Rule]). It is nil if the sender runs a Quorate release that predates the Rule type. Receivers then read the
-	// Tie and Base fields instead.
+	// [Rule]). It is nil for a member whose announcement is missing.
 	Memory *Memory
 	// Device describes the sender's quorum device. IsDeviceAgreed is set if the sender knows that the whole
 	// cluster has adopted that device.

@@ -131,11 +131,7 @@ func (c *Core) decide(out []Action, total uint32) []Action {
 	hasVotes := (c.quorum <= total || c.winsTie(total)) && c.accepted || c.hasMasterVote()
 	c.quorate = hasVotes && !c.mayLoseToFormerDevice(c.members)
 	if c.quorate {
-		c.tie, c.epoch = c.tieBreaker(), max(c.ring, 1)
-		c.mixed, c.olderTie = len(c.participants()) < len(c.members), 0
-		if c.mayReplaceVoter() {
-			c.base = c.ring
-		}
+		c.epoch = max(c.ring, 1)
 	}
 	return out
 }

@@ -17,8 +17,7 @@ import (
 // device. While an unconfirmed node is absent, the local partition might need more votes than usual. The local
 // partition is then quorate only if the absent nodes, together with the former device, have too few votes for quorum.
 
-// DeviceTerms describes the quorum device that a node uses. The zero value means that the device is unknown, for
-// example because the node runs an older Quorate release that does not announce its device.
+// DeviceTerms describes the quorum device that a node uses. The zero value means that the device is unknown.
 type DeviceTerms struct {
 	// ID identifies the quorum device's configuration: the arbitration server or quorum disk, the number of votes
 	// and the algorithm. "No quorum device" has its own ID.
@@ -113,9 +112,7 @@ func (d *deviceChange) distrust(id messaging.NodeID, theirs DeviceTerms) {
 	}
 }
 
-// usesOtherDevice reports whether the given node is known to use a different quorum device than the local node. A
-// node that runs an older Quorate release does not announce its device, and is assumed to use the same device as
-// the local node.
+// usesOtherDevice reports whether the given node is known to use a different quorum device than the local node.
 func (c *Core) usesOtherDevice(id messaging.NodeID) bool {
 	theirs := c.nodes[id].info.Device.ID
 	return id != c.cfg.Self && theirs != 0 && c.cfg.DeviceID != 0 && theirs != c.cfg.DeviceID

@@ -11,11 +11,11 @@ import (
 )
 
 // decodeInfo decodes an [Info] from fuzz input. The fields Votes and Expected take four bytes
-// each, and the other fields take one byte each.
+// each, and the other fields take one byte each. Two bytes are unused, so that the saved inputs keep their meaning.
 func decodeInfo(b []byte) Info {
 	return Info{
 		Votes: binary.LittleEndian.Uint32(b), Expected: binary.LittleEndian.Uint32(b[4:]), Flags: Flags(b[8]),
-		Tie: messaging.NodeID(b[9]), Epoch: uint64(b[10]), Base: uint64(b[11]),
+		Epoch: uint64(b[10]),
 	}
 }
 
@@ -27,11 +27,11 @@ func FuzzSynced(f *testing.F) {
 	say := func(b []byte, what byte, in Info) []byte {
 		b = binary.LittleEndian.AppendUint32(append(b, what), in.Votes)
 		b = binary.LittleEndian.AppendUint32(b, in.Expected)
-		return append(b, byte(in.Flags), byte(in.Tie), byte(in.Epoch), byte(in.Base))
+		return append(b, byte(in.Flags), 0, byte(in.Epoch), 0)
 	}
 	f.Add(uint16(0), say(say(nil, 7, Info{Votes: 1, Expected: 3}), 3, Info{Votes: 1, Expected: 3, Epoch: 1}))
-	f.Add(uint16(0xffff), say(say(nil, 3, Info{Votes: 1<<32 - 1, Expected: 1<<32 - 1, Flags: FlagQuorate, Tie: 1}), 9, Info{}))
-	f.Add(uint16(0x30), say(say(nil, 7, Info{Votes: 2, Expected: 3, Flags: FlagDeviceCast}), 0x47, Info{Votes: 0, Base: 2}))
+	f.Add(uint16(0xffff), say(say(nil, 3, Info{Votes: 1<<32 - 1, Expected: 1<<32 - 1, Flags: FlagQuorate}), 9, Info{}))
+	f.Add(uint16(0x30), say(say(nil, 7, Info{Votes: 2, Expected: 3, Flags: FlagDeviceCast}), 0x47, Info{Votes: 0, Epoch: 2}))
 	f.Fuzz(func(t *testing.T, options uint16, data []byte) {
 		on := func(bit int) bool { return options>>bit&1 != 0 }
 		cfg, _ := Config{

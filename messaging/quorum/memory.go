@@ -3,8 +3,6 @@
 
 package quorum
 
-import "github.com/quorate/quorate/messaging"
-
 // Memory holds a node's knowledge of the quorum rules (see [Rule]). The knowledge is lost when the
 // node restarts.
 type Memory struct {
@@ -20,9 +18,6 @@ type Memory struct {
 	Target uint32
 	// The Full field is the total number of votes in the cluster, including those of absent nodes.
 	Full uint32
-	// The Mixed flag indicates a rolling upgrade. It is true if this node's last quorate ring included a node with
-	// an older Quorate release that does not support quorum rules (see [Rule]).
-	Mixed bool
 	// PeersMayShrink is true if the sender suspects that other nodes use last_man_standing or
 	// allow_downscale; see [Core.PeersMayShrink].
 	PeersMayShrink bool
@@ -33,12 +28,7 @@ type Memory struct {
 
 // isInformed reports whether the node that sent this Info can be trusted to remember the quorum
 // rules that it has confirmed. A node that has just restarted may have forgotten them.
-func (in Info) isInformed() bool {
-	if in.Memory == nil {
-		return in.Epoch > 0
-	}
-	return in.Memory.Informed
-}
+func (in Info) isInformed() bool { return in.Memory != nil && in.Memory.Informed }
 
 // adoptLatestView copies the expected votes and the wait_for_all state from the member that was
 // quorate most recently. All members reach the same result.
@@ -89,28 +79,18 @@ func (c *Core) latestQuorateInfo() (out Info) {
 }
 
 // adoptLatestRules brings this node's quorum rules up to date after a membership change. Each member has announced
-// its current rule and its pending proposal, if any. This node adopts the newest rule and the newest proposal. The
-// argument is the [Info] of the member that had quorum most recently.
-func (c *Core) adoptLatestRules(latest Info) {
-	c.round, c.olderTie = round{}, 0
+// its current rule and its pending proposal, if any. This node adopts the newest rule and the newest proposal.
+func (c *Core) adoptLatestRules() {
+	c.round = round{}
 	if !c.usesRules() {
 		c.rule, c.next = Rule{}, Rule{}
 		return
 	}
-	onlyOlderReleases := latest.Epoch > 0
 	for _, id := range c.members {
-		in := c.nodes[id].info
-		if in.Epoch == latest.Epoch && (in.Memory == nil || in.Memory.Mixed) {
-			c.olderTie = latest.Tie
-		}
-		if m := in.Memory; m != nil {
+		if m := c.nodes[id].info.Memory; m != nil {
 			c.rule, c.next = newerRule(c.rule, m.Rule), newerRule(c.next, m.Next)
 			c.round.uninformed = c.round.uninformed || !m.Informed
-			onlyOlderReleases = onlyOlderReleases && in.Epoch < latest.Epoch
 		}
-	}
-	if onlyOlderReleases && (c.needsRule() || latest.Base > 0) {
-		c.rule = newerRule(c.rule, c.ruleOfOlderRelease(latest))
 	}
 	if c.next.ID.compare(c.rule.ID) <= 0 {
 		c.next = Rule{}
@@ -131,24 +111,4 @@ func (c *Core) restrictVoters() {
 	}
 	c.rule = Rule{Expected: expected, Voters: c.withMemberVotes(nil)}
 	c.rule.Voters = c.wantedVoters(expected)
-}
-
-// ruleOfOlderRelease builds a [Rule] from the expected votes and tie breaker that a node has announced. It is needed
-// for nodes whose Quorate release is too old to send a Rule.
-func (c *Core) ruleOfOlderRelease(in Info) Rule {
-	r := Rule{ID: RuleID{Ring: in.Epoch}, Expected: in.Expected}
-	if c.cfg.AutoTieBreaker {
-		// Older Quorate releases announce a tie breaker node even if auto_tie_breaker is off.
-		r.Tie = in.Tie
-	}
-	if in.Base == 0 {
-		return r
-	}
-	r.Voters = map[messaging.NodeID]uint32{}
-	for _, id := range c.members {
-		if member := c.nodes[id].info; member.Epoch >= in.Base {
-			r.Voters[id] = member.Votes
-		}
-	}
-	return r
 }

@@ -33,19 +33,11 @@ type Core struct {
 
 	// The following fields are announced to the other members. For their meaning, see the fields
 	// with the same names in [Info] and [Memory].
-	tie        messaging.NodeID
 	epoch      uint64
-	base       uint64
 	rule, next Rule
 	informed   bool
 	target     uint32
-	mixed      bool
 	caughtUp   bool
-
-	// olderTie is used during a rolling upgrade. Nodes with an older Quorate release choose a tie breaker without
-	// recording it in a [Rule]. olderTie is the tie breaker that those nodes chose in the most recent quorate ring. It
-	// is 0 if that ring had no node with an older release. It is also reset to 0 once the current ring has quorum.
-	olderTie messaging.NodeID
 
 	accepted bool // this partition satisfies the quorum rules, or an administrator has overridden them
 	round    round
@@ -99,11 +91,10 @@ func initialDeviceFlags(d Device) (f Flags) {
 // Info returns the state that this node announces to the others.
 func (c *Core) Info() Info {
 	in := c.nodes[c.cfg.Self].info
-	in.Flags, in.Tie, in.Epoch = c.device, c.tie, c.epoch
-	in.Base, in.Expected = c.base, c.expected
+	in.Flags, in.Epoch, in.Expected = c.device, c.epoch, c.expected
 	in.Device, in.IsDeviceAgreed = c.cfg.deviceTerms(), c.isDeviceAgreed()
 	in.Memory = &Memory{
-		Rule: c.rule, Next: c.next, Informed: c.informed, Target: c.target, Full: c.fullVotes(), Mixed: c.mixed,
+		Rule: c.rule, Next: c.next, Informed: c.informed, Target: c.target, Full: c.fullVotes(),
 		PeersMayShrink: c.peersMayShrink, CaughtUp: c.caughtUp,
 	}
 	for _, f := range []struct {
@@ -165,9 +156,8 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 
 // countNewMembership decides whether a membership is quorate, using its members' Info.
 func (c *Core) countNewMembership() []Action {
-	latest := c.latestQuorateInfo()
-	c.adoptLatestView(latest)
-	c.adoptLatestRules(latest)
+	c.adoptLatestView(c.latestQuorateInfo())
+	c.adoptLatestRules()
 	c.accepted = c.isAccepted(c.ignoresRestartedNodes())
 	out := c.recalculate(nil)
 	c.restrictVoters()
@@ -175,9 +165,7 @@ func (c *Core) countNewMembership() []Action {
 	// exception if this node lacks only the quorum device's vote, and other members of its ring already have that
 	// vote. This node then becomes quorate as soon as the device votes for it too.
 	c.wfa = c.waitsForAll() && !c.quorate && (c.wfa || !c.accepted || c.orderedTotal() < c.quorum)
-	if c.quorate {
-		c.base = max(c.base, latest.Base)
-	} else {
+	if !c.quorate {
 		c.target = 0
 	}
 	return out

@@ -28,7 +28,7 @@ type round struct {
 }
 
 // The participants method returns the members that must confirm a proposed quorum rule. It omits members whose
-// Quorate release is too old to send confirmations.
+// announcement is missing.
 func (c *Core) participants() []messaging.NodeID {
 	return slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { return c.nodes[id].info.Memory == nil })
 }
@@ -99,21 +99,6 @@ func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	return c.withMemberVotes(nil)
 }
 
-// mayReplaceVoter reports whether the next quorum [Rule] might change the set of voting nodes, by admitting a
-// current member in place of an absent node.
-//
-// If so, the caller must update [Info.Base] immediately, without waiting for the new rule to be confirmed. The update
-// is for nodes with an older Quorate release, which read Base instead of the Rule. Those older nodes do not wait for a
-// confirmation either: they count a member's votes as soon as the member has been in a quorate ring.
-func (c *Core) mayReplaceVoter() bool {
-	isNew := func(id messaging.NodeID) bool {
-		_, isVoter := c.rule.Voters[id]
-		return !isVoter
-	}
-	isLowered := c.nodes[c.cfg.Self].info.Expected < c.highestFullVotes()
-	return isLowered && len(c.rule.Voters) > 0 && slices.ContainsFunc(c.members, isNew)
-}
-
 // withMemberVotes returns a copy of the voters map, with each member's entry added or updated to
 // its current votes.
 func (c *Core) withMemberVotes(voters map[messaging.NodeID]uint32) map[messaging.NodeID]uint32 {
@@ -154,9 +139,6 @@ func (c *Core) Confirmed(from messaging.NodeID, id RuleID) []Action {
 	c.round.unconfirmed = slices.Delete(c.round.unconfirmed, i, i+1)
 	if len(c.round.unconfirmed) > 0 {
 		return nil
-	}
-	if c.next.Expected < c.rule.Expected {
-		c.base = c.ring
 	}
 	c.rule, c.next, c.informed = c.next, Rule{}, true
 	c.round = round{step: c.round.step}

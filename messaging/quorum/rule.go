@@ -151,15 +151,9 @@ func (c *Core) fullVotes() uint32 {
 // quorum rule. It returns false if that node has just restarted. Before its restart, the node
 // may already have broken the tie in favor of the other half of the cluster.
 //
-// During a rolling upgrade there can be two tie breakers, because nodes with an older Quorate
-// release choose their own (see Core.olderTie). The partition must then contain both.
-//
 // The method takes the tie breaker from the quorum rule and ignores the local auto_tie_breaker setting. All members
 // therefore get the same result, even while only some of them have auto_tie_breaker enabled.
 func (c *Core) hasTieBreaker(r Rule) bool {
-	if c.olderTie != 0 && !slices.Contains(c.members, c.olderTie) {
-		return false
-	}
 	return slices.Contains(c.members, r.Tie) && c.nodes[r.Tie].info.isInformed()
 }
 

@@ -37,42 +37,6 @@ func TestNodesAddedByReloadCountTowardQuorum(t *testing.T) {
 	}
 }
 
-// This test checks the tie breaker during a rolling upgrade. Nodes that still run an older Quorate release choose
-// a new tie breaker, and an upgraded node must respect their choice.
-//
-// Only node 4 is upgraded. First, node 1, the original tie breaker, becomes isolated, and nodes 2 and 3 make node
-// 2 the new tie breaker. The cluster then splits into {1, 4} and {2, 3}. The partition {1, 4} must not be quorate.
-// The subtest "fault" splits the cluster before node 4 has recorded the new tie breaker in a quorum rule. The
-// subtest "control" splits the cluster afterwards.
-func TestUpgradedNodeIgnoresOutdatedTieBreaker(t *testing.T) {
-	for name, interrupted := range map[string]bool{"control": false, "fault": true} {
-		t.Run(name, func(t *testing.T) {
-			b := newTestCluster()
-			b.start(t, Config{Votes: 1, ExpectedVotes: 4, AutoTieBreaker: true}, 4)
-			c := b.cores[4]
-			sync := func(seq uint64, members nodeIDs, older Info) map[messaging.NodeID][]Action {
-				infos := map[messaging.NodeID]Info{}
-				for _, id := range members {
-					infos[id] = older
-				}
-				infos[4] = c.Info()
-				return map[messaging.NodeID][]Action{4: c.Synced(seq, members, infos)}
-			}
-			older := Info{Votes: 1, Expected: 4, Flags: FlagQuorate, Tie: 1, Epoch: 8}
-			b.finishRounds(nodeIDs{4}, sync(12, nodeIDs{1, 2, 3, 4}, older))
-			older.Epoch = 12
-			if actions := sync(16, nodeIDs{2, 3, 4}, older); !interrupted {
-				b.finishRounds(nodeIDs{4}, actions)
-			}
-			older.Flags = 0
-			sync(20, nodeIDs{1, 4}, older)
-			if c.Result().Quorate {
-				t.Error("node 4 is quorate with node 1, while nodes 2 and 3 are quorate with the new tie breaker")
-			}
-		})
-	}
-}
-
 // The helper "weighted" returns the configuration of one node in a cluster whose nodes can have different numbers of
 // votes. The votes parameter lists the votes of node 1, node 2 and so on.
 func weighted(self messaging.NodeID, votes ...uint32) Config {

@@ -76,7 +76,7 @@ func (c *Core) noteShrinkingPeers() {
 }
 
 // confirmEndOfShrinking clears peersMayShrink unless some other member might still be using last_man_standing or
-// allow_downscale. A member with an older Quorate release does not announce its options, so it is assumed to use them.
+// allow_downscale. A member whose announcement is missing is assumed to use them.
 // The caller must make sure that no node is running outside the ring.
 func (c *Core) confirmEndOfShrinking() {
 	c.peersMayShrink = c.peersMayShrink && slices.ContainsFunc(c.members, func(id messaging.NodeID) bool {

@@ -130,9 +130,8 @@ type cluster struct {
 	link                    link.Config // used only if encryption and the link layer are enabled
 	lateLinks               bool        // nodes bring up their last link after a delay
 	skipsLossCheck          bool
-	usesEvidence            bool             // the link layer knows the members, and accepts evidence about them
-	olderNode               messaging.NodeID // a node whose release does not support evidence, or 0
-	options                 *options         // quorum options; used only if process groups are enabled
+	usesEvidence            bool     // the link layer knows the members, and accepts evidence about them
+	options                 *options // quorum options; used only if process groups are enabled
 	quorumCheck             *quorumChecker
 	arbiter                 *arbiter // nil if the cluster has no quorum device
 	digests                 bool     // keep the digest of each step

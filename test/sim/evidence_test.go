@@ -17,10 +17,10 @@ import (
 
 // tellMembers passes a new ring to the link layer, as the daemon does.
 func (n *node) tellMembers() {
-	if n.wire == nil || !n.c.usesEvidence || n.id == n.c.olderNode {
+	if n.wire == nil || !n.c.usesEvidence {
 		return
 	}
-	n.wire.links.SetMembers(n.membs, !slices.Contains(n.membs, n.c.olderNode))
+	n.wire.links.SetMembers(n.membs)
 }
 
 // reportSilences makes a node report evidence about every silence that the function "claims" selects. The evidence
@@ -69,7 +69,7 @@ type patientRing struct {
 }
 
 // forPatientRings runs a scenario on rings of the given sizes, with several timeouts, link counts and seeds.
-func forPatientRings(t *testing.T, sizes []int, olderNode messaging.NodeID, scenario func(r *patientRing)) {
+func forPatientRings(t *testing.T, sizes []int, scenario func(r *patientRing)) {
 	first, count := seeds(t)
 	for _, size := range sizes {
 		for seed := first; seed < first+max(count/100, 6); seed++ {
@@ -79,7 +79,7 @@ func forPatientRings(t *testing.T, sizes []int, olderNode messaging.NodeID, scen
 				cfg.Token, cfg.Consensus = timeouts[0]*time.Second, timeouts[1]*time.Second
 				cfg.Patience = min(2*cfg.Token, cfg.Consensus)
 				c := newCluster(seed, size, cfg)
-				c.sealed, c.usesEvidence, c.olderNode, c.link = true, true, olderNode, patientLinks(cfg, links)
+				c.sealed, c.usesEvidence, c.link = true, true, patientLinks(cfg, links)
 				c.createNetworks(links)
 				c.net.SetFaults(lan)
 				r := &patientRing{cluster: c, t: t}
@@ -146,14 +146,14 @@ func anyNode(messaging.NodeID) bool { return true }
 func (n *node) hasID(id messaging.NodeID) bool { return n.id == id }
 
 func TestPauseWithinTokenAndConsensusLosesNoMember(t *testing.T) {
-	forPatientRings(t, []int{2, 3, 5}, 0, func(r *patientRing) {
+	forPatientRings(t, []int{2, 3, 5}, func(r *patientRing) {
 		r.pause(r.all[0], r.tolerance()-r.w.Between(0, r.cfg.Token/10))
 		r.expectNoLoss(2 * r.tolerance())
 	})
 }
 
 func TestNetworkOutageWithinTokenAndConsensusLosesNoMember(t *testing.T) {
-	forPatientRings(t, []int{2, 3}, 0, func(r *patientRing) {
+	forPatientRings(t, []int{2, 3}, func(r *patientRing) {
 		isTotal, cut := r.w.Chance(0.5), r.all[0].index
 		loseFor(r.cluster, r.w.Between(r.cfg.Token, r.tolerance()), 1, func(from, to int) bool { return isTotal || from == cut || to == cut })
 		r.expectNoLoss(3 * r.tolerance())
@@ -161,7 +161,7 @@ func TestNetworkOutageWithinTokenAndConsensusLosesNoMember(t *testing.T) {
 }
 
 func TestSilentNodeIsRemovedAfterTokenAndConsensus(t *testing.T) {
-	forPatientRings(t, []int{2, 3}, 0, func(r *patientRing) {
+	forPatientRings(t, []int{2, 3}, func(r *patientRing) {
 		r.isolate(r.all[0])
 		r.expectRing(r.all[1:], r.tolerance()+time.Second)
 		r.expectRing(r.all[:1], r.tolerance()+time.Second)
@@ -170,7 +170,7 @@ func TestSilentNodeIsRemovedAfterTokenAndConsensus(t *testing.T) {
 
 // This test checks that the longer wait for one silent node leaves room in the watchdog leases for a second fault.
 func TestSecondFaultDuringLongWaitEndsWithinLease(t *testing.T) {
-	forPatientRings(t, []int{5}, 0, func(r *patientRing) {
+	forPatientRings(t, []int{5}, func(r *patientRing) {
 		r.all[0].crash()
 		r.w.After(r.tolerance()-r.w.Between(0, r.tolerance()/time.Duration(1+5*r.w.Rand().IntN(2))), r.all[1].crash)
 		r.expectRing(r.all[2:], r.lease())
@@ -178,7 +178,7 @@ func TestSecondFaultDuringLongWaitEndsWithinLease(t *testing.T) {
 }
 
 func TestEvidenceOfOneWitnessRemovesNodesEverywhere(t *testing.T) {
-	forPatientRings(t, []int{2, 3, 5}, 0, func(r *patientRing) {
+	forPatientRings(t, []int{2, 3, 5}, func(r *patientRing) {
 		dead := 1 + len(r.all)/5
 		for _, n := range r.all[:dead] {
 			n.crash()
@@ -190,7 +190,7 @@ func TestEvidenceOfOneWitnessRemovesNodesEverywhere(t *testing.T) {
 
 // This test checks that a survivor acts on evidence although it is still waiting for a node that others have removed.
 func TestEarlierRemovalDoesNotDelayLaterEvidence(t *testing.T) {
-	forPatientRings(t, []int{5}, 0, func(r *patientRing) {
+	forPatientRings(t, []int{5}, func(r *patientRing) {
 		for i := range 2 {
 			r.began = r.w.Now()
 			r.all[i].crash()
@@ -202,7 +202,7 @@ func TestEarlierRemovalDoesNotDelayLaterEvidence(t *testing.T) {
 
 // This test checks that evidence about one silence has no effect on the node's next silence.
 func TestLateEvidenceIsIgnored(t *testing.T) {
-	forPatientRings(t, []int{2, 3}, 0, func(r *patientRing) {
+	forPatientRings(t, []int{2, 3}, func(r *patientRing) {
 		r.all[1].reportSilences(3*time.Second, anyNode)
 		r.pause(r.all[0], 2*time.Second)
 		r.w.After(2500*time.Millisecond, func() { r.pause(r.all[0], 2500*time.Millisecond) })
@@ -214,7 +214,7 @@ func TestLateEvidenceIsIgnored(t *testing.T) {
 }
 
 func TestWrongEvidenceCostsOnlyTheAccusedNode(t *testing.T) {
-	forPatientRings(t, []int{3, 5}, 0, func(r *patientRing) {
+	forPatientRings(t, []int{3, 5}, func(r *patientRing) {
 		r.all[1].reportSilences(0, anyNode)
 		r.pause(r.all[0], 3*time.Second)
 		r.expectRing(r.all[1:], 1500*time.Millisecond)
@@ -226,7 +226,7 @@ func TestWrongEvidenceCostsOnlyTheAccusedNode(t *testing.T) {
 
 // This test checks that a node that receives nothing cannot split the others by accusing one of them.
 func TestWrongEvidenceOfDeafNodeDoesNotSplitTheOthers(t *testing.T) {
-	forPatientRings(t, []int{3, 5}, 0, func(r *patientRing) {
+	forPatientRings(t, []int{3, 5}, func(r *patientRing) {
 		loseFor(r.cluster, time.Hour, 1, func(_, to int) bool { return to == r.all[0].index })
 		r.all[0].reportSilences(0, r.all[1].hasID)
 		r.expectRing(r.all[1:], r.lease())
@@ -234,7 +234,7 @@ func TestWrongEvidenceOfDeafNodeDoesNotSplitTheOthers(t *testing.T) {
 }
 
 func TestEvidenceAboutOneNodeLeavesAnotherItsWholeTolerance(t *testing.T) {
-	forPatientRings(t, []int{3, 5}, 0, func(r *patientRing) {
+	forPatientRings(t, []int{3, 5}, func(r *patientRing) {
 		pause := r.tolerance() - time.Second
 		r.all[0].crash()
 		r.pause(r.all[1], pause)
@@ -243,22 +243,8 @@ func TestEvidenceAboutOneNodeLeavesAnotherItsWholeTolerance(t *testing.T) {
 	})
 }
 
-// This test checks that both sides of a partition notice it at the same time if a member runs an older release, which
-// relies on that. Neither evidence nor the longer tolerance may apply.
-func TestRingWithOlderReleaseKeepsItsTimeouts(t *testing.T) {
-	forPatientRings(t, []int{2, 3}, 1, func(r *patientRing) {
-		for _, n := range r.all {
-			n.reportSilences(0, anyNode)
-		}
-		r.isolate(r.all[0])
-		r.expectNoLoss(r.link.NodeLimit - 500*time.Millisecond)
-		r.expectRing(r.all[1:], r.link.NodeLimit+500*time.Millisecond)
-		r.expectRing(r.all[:1], r.link.NodeLimit+500*time.Millisecond)
-	})
-}
-
 // newEvidenceScenario returns a random scenario in which the nodes report evidence about silent members at random.
-// Most of that evidence is wrong or late. In a quarter of the scenarios, node 1 runs an older release.
+// Most of that evidence is wrong or late.
 func newEvidenceScenario(seed uint64) *scenario {
 	s, w := newScenario(seed), sim.New(seed^0xe71d)
 	s.nodes, s.cabling, s.evidence, s.bigBody = 2+w.Rand().IntN(4), nil, 0, false
@@ -269,9 +255,6 @@ func newEvidenceScenario(seed uint64) *scenario {
 	s.chaos, s.every, s.load = 12*s.cfg.Token, s.cfg.Token/2, 4*s.load
 	s.drift = min(s.drift, maxDriftWithLease)
 	s.on["partition"], s.on["pause"] = true, true
-	if seed%4 == 0 {
-		s.olderNode = 1
-	}
 	if seed%3 == 0 { // As with the default timers, there is no long tolerance.
 		s.link.Tolerance = 0
 	}

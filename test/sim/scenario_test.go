@@ -45,7 +45,6 @@ type scenario struct {
 	on                      map[string]bool
 	every                   time.Duration // mean time between two faults
 	usesEvidence            bool          // see newEvidenceScenario
-	olderNode               messaging.NodeID
 }
 
 var faultNames = []string{
@@ -195,7 +194,7 @@ func (s *scenario) play() (*cluster, result) {
 	c.grouped, c.sealed, c.record, c.link = s.grouped, s.sealed, s.record, s.link
 	c.diskDelay, c.digests, c.corruptUntil = s.diskDelay, s.digests, s.corruptionEnd()
 	if s.usesEvidence {
-		c.usesEvidence, c.olderNode = true, s.olderNode
+		c.usesEvidence = true
 		c.onStart = func(n *node) {
 			n.reportSilences(c.w.Between(0, s.cfg.Token), func(messaging.NodeID) bool { return c.w.Chance(0.7) })
 		}

@@ -312,8 +312,8 @@ func (l *Links) Refused(peer messaging.NodeID, n int) []link.Action {
 }
 
 // SetMembers calls [link.Core.SetMembers] and records the call.
-func (l *Links) SetMembers(members []messaging.NodeID, isUniform bool) {
-	recordVoidCall(l.t, l.t.now(), "links.SetMembers", func() { l.Core.SetMembers(members, isUniform) }, members, isUniform)
+func (l *Links) SetMembers(members []messaging.NodeID) {
+	recordVoidCall(l.t, l.t.now(), "links.SetMembers", func() { l.Core.SetMembers(members) }, members)
 }
 
 // Gone calls [link.Core.Gone] and records the call.
