@@ -50,8 +50,7 @@ const OpDeleteAttrs Op = "cib_delete_attrs"
 //
 // The change takes effect only if two conditions hold. First, the configuration must still have the version
 // [Request.Base]. Second, the cluster must be certain that no acknowledged write is missing from this version.
-// Otherwise the request fails with CodeOld. A daemon from an older release refuses the operation with CodeUsage. After
-// either error, the client must send OpSync, read the CIB again and use OpModify.
+// Otherwise the request fails with CodeOld. The client must then send OpSync, read the CIB again and use OpModify.
 const OpModifyIfCurrent Op = "cib_modify_if_current"
 
 // A Request asks for one operation on the CIB. It is applied by every replica
@@ -86,7 +85,7 @@ type Request struct {
 	// A write that is sent again with the same ID, to any node, is applied only once. The
 	// retry returns the result of the first attempt, but omits output that exceeds 16 KiB.
 	// The cluster remembers the latest 4096 IDs, as long as at least one replica keeps
-	// running and all nodes run a release that supports IDs.
+	// running.
 	ID string
 	// HeldOnly makes a write return without waiting for any disk. The write is acknowledged as soon as a
 	// majority of the replicas have applied it in memory.
@@ -102,8 +101,7 @@ type Request struct {
 	Base *Version
 	// AnyDisks lets a configuration change succeed although this node cannot store it, if enough other nodes can. After
 	// 3 s, the change no longer waits for any disk that it can do without. The flag is meant for resource agents,
-	// which cannot turn to another node as an administrator can. It has no effect on the
-	// acknowledgement while a release without terms is in the cluster.
+	// which cannot turn to another node as an administrator can.
 	AnyDisks bool
 }
 
@@ -224,8 +222,7 @@ type AttrUpdate struct {
 	// ID deduplicates retries like Request.ID, so that "value++" increments only once.
 	ID string
 	// IfDC makes the update of a transient attribute conditional on which node is the DC. If IfDC is set and
-	// differs from the node ID in dc-uuid, the update fails with CodeOld. The field is ignored while any node runs
-	// a release that does not support it.
+	// differs from the node ID in dc-uuid, the update fails with CodeOld.
 	IfDC string
 	// NoWait limits how long the update of a transient attribute waits for the other nodes. If they have not answered
 	// after a second, the call succeeds, and the update stays queued in order. It is meant for resource agents, whose

@@ -121,7 +121,7 @@ func (c *checker) checkController(n *status.Node) {
 	case !n.Online || n.Controller == 0:
 		c.reportDaemons(n.Name, []string{"crmd"})
 	case !c.Machines[0].Clock.IsZero() && len(c.Unchecked) == 0 && !c.has(Daemon, c.Machines[0].Node) && !c.isRingForming():
-		c.add(Unknown, Unchecked, []string{n.Name}, "%s gave no report, because one of its daemons is stuck or it runs the first release",
+		c.add(Unknown, Unchecked, []string{n.Name}, "%s gave no report, because one of its daemons is stuck",
 			n.Name).next("quorate check").On = n.Name
 	}
 }

@@ -82,7 +82,7 @@ func TestEachFaultOfAMachineGivesOneFinding(t *testing.T) {
 	}{
 		"nothing":              {func(machines) {}, ""},
 		"daemon":               {func(m machines) { m[2].Silent = []string{"lrmd"} }, "CRITICAL daemon node3: .*lrmd. Next, on node3: "},
-		"older release":        {func(m machines) { m[2] = machine.Report{Node: "node3", Failure: "old"} }, "UNKNOWN unchecked .*node3"},
+		"stuck daemon":         {func(m machines) { m[2] = machine.Report{Node: "node3", Failure: "old"} }, "UNKNOWN unchecked .*node3"},
 		"full disk":            {disk(machine.Disk{Size: 10 << 30}), "CRITICAL disk node2: .* is 100% full"},
 		"almost full disk":     {disk(machine.Disk{Size: 10 << 30, Free: 900 << 20}), "WARNING disk node2: .* is 91% full"},
 		"large disk":           {disk(machine.Disk{Size: 10 << 40, Free: 100 << 30}), ""},

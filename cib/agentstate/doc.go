@@ -7,7 +7,7 @@
 //
 // The rule depends only on names. A permanent node attribute or a cluster property is state if its name is one that
 // the common agents use, or if an agent has ever written that name in this cluster. The first part also covers
-// documents from Pacemaker and from older releases. For the second part, the tools that agents call use a
+// documents from Pacemaker and from ad9bb27 and before. For the second part, the tools that agents call use a
 // [Recording] store, which lists each further name in a cluster property set.
 //
 // Everything except [Recording] is pure.

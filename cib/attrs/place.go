@@ -270,7 +270,7 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 		}
 		id, p.Name = document.ID(nv), document.Get(nv, "name") // p might specify only the ID and not the name
 		document.Set(set, "id", document.ID(in))
-	} else if p.Set == "" && p.Scope == ScopeStatus { // replicas of all releases must choose the same set
+	} else if p.Set == "" && p.Scope == ScopeStatus { // the same set that [Table.Writes] chooses
 		document.Set(set, "id", HomeSet(root, p.owner(root), set.Tag, document.ID(set), true))
 	} else if p.Set == "" {
 		set = SetForNewPair(root, p.owner(root), set.Tag, document.ID(set), p.Name, p.Scope == ScopeNodes || p.Scope == ScopeUtilization)
@@ -283,7 +283,7 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	}
 	if id == "" {
 		id = SanitizeID(document.ID(set) + "-" + p.Name)
-		if p.Scope != ScopeStatus { // in the status section, new IDs must match those of the first release
+		if p.Scope != ScopeStatus { // IDs need not be unique in the status section
 			id = UnusedID(root, id)
 		}
 	}

@@ -29,19 +29,6 @@ func TestAttributeDeletionAffectsOnlyTheGivenNode(t *testing.T) {
 	}
 }
 
-// This test checks that AsOlderRelease removes the node_state elements from a request to delete attributes. Older
-// releases find the nvpair to delete by its ID and name, regardless of the node. While any replica runs an older
-// release, all replicas must search in that way.
-func TestDeleteRequestIsConvertedForOlderReleases(t *testing.T) {
-	got := AsOlderRelease(cib.Request{
-		Op: cib.OpDeleteAttrs, Section: "status",
-		Data: []byte(`<status><node_state id="1"><nvpair id="a" name="x"/></node_state><node_state id="2"><nvpair id="b" name="y"/></node_state></status>`),
-	})
-	if want := `<status><nvpair id="a" name="x"/><nvpair id="b" name="y"/></status>`; got.Op != cib.OpDelete || string(got.Data) != want {
-		t.Errorf("got %s of %s", got.Op, got.Data)
-	}
-}
-
 func TestExistingNodeEntryIsNotCreatedAgain(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="a"/></nodes></configuration></cib>`))
 	if err != nil {

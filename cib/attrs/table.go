@@ -76,14 +76,10 @@ type nameSummary struct {
 type Update struct {
 	cib.AttrUpdate
 	NodeID string
-	// The flag Old selects the behavior of the first Quorate release. It is set while any node runs that release.
-	// With this flag, each update causes a separate write, and an attribute's properties, such as Private, can
-	// differ from node to node.
-	Old bool `codec:"-"`
 }
 
 // An Effect lists what the caller must do for an update: apply the writes, and start the timers. When a
-// timer expires, the caller must call [Table.Flush] for its attribute.
+// timer expires, the caller must call [Table.Expire] for its attribute.
 type Effect struct {
 	Writes []cib.Request
 	Timers []Timer
@@ -97,9 +93,6 @@ type Timer struct {
 
 // Apply applies one update of transient attributes. It calls [Table.Take] and returns the writes that are due.
 func (t *Table) Apply(root *etree.Element, up Update) (Effect, error) {
-	if up.Old {
-		return t.applyOld(root, up)
-	}
 	timers, err := t.Take(root, up)
 	if err != nil {
 		return Effect{}, err
@@ -176,20 +169,6 @@ func (t *Table) Names(root *etree.Element, up Update) ([]string, error) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names), nil
-}
-
-// Flush returns the CIB requests that write the pending values of an attribute, or of all
-// attributes if name is "".
-func (t *Table) Flush(root *etree.Element, name string) []cib.Request {
-	var writes []cib.Request
-	for _, e := range t.Entries() {
-		if e.Pending && (name == "" || e.Name == name) {
-			writes = append(writes, writeRequests(root, e)...)
-			e.Pending = false
-			t.storeIfNeeded(e)
-		}
-	}
-	return writes
 }
 
 // Pending reports whether any value is waiting to be written.

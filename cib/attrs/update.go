@@ -127,8 +127,7 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 		// Do not start a dampening timer. The attribute's next update would share that timer, and would be written too
 		// early.
 		//
-		// Still store the deletion in the table, because older releases do so and all replicas must have the same
-		// table.
+		// Still store the deletion in the table, because ad9bb27 does so and all replicas must have the same table.
 		next.Pending = true
 		t.put(next)
 		return Timer{}, nil
@@ -270,21 +269,10 @@ func (t *Table) Due() []Entry {
 // values and one for all deletions. The requests identify each attribute's node, because different
 // nodes may use the same IDs for their sets and nvpairs.
 func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
-	return t.writes(root, list, false)
-}
-
-// WritesAsOlderRelease is like [Table.Writes], but chooses IDs as older releases do: a new nvpair gets its default
-// ID even if that ID is already in use. While any replica runs an older release, all replicas must use this
-// method.
-func (t *Table) WritesAsOlderRelease(root *etree.Element, list []Entry) []cib.Request {
-	return t.writes(root, list, true)
-}
-
-func (t *Table) writes(root *etree.Element, list []Entry, reusesIDs bool) []cib.Request {
 	t.init()
 	w := writeBuilder{
 		set: document.New("status"), gone: document.New("status"),
-		sets: map[string]*etree.Element{}, newIDs: map[[2]string]bool{}, reusesIDs: reusesIDs,
+		sets: map[string]*etree.Element{}, newIDs: map[[2]string]bool{},
 	}
 	for _, e := range list {
 		index := t.attrIndex.node(root, e.NodeID)
@@ -326,13 +314,12 @@ type writeBuilder struct {
 	set, gone *etree.Element
 	sets      map[string]*etree.Element // the sets created so far, by node, tag and ID
 	newIDs    map[[2]string]bool        // the node and ID of each nvpair created so far
-	reusesIDs bool                      // see [Table.WritesAsOlderRelease]
 }
 
 // newID returns the ID for a new nvpair.
 func (w *writeBuilder) newID(e Entry, setID string, index *nodeIndex) string {
 	id := firstFreeID(SanitizeID(setID+"-"+e.Name), func(id string) bool {
-		return !w.reusesIDs && (index.hasID(id) || w.newIDs[[2]string{e.NodeID, id}])
+		return index.hasID(id) || w.newIDs[[2]string{e.NodeID, id}]
 	})
 	w.newIDs[[2]string{e.NodeID, id}] = true
 	return id

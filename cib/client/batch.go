@@ -30,8 +30,6 @@ type updateBatcher struct {
 	mu    sync.Mutex
 	calls int             // guarded by mu
 	wait  []*queuedUpdate // guarded by mu
-	// unbatched is set if the daemon is too old to accept batches.
-	unbatched bool // guarded by mu
 }
 
 type queuedUpdate struct {
@@ -43,7 +41,7 @@ type queuedUpdate struct {
 func (c *Client) sendOrQueue(ctx context.Context, up *cibv1.SetAttrRequest) error {
 	g := c.batcher
 	g.mu.Lock()
-	if g.unbatched || g.calls < maxCalls {
+	if g.calls < maxCalls {
 		g.calls++
 		g.mu.Unlock()
 		defer c.sendQueued()
@@ -107,12 +105,6 @@ func (c *Client) sendBatch(list []*queuedUpdate) {
 	}
 	var daemon peer.Peer
 	resp, err := c.api.SetAttrs(context.Background(), req, grpc.Peer(&daemon))
-	// An older daemon answers an unknown method with "permission denied" or
-	// "unimplemented".
-	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {
-		c.sendSeparately(list)
-		return
-	}
 	if err == nil && len(resp.GetAnswers()) != len(list) {
 		err = status.Errorf(codes.Internal, "cibd returned %d results for %d attribute updates; "+
 			"expected one result for each update", len(resp.GetAnswers()), len(list))
@@ -123,15 +115,5 @@ func (c *Client) sendBatch(list []*queuedUpdate) {
 			continue
 		}
 		w.answer <- refusalError(resp.GetAnswers()[i])
-	}
-}
-
-// sendSeparately sends the updates one by one and disables batching for this connection.
-func (c *Client) sendSeparately(list []*queuedUpdate) {
-	c.batcher.mu.Lock()
-	c.batcher.unbatched = true
-	c.batcher.mu.Unlock()
-	for _, w := range list {
-		go func() { w.answer <- c.setAttr(context.Background(), w.up) }()
 	}
 }

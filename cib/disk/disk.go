@@ -284,7 +284,7 @@ func (s *Store) backupPath(n int) string { return filepath.Join(s.dir, fmt.Sprin
 
 // removeTempFiles removes the temporary files of interrupted writes.
 func (s *Store) removeTempFiles() {
-	left, err := filepath.Glob(filepath.Join(s.dir, ".cib.xml.*"))
+	left, err := filepath.Glob(filepath.Join(s.dir, ".cib.xml*"))
 	if err != nil {
 		return
 	}
@@ -375,8 +375,7 @@ func (s *Store) AddMarked(versions ...Marked) error {
 	s.pendingBytes += len(records)
 	if mark != newest.Mark {
 		// The newest version differs from the previous one only in its metadata (the [Mark]). Store that version
-		// by rewriting cib.xml, because older releases cannot read a log record that leaves the document
-		// unchanged.
+		// by rewriting cib.xml, because each log record must change the document.
 		return s.save(newest)
 	}
 	if s.log.size >= s.log.maxSize && s.Settle() == nil { // a failure is not urgent, because the changes are in the log

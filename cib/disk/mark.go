@@ -12,9 +12,8 @@ import (
 )
 
 // A Mark is metadata, in the form of text, that the caller stores atomically with a document. The mark is kept in
-// an XML comment in cib.xml and in attributes of the log records. Older releases and Pacemaker ignore the mark. A
-// document loses its mark when an older release or Pacemaker changes the document, or when the document is edited
-// by hand.
+// an XML comment in cib.xml and in attributes of the log records. Pacemaker and the releases before ad9bb27 ignore
+// the mark. A document loses its mark when one of those changes the document, or when the document is edited by hand.
 //
 // Base and Head must each be a single line and must not contain "--". They must be both empty or both non-empty.
 type Mark struct {

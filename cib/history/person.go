@@ -17,7 +17,7 @@ import (
 
 // LastByPerson returns the version and the client of the newest change that a person made, or of the rollback of such a
 // change. It skips the writes of controllers and agents, confirmations, and changes to nothing but the state of agents,
-// because older releases do not record whether the writer is an agent. It returns [ErrUnknown] if there is no such change.
+// because logs from ad9bb27 do not record whether the writer is an agent. It returns [ErrUnknown] if there is no such change.
 func LastByPerson(now *etree.Element, changes Changes) (version cib.Version, client string, err error) {
 	state := agentstate.Of(now)
 	configuration := func(root *etree.Element) *etree.Element {

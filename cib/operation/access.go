@@ -34,7 +34,7 @@ func View(root *etree.Element, u acl.User) (*etree.Element, error) {
 // make the resulting changes.
 func (w *writer) runWithACLs() error {
 	rules, bound := acl.Of(w.old, acl.User{Name: w.req.User, Groups: w.req.Groups})
-	if !bound || w.meta.Decided {
+	if !bound {
 		return w.run()
 	}
 	real := w.old

@@ -21,8 +21,7 @@ import (
 // that are already in the document remain allowed.
 //
 // The check runs only on the node that receives the write from the client. It must not run later, when each replica
-// applies the write, because the replicas could then diverge. Older releases accept any agent name, as the schemas do.
-// Replicas that run an older release would therefore apply a write that the newer replicas refuse.
+// applies the write, because the replicas could then diverge. Replicas of ad9bb27 do not repeat it.
 func CheckAgents(root *etree.Element, req cib.Request) error {
 	if req.Op == cib.OpDelete || !bytes.Contains(req.Data, []byte("<primitive")) && !bytes.Contains(req.Data, []byte("<template")) {
 		return nil

@@ -12,8 +12,8 @@
 // and any other change increments num_updates. cib-last-written and the update-* attributes record who last
 // changed the configuration.
 //
-// A refused request returns a [cib.Error] with Pacemaker's code and wording. The text of these errors is part of the
-// replicated state: the replicas remember it and include it in the digests that they compare. If two releases word an
-// error differently, their replicas appear to have diverged and must synchronize. This also applies to errors from
-// the packages document, patch, schema, xpath and attrs.
+// A refused request returns a [cib.Error] with Pacemaker's code and wording. While the cluster includes ad9bb27,
+// the text of these errors is part of the replicated state: the replicas include it in the digests that they compare. If
+// this release words an error differently, the replicas appear to have diverged and must synchronize. This also applies
+// to errors from the packages document, patch, schema, xpath and attrs.
 package operation

@@ -27,7 +27,7 @@ func (w *writer) create() error {
 	}
 	parent := w.draft.Edit(w.section())
 	for _, item := range w.items(in) {
-		if w.findChild(parent, item) != nil {
+		if findChild(parent, item) != nil {
 			return &cib.Error{
 				Code:   cib.CodeExists,
 				Op:     w.req.Op,
@@ -110,7 +110,7 @@ func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in 
 			return from.Down(e)
 		}
 	}
-	return from.Search(withSameTag(in, w.withSameReference(fits)))
+	return from.Search(withSameTag(in, withSameReference(fits)))
 }
 
 // withSameTag wraps a predicate, so that it matches only elements with the same tag as the
@@ -164,7 +164,7 @@ func (w *writer) merge(to document.Trail, in *etree.Element) {
 		return
 	}
 	for c := range document.Children(in, "") {
-		if target := w.findChild(now(), c); target != nil {
+		if target := findChild(now(), c); target != nil {
 			w.merge(to.Down(target), c)
 		} else {
 			add(w.draft.Edit(to), c)
@@ -176,7 +176,7 @@ func (w *writer) merge(to document.Trail, in *etree.Element) {
 func (w *writer) mergeMany(to document.Trail, in *etree.Element, there *childIndex) {
 	for c := range document.Children(in, "") {
 		target := there.find(c)
-		if w.matchesByReference(c) && !isOnlyChildOfItsKind(in, c) {
+		if isReference(c) && !isOnlyChildOfItsKind(in, c) {
 			target = there.findReference(c)
 		}
 		if target != nil {
@@ -411,7 +411,7 @@ func (w *writer) erase() error {
 func (w *writer) upgrade() error {
 	with := document.Get(w.root, "validate-with")
 	to := schema.Target(with)
-	if with == to || w.isLegacyMode() && to != schema.Latest() {
+	if with == to {
 		return nil
 	}
 	if with == "none" {
@@ -433,12 +433,12 @@ func (w *writer) patch() error {
 	if w.data == nil {
 		return w.refuse(cib.CodeSoftware, msgInvalid+": the request has no patchset")
 	}
-	if !w.meta.OlderRelease && patch.CheckEpochs(w.root, w.data) != nil {
+	if patch.CheckEpochs(w.root, w.data) != nil {
 		return w.refuse(cib.CodeOld, msgOld)
 	}
 	next := document.Clone(w.root)
 	var unseen map[etree.Token]bool
-	if w.guard != nil && !w.meta.OlderRelease { // Older releases also count the children that ACLs hide from the user.
+	if w.guard != nil {
 		unseen = w.guard.Unseen(next)
 	}
 	next, err := patch.ApplyAround(next, w.data, unseen)
@@ -452,7 +452,7 @@ func (w *writer) patch() error {
 		return w.refuse(cib.CodeError, msgDiff+": "+err.Error())
 	}
 	_, _, _, hasTarget := patch.Target(w.data)
-	if !hasTarget && w.meta.KeepStatus && !w.meta.OlderRelease {
+	if !hasTarget && w.meta.KeepStatus {
 		// A patchset cannot change just one attribute of the root element: applying the patchset overwrites all of
 		// them, possibly with outdated values. Restore the attributes that the cluster itself maintains.
 		w.keepAttrs(next, clusterAttrs...)

@@ -28,14 +28,6 @@ type Meta struct {
 	// File is set if the document is a standalone file instead of the live CIB. The attributes that record
 	// the last writer are then left unchanged.
 	File bool
-	// The flag Decided means that the sending node has already checked the ACLs, so the replicas apply the write
-	// without checking them. Older releases never check ACLs when they apply a write, so the flag is set while any node
-	// runs such a release.
-	Decided bool
-	// OlderRelease is set while any replica runs a Quorate release from before patch.CheckEpochs was introduced. The
-	// newer replicas then imitate that release when they apply a patchset or look up an element by its id-ref
-	// attribute. As a result, all replicas compute the same document.
-	OlderRelease bool `codec:"-"`
 }
 
 // WrittenLayout is the time.Format layout of cib-last-written.
@@ -90,7 +82,7 @@ func (w *writer) write() (Outcome, error) {
 
 // edit makes the requested change in a draft of the document, without validating the result.
 func (w *writer) edit() error {
-	if w.req.Op == cib.OpModifyIfCurrent && !w.meta.OlderRelease { // older releases refuse this operation
+	if w.req.Op == cib.OpModifyIfCurrent {
 		base, now := w.req.Base, VersionOf(w.old)
 		if base == nil || base.AdminEpoch != now.AdminEpoch || base.Epoch != now.Epoch {
 			return w.refuse(cib.CodeOld, msgOld)
@@ -100,7 +92,7 @@ func (w *writer) edit() error {
 	w.startDraft(w.old)
 	if len(w.req.Data) > 0 {
 		read := document.Parse
-		if !w.meta.File { // replicas of the first release accept only UTF-8
+		if !w.meta.File { // replicas of ad9bb27 accept only UTF-8
 			read = func(data []byte) (*etree.Element, error) {
 				return document.ParseString(string(data), document.DefaultLimits())
 			}
@@ -164,12 +156,6 @@ func (w *writer) run() error {
 	return w.refuse(cib.CodeUsage, fmt.Sprintf("Operation %q is not supported", w.req.Op))
 }
 
-// isLegacyMode reports whether any replica runs one of the earliest Quorate releases. Those releases do not check
-// ACLs when they apply a write (see [Meta.Decided]). In legacy mode, every replica must imitate those releases in
-// three ways. It never adds the validate-with attribute, it always sets the update-* attributes, and it does not
-// upgrade the schema beyond [schema.Latest].
-func (w *writer) isLegacyMode() bool { return w.meta.Decided }
-
 func (w *writer) refuse(code cib.Code, msg string) error {
 	return &cib.Error{Code: code, Op: w.req.Op, Msg: msg}
 }
@@ -231,7 +217,7 @@ func (w *writer) finish() (Outcome, error) {
 	if !config && !w.versioned && document.Equal(w.old, w.root) {
 		return w.outcome(w.old, false, false), nil
 	}
-	if _, ok := document.Lookup(w.old, "validate-with"); !ok && !w.isLegacyMode() {
+	if _, ok := document.Lookup(w.old, "validate-with"); !ok {
 		document.Set(w.root, "validate-with", schema.Of(w.root)) // a saved CIB may lack validate-with
 	}
 	w.incrementVersions(config)
@@ -343,7 +329,7 @@ func (w *writer) incrementVersions(config bool) {
 	case config:
 		e, n = e+1, 0
 	case !w.meta.File && (a != oa || e != oe):
-		// The write has set an epoch itself. Reset num_updates in the live CIB, as older releases do. In a standalone
+		// The write has set an epoch itself. Reset num_updates in the live CIB, as ad9bb27 does. In a standalone
 		// file, num_updates is incremented instead, as in Pacemaker.
 		n = 0
 	default:
@@ -362,7 +348,7 @@ func (w *writer) recordLastWriter() {
 		{"update-client", w.meta.Client},
 		{"update-user", w.meta.User},
 	} {
-		if kv[1] == "" || !w.isLegacyMode() && !schema.Signs(document.Get(w.root, "validate-with"), kv[0]) {
+		if kv[1] == "" || !schema.Signs(document.Get(w.root, "validate-with"), kv[0]) {
 			document.Unset(w.root, kv[0])
 			continue
 		}

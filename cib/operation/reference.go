@@ -27,12 +27,12 @@ func referenceKeyOf(e *etree.Element) (referenceKey, bool) {
 	return referenceKey{tag: e.Tag, target: target}, true
 }
 
-// matchesByReference reports whether an element from a request must be looked up in the document by its
+// isReference reports whether an element from a request must be looked up in the document by its
 // [referenceKey]. If the result is false, an element without an id matches the first element in the document that
 // has the same tag.
-func (w *writer) matchesByReference(item *etree.Element) bool {
+func isReference(item *etree.Element) bool {
 	_, ok := referenceKeyOf(item)
-	return ok && !w.meta.OlderRelease
+	return ok
 }
 
 // isOnlyChildOfItsKind reports whether the schema allows at most one element with the item's tag below parent. In
@@ -42,8 +42,8 @@ func isOnlyChildOfItsKind(parent, item *etree.Element) bool {
 }
 
 // findChild returns the child of parent that matches an element from a request, or nil.
-func (w *writer) findChild(parent, item *etree.Element) *etree.Element {
-	if !w.matchesByReference(item) || isOnlyChildOfItsKind(parent, item) {
+func findChild(parent, item *etree.Element) *etree.Element {
+	if !isReference(item) || isOnlyChildOfItsKind(parent, item) {
 		return find(parent, item)
 	}
 	for c := range document.Children(parent, item.Tag) {
@@ -57,9 +57,9 @@ func (w *writer) findChild(parent, item *etree.Element) *etree.Element {
 // withSameReference returns a stricter version of the predicate fits, which compares an element of the document
 // with an element of the request. If the request's element is a reference (id-ref), the new predicate also
 // requires both elements to have the same [referenceKey].
-func (w *writer) withSameReference(fits func(e, in *etree.Element) bool) func(e, in *etree.Element) bool {
+func withSameReference(fits func(e, in *etree.Element) bool) func(e, in *etree.Element) bool {
 	return func(e, in *etree.Element) bool {
-		return fits(e, in) && (!w.matchesByReference(in) || sameReference(e, in))
+		return fits(e, in) && (!isReference(in) || sameReference(e, in))
 	}
 }
 

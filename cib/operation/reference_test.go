@@ -22,7 +22,6 @@ func TestModifyDistinguishesElementsByIDRef(t *testing.T) {
 	set := func(pairs string) string { return `<instance_attributes id="s">` + pairs + `</instance_attributes>` }
 	for _, tc := range []struct {
 		have, data, want string
-		older            bool
 	}{
 		{have: a + b, data: a + b, want: a + b},
 		{have: a, data: b, want: a + b},
@@ -31,16 +30,12 @@ func TestModifyDistinguishesElementsByIDRef(t *testing.T) {
 		{have: own, data: a, want: own + a},
 		{have: alias + other, data: alias + other + a, want: alias + other + a},
 		{have: own + alias + a, data: own + alias + a + b + other, want: own + alias + a + b + other}, // uses the index
-		// Older releases ignore id-ref when they look up an element, and take the first element with the right tag. In
-		// a cluster with such a release, the request's elements a and b both match the first element of the document.
-		// Element b is applied last, so the first element becomes b.
-		{have: a + b, data: a + b, want: b + b, older: true},
 	} {
 		root, err := document.Parse([]byte(`<cib validate-with="none"><configuration>` + set(tc.have) + `</configuration></cib>`))
 		if err != nil {
 			t.Fatal(err)
 		}
-		out, err := Apply(root, cib.Request{Op: cib.OpModify, Data: []byte(set(tc.data))}, Meta{OlderRelease: tc.older})
+		out, err := Apply(root, cib.Request{Op: cib.OpModify, Data: []byte(set(tc.data))}, Meta{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -44,25 +44,19 @@ func TestLiveCIBAcceptsOnlyUTF8(t *testing.T) {
 		t.Errorf("file: %v", err)
 	}
 	if _, err := Apply(document.Empty(""), req, meta()); err == nil {
-		t.Error("the live CIB accepted a Latin-1 request, which replicas of the first release would refuse")
+		t.Error("the live CIB accepted a Latin-1 request, which replicas of ad9bb27 would refuse")
 	}
 }
 
-// This test checks that writes in legacy mode have the same results as in the earliest Quorate releases. During a
-// rolling upgrade, every replica must apply a write in the same way as the replica that runs the oldest release.
-func TestLegacyModeBehavesLikeEarliestReleases(t *testing.T) {
+func TestWritesWorkUnderMissingAndOldSchemas(t *testing.T) {
 	add := cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(`<primitive id="a" class="lsb" type="x"/>`)}
 	for with, req := range map[string]cib.Request{"": add, "pacemaker-1.0": add, "pacemaker-3.10": {Op: cib.OpUpgrade}} {
 		root := document.Empty(with)
 		if with == "" {
 			document.Unset(root, "validate-with")
 		}
-		for _, legacy := range []bool{false, true} {
-			m := meta()
-			m.Decided = legacy
-			if out, err := Apply(root, req, m); (err == nil && out.Changed) == legacy {
-				t.Errorf("schema %q, with members of the first releases %t: changed=%t, %v", with, legacy, out.Changed, err)
-			}
+		if out, err := Apply(root, req, meta()); err != nil || !out.Changed {
+			t.Errorf("schema %q: changed=%t, %v", with, out.Changed, err)
 		}
 	}
 }

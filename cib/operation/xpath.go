@@ -45,7 +45,7 @@ func (w *writer) applyToXPath() error {
 	case cib.OpModify:
 		into := target // the selected element's id-ref need not match, because the request may change it
 		if !withSameTag(w.data, sameIdentity)(target.End()) {
-			into = target.Search(withSameTag(w.data, w.withSameReference(sameIdentity)))
+			into = target.Search(withSameTag(w.data, withSameReference(sameIdentity)))
 		}
 		if into == nil {
 			return w.refuse(cib.CodeNoSuch, msgNoSuch)

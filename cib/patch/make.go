@@ -60,7 +60,7 @@ func WithoutVersions(diff *etree.Element) {
 // IgnoreStatusVersion modifies a patchset so that it stays valid when the status section
 // changes, but becomes invalid when the configuration changes. It removes the patchset's
 // source and target versions, and stores the admin_epoch and epoch of root in their place.
-// Only [CheckEpochs] checks these two numbers; [Apply] and older releases ignore them.
+// Only [CheckEpochs] checks these two numbers; [Apply] ignores them.
 func IgnoreStatusVersion(diff, root *etree.Element) {
 	WithoutVersions(diff)
 	admin, epoch, _ := document.Versions(root)

@@ -9,14 +9,8 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/attrs"
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
 )
-
-// versionACLChecks is the first protocol version in which every replica checks the ACLs when it applies
-// a write. In older versions, only the sending replica checks them, against the document that it has at
-// the time of sending. The other members apply whatever they receive.
-const versionACLChecks = 3
 
 // checkAccess returns an error if the ACLs deny a new request. It does not check a retry
 // of a request that was already applied, because the retry only returns the result of the
@@ -49,20 +43,9 @@ func (c *Core) checkWriteAccess(req cib.Request, meta operation.Meta) error {
 	if _, bound := acl.Of(c.root, acl.User{Name: req.User, Groups: req.Groups}); !bound {
 		return nil
 	}
-	meta.KeepStatus, meta.Decided, meta.OlderRelease = true, false, !c.hasTerms()
-	out, err := operation.Apply(c.root, req, meta)
-	if isACLError(err) {
+	meta.KeepStatus = true
+	if _, err := operation.Apply(c.root, req, meta); isACLError(err) {
 		return err
-	}
-	if err != nil || c.negotiated.version >= versionACLChecks {
-		return nil
-	}
-	// The group includes an older release, so check that both releases get the same result, and deny the write if they
-	// do not. The results can differ because of ACLs. The current release applies the write to a copy of the document
-	// in which the values hidden from the user are masked. Older releases apply the write to the real document.
-	meta.Decided = true
-	if raw, err := operation.Apply(c.root, req, meta); err != nil || !document.Equal(raw.Root, out.Root) {
-		return &cib.Error{Code: cib.CodeNoPriv, Op: req.Op, Msg: "Permission denied"}
 	}
 	return nil
 }

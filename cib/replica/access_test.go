@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/messaging"
-	"github.com/quorate/quorate/messaging/protocol"
 )
 
 // enableACLs returns a request that enables ACLs and lets user "u" read the whole CIB. The argument kind, such as
@@ -84,29 +83,6 @@ func TestEveryReplicaChecksACLs(t *testing.T) {
 	}) {
 		t.Errorf("the log does not say why: %v", r.notices)
 	}
-}
-
-// This test checks that the sender of a write enforces the ACLs when the group includes the first Quorate release.
-// The receivers must not check the ACLs in such a group, because the first release applies every write that it
-// receives.
-func TestOldProtocolChecksACLsOnlyOnSender(t *testing.T) {
-	r, all := newGroupWithVersions(t,
-		protocol.Range{Oldest: Oldest, Newest: Newest},
-		protocol.Range{Oldest: Oldest, Newest: Newest},
-		protocol.Range{Oldest: 1, Newest: 1})
-	r.step(1, &Write{ID: 1, Req: enableACLs("write")})
-	r.deliverAll(all...)
-	r.asU(2, 2, "a")
-	r.deliverAll(all...)
-	r.step(1, &Write{ID: 3, Req: enableACLs("read")})
-	r.deliverAll(all...)
-	r.asU(2, 4, "b")
-	r.setAsU(2, 5, cib.AttrUpdate{Name: "standby", Value: "on"})
-	r.deliverAll(all...)
-	if !r.answered(2) || r.answers[2] != nil || !isDenied(r.answers[4]) || !isDenied(r.answers[5]) {
-		t.Errorf("allowed: %v, denied: %v, %v", r.answers[2], r.answers[4], r.answers[5])
-	}
-	r.agree()
 }
 
 func TestAttributeUpdatesAreCheckedAgainstACLs(t *testing.T) {

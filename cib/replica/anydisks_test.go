@@ -21,7 +21,7 @@ func TestWriteFromNodeWithFailedDiskNeedsEnoughOtherDisks(t *testing.T) {
 		"the only disk":            {1, 1, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, c.nodes, nil)
+			w := newRunningCluster(t, c.nodes)
 			w.quiet, w.anyDisks = true, c.anyDisks
 			for _, n := range w.nodes[:c.failed] {
 				n.diskFails = true
@@ -54,7 +54,7 @@ func TestWriteWithAnyDisksSkipsOnlyHungDisksThatItCanDoWithout(t *testing.T) {
 		"both disks":             {2, []int{0, 1}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, c.nodes, nil)
+			w := newRunningCluster(t, c.nodes)
 			w.quiet, w.anyDisks = true, true
 			first := w.nodes[0]
 			w.createResource(first)

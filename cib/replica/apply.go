@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/messaging"
 )
@@ -68,7 +67,7 @@ func (c *Core) deliverInGroup(from messaging.MemberID, m message) {
 		c.onEcho(from, m)
 	case kindAsk:
 		if from != c.self {
-			c.wantEcho(c.hasTerms())
+			c.wantEcho(true)
 			c.wantEcho(false)
 		}
 	case kindRing:
@@ -91,13 +90,6 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 			c.batchInFlight = 0
 		}
 	}
-	if m.Kind == kindAttrs && c.negotiated.version < versionBatchedAttrs {
-		if o != nil { // all members skip the batch, because older releases cannot decode it
-			delete(c.ops, o.seq)
-			c.resubmitSeparately(o.updates, o.seq)
-		}
-		return
-	}
 	c.applied++
 	c.changes++
 	res, eff, err := c.applyOnce(from, &m, o)
@@ -115,17 +107,16 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	c.noteOutcome(from, &m, err)
 	durable := eff > affectsStatus
 	if from != c.self {
-		onDisk := durable && c.hasTerms()
-		if m.All || c.mustEcho(from, onDisk) {
-			c.wantEcho(onDisk)
+		if m.All || c.mustEcho(from, durable) {
+			c.wantEcho(durable)
 		}
 		return
 	}
 	if o != nil {
 		o.applied, o.pos, o.result, o.err = true, c.applied, res, cmp.Or(err, c.checkSync(&m))
 		if durable {
-			o.effect, o.persist, o.quorate = eff, c.persisted, (o.quorate || c.hadQuorum) && c.hasTerms()
-			o.unconfirmed = c.hasTerms() && !c.writesInTerm(c.self) && c.standingOf(c.self) != standingNone
+			o.effect, o.persist, o.quorate = eff, c.persisted, o.quorate || c.hadQuorum
+			o.unconfirmed = !c.writesInTerm(c.self) && c.standingOf(c.self) != standingNone
 		}
 		c.waits = append(c.waits, o)
 	}
@@ -136,7 +127,7 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 // returns the result of the first attempt. The argument o is the pending write if this replica sent the message,
 // and nil otherwise. If the message is a batch of attribute updates, the error of each update is stored in o.
 func (c *Core) applyOnce(from messaging.MemberID, m *message, o *pendingWrite) (cib.Result, effect, error) {
-	if c.negotiated.version >= versionBatchedAttrs && (m.Kind == kindAttr || m.Kind == kindAttrs) {
+	if m.Kind == kindAttr || m.Kind == kindAttrs {
 		errs := c.applyBatch(from, m.updates())
 		res := cib.Result{Version: operation.VersionOf(c.root)}
 		if m.Kind == kindAttr {
@@ -149,49 +140,26 @@ func (c *Core) applyOnce(from messaging.MemberID, m *message, o *pendingWrite) (
 		}
 		return res, affectsStatus, nil
 	}
+	if m.Kind == kindFlush {
+		c.flush(m.Name)
+		return cib.Result{Version: operation.VersionOf(c.root)}, affectsStatus, nil
+	}
+	m.Meta.KeepStatus = true
 	key := m.key()
-	if key == "" || c.negotiated.version < versionRequestIDs {
-		return c.execute(from, m)
+	if key == "" {
+		return c.executeWrite(from, m)
 	}
 	if a, again := c.results.byKey[key]; again {
 		return a.Result, a.effectOfRetry(m), a.error()
 	}
-	res, eff, err := c.execute(from, m)
+	res, eff, err := c.executeWrite(from, m)
 	c.results.put(cachedResult{Key: key, Result: res, Err: asError(err), Light: eff == affectsStatus}, c.negotiated.version)
 	return res, eff, err
-}
-
-// execute applies a write, an attribute update or a flush.
-func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, eff effect, err error) {
-	switch m.Kind {
-	case kindWrite:
-		m.Meta.KeepStatus, m.Meta.Decided = true, c.negotiated.version < versionACLChecks
-		m.Meta.OlderRelease = !c.hasTerms()
-		return c.executeWrite(from, m)
-	case kindAttr:
-		if c.negotiated.version >= versionACLChecks {
-			err = c.checkAttrAccess(*m.Attr)
-		}
-		if err == nil {
-			err = c.applyLegacyUpdate(from, *m.Attr)
-		}
-		res.Version = operation.VersionOf(c.root)
-	case kindFlush:
-		c.flush(m.Name)
-		res.Version = operation.VersionOf(c.root)
-	}
-	return res, affectsStatus, err
 }
 
 // flush writes the dampened values of an attribute, or of all attributes if name is "".
 func (c *Core) flush(name string) {
 	c.act(&StopTimer{Name: name}) // A leftover timer would shorten the delay of the next update.
-	if c.negotiated.version < versionBatchedAttrs {
-		if err := c.applyAttrWrites(c.table.Flush(c.root, name), ""); err != nil {
-			c.notice(1, "cannot write a dampened node attribute to the CIB", "name", name, "err", err)
-		}
-		return
-	}
 	c.table.Expire(name)
 	if failed := c.writeDue(); len(failed) > 0 {
 		c.notice(1, "cannot write some dampened node attributes to the CIB",
@@ -209,32 +177,12 @@ func (c *Core) restoreTimers() {
 	}
 }
 
-// applyLegacyUpdate applies an attribute update as the protocol versions before versionBatchedAttrs
-// do.
-func (c *Core) applyLegacyUpdate(from messaging.MemberID, up attrs.Update) error {
-	up.Old = true
-	eff, err := c.table.Apply(c.root, up)
-	if err != nil {
-		return updateError(err)
-	}
-	if from == c.self {
-		for _, t := range eff.Timers {
-			c.act(&StartTimer{Name: t.Name, After: t.After})
-		}
-	}
-	return c.applyAttrWrites(eff.Writes, up.User)
-}
-
 // applyAttrWrites applies the CIB writes that result from attribute updates, and
 // returns the first error.
-func (c *Core) applyAttrWrites(reqs []cib.Request, user string) error {
+func (c *Core) applyAttrWrites(reqs []cib.Request) error {
 	var first error
 	for _, req := range reqs {
-		if !c.hasTerms() {
-			req = attrs.AsOlderRelease(req)
-		}
-		meta := operation.Meta{Client: req.Client, User: user, KeepStatus: true, Decided: c.negotiated.version < versionACLChecks}
-		out, err := c.write(req, meta)
+		out, err := c.write(req, operation.Meta{Client: req.Client, KeepStatus: true})
 		if out.Config {
 			c.persist()
 		}

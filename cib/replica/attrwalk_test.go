@@ -32,7 +32,7 @@ func TestTransientAttributeSurvivesAnyTwoFaults(t *testing.T) {
 					continue // skip a known limitation: the node rejoins the majority while its replica is down
 				}
 				for _, value := range []string{"new", ""} {
-					w := newRunningCluster(t, 3, nil)
+					w := newRunningCluster(t, 3)
 					w.quiet = true
 					owner, want := w.nodes[0], "old"
 					w.setAttrOf(owner, owner, "score", want)

@@ -19,10 +19,6 @@ import (
 // accumulate for the next. A batch of hundreds of updates costs one message, one document change and one
 // notification.
 
-// versionBatchedAttrs is the protocol version that introduced batched updates. It also made an
-// attribute's properties the same on all nodes (see [attrs.Table.Take]).
-const versionBatchedAttrs = 4
-
 // Limits of one batch of updates. Updates that do not fit go into the next batch.
 const (
 	maxUpdates    = 512
@@ -79,50 +75,25 @@ func (m *message) updates() []attrs.Update {
 
 // submitUpdate accepts an attribute update from a client.
 func (c *Core) submitUpdate(id uint64, up attrs.Update) {
-	switch {
-	case up.Flush:
+	if up.Flush {
 		c.submit(id, message{Kind: kindFlush, Name: up.Name})
-	case c.mustSendUnbatched():
-		c.submitUnbatched(id, up)
-	default:
-		if err := c.checkAccess(&message{Kind: kindAttr, Attr: &up}); err != nil {
-			c.act(&Answer{ID: id, Err: err})
-			return
-		}
-		c.queuedUpdates = append(c.queuedUpdates, &pendingUpdate{id: id, up: up})
-		c.byID[id] = 0
-	}
-}
-
-// mustSendUnbatched reports whether this replica must send its attribute updates one by one. That is the case if
-// the group has excluded this replica, or has negotiated a protocol version that does not support batches.
-func (c *Core) mustSendUnbatched() bool {
-	return c.mode == ModeRefused || c.negotiated.version != 0 && c.negotiated.version < versionBatchedAttrs
-}
-
-// submitUnbatched sends one update in the unbatched form that older releases understand.
-func (c *Core) submitUnbatched(id uint64, up attrs.Update) {
-	if up.Utilization || up.DampenOnly && up.Pattern {
-		c.act(&Answer{ID: id, Err: &cib.Error{
-			Code: cib.CodeProtocol, Op: cib.OpModify, What: cib.OutcomeLater,
-			Msg: "Some nodes run a release that does not support this kind of update: upgrade them first",
-		}})
 		return
 	}
-	if up.DampenOnly {
-		have := c.table.List(c.root, up.Name, up.Node)
-		if len(have) == 0 {
-			c.act(&Answer{ID: id})
-			return
-		}
-		up.Value = have[0].Value
+	if err := c.checkAccess(&message{Kind: kindAttr, Attr: &up}); err != nil {
+		c.act(&Answer{ID: id, Err: err})
+		return
 	}
-	c.submit(id, message{Kind: kindAttr, Attr: &up, All: up.Everywhere})
+	c.queuedUpdates = append(c.queuedUpdates, &pendingUpdate{id: id, up: up})
+	c.byID[id] = 0
 }
 
 // sendBatch sends the queued updates as a batch, unless the previous batch is still in flight. The
-// updates also wait until a protocol version has been negotiated, because their form depends on it.
+// updates also wait for the group's first negotiation. Until then, a client that gives up can withdraw its update.
 func (c *Core) sendBatch() {
+	if c.mode == ModeRefused {
+		c.finishBatch(&pendingWrite{updates: c.queuedUpdates, err: c.excludedError()})
+		c.queuedUpdates = nil
+	}
 	for c.negotiated.version != 0 && c.batchInFlight == 0 && len(c.queuedUpdates) > 0 {
 		n, size := 0, 0
 		for n < min(len(c.queuedUpdates), maxUpdates) && size < maxUpdatesLen && (n == 0 || !c.queuedUpdates[n].up.Everywhere) {
@@ -136,10 +107,6 @@ func (c *Core) sendBatch() {
 		}
 		list := c.queuedUpdates[:n:n]
 		c.queuedUpdates = c.queuedUpdates[n:]
-		if c.mustSendUnbatched() {
-			c.resubmitSeparately(list, 0)
-			continue
-		}
 		c.seq++
 		m := message{Kind: kindAttrs, Proto: uint8(c.negotiated.version), Seq: c.seq, All: c.echoAll || list[0].up.Everywhere}
 		for _, a := range list {
@@ -149,17 +116,6 @@ func (c *Core) sendBatch() {
 		o := &pendingWrite{seq: c.seq, updates: list, body: encode(&m), all: list[0].up.Everywhere}
 		c.ops[o.seq], c.batchInFlight = o, o.seq
 		c.sendOp(o)
-	}
-}
-
-// resubmitSeparately resubmits the updates of a batch one by one. It is used when a node with an older
-// release has joined since the batch was made.
-func (c *Core) resubmitSeparately(list []*pendingUpdate, seq uint64) {
-	for _, a := range list {
-		if was, waits := c.byID[a.id]; waits && was == seq {
-			delete(c.byID, a.id)
-			c.submitUpdate(a.id, a.up)
-		}
 	}
 }
 
@@ -180,7 +136,7 @@ func (c *Core) applyBatch(from messaging.MemberID, list []attrs.Update) []error 
 				continue
 			}
 			first[key] = i
-			if c.hasTerms() && c.revisions[up.NodeID][up.Name].Increment == key {
+			if c.revisions[up.NodeID][up.Name].Increment == key {
 				continue
 			}
 		}
@@ -209,9 +165,7 @@ func (c *Core) applyToTable(from messaging.MemberID, up attrs.Update) error {
 	if err := c.checkAttrAccess(up); err != nil {
 		return err
 	}
-	// The IfDC field makes an update conditional on a given node being the DC. Check this condition only if every
-	// member supports the field. Older releases ignore the field, and all members must accept the same updates.
-	if up.IfDC != "" && c.hasTerms() && document.Get(c.root, "dc-uuid") != up.IfDC {
+	if up.IfDC != "" && document.Get(c.root, "dc-uuid") != up.IfDC {
 		return &cib.Error{Code: cib.CodeOld, Op: cib.OpModify, Msg: "The update comes from a node that is not the DC"}
 	}
 	names, _ := c.table.Names(c.root, up) // Ignore the error, because the call to Take below reports it.
@@ -270,11 +224,8 @@ func (n writeErrors) firstError(node string) error {
 // writeDue writes all attribute values that are due. It makes as few changes to the
 // document as possible.
 func (c *Core) writeDue() writeErrors {
-	due, writes := c.table.Due(), c.table.Writes
-	if !c.hasTerms() {
-		writes = c.table.WritesAsOlderRelease
-	}
-	err := c.applyAttrWrites(writes(c.root, due), "")
+	due := c.table.Due()
+	err := c.applyAttrWrites(c.table.Writes(c.root, due))
 	if err == nil {
 		return nil
 	}
@@ -284,7 +235,7 @@ func (c *Core) writeDue() writeErrors {
 		return failed
 	}
 	for _, e := range due { // write them one by one, so that one bad value does not block the others
-		if err := c.applyAttrWrites(writes(c.root, []attrs.Entry{e}), ""); err != nil {
+		if err := c.applyAttrWrites(c.table.Writes(c.root, []attrs.Entry{e})); err != nil {
 			failed[e.Key] = err
 		}
 	}

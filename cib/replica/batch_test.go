@@ -5,7 +5,6 @@ package replica
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/messaging"
-	"github.com/quorate/quorate/messaging/protocol"
 )
 
 // setAttr submits an update of an attribute of node 1.
@@ -62,32 +60,26 @@ func TestConcurrentAttributeUpdatesAreBatched(t *testing.T) {
 	}
 }
 
-// This test checks that each attribute update is applied exactly once if a node that runs the first Quorate
-// release joins while the updates are in flight.
-func TestUpdatesApplyOnceWhenAnOlderNodeJoins(t *testing.T) {
+// This test checks that each attribute update is applied exactly once if a node joins while the updates are in flight. One
+// update has the unbatched form, which ad9bb27 uses until its next synchronization if 8dd9f1e has been in the group.
+func TestUpdatesApplyOnceWhenANodeJoins(t *testing.T) {
 	r := newGroupOfThree(t)
+	up := cib.AttrUpdate{Node: "node1", Name: "count", Value: "value++"}
 	for i := range uint64(10) {
-		r.setAttr(1, 1+i, cib.AttrUpdate{Name: "count", Value: "value++"})
+		r.setAttr(1, 1+i, up)
 	}
-	r.setAttr(1, 11, cib.AttrUpdate{Name: "cpu", Value: "4", Utilization: true})
+	r.sent = append(r.sent, Deliver{From: member(2), Body: encode(&message{Kind: kindAttr, Attr: &attrs.Update{AttrUpdate: up, NodeID: "1"}})})
 	r.add(4, document.Empty(""))
-	r.cores[4].supported = protocol.Range{Oldest: 1, Newest: 1}
 	all := []messaging.NodeID{1, 2, 3, 4}
 	r.changeMembership(all, all[3:], nil)
 	r.deliverAll(all...)
-	if got := r.checkSameState(all...); got != "[{node1 count 10}]" {
+	if got := r.checkSameState(all...); got != "[{node1 count 11}]" {
 		t.Error(got)
 	}
 	for i := range uint64(10) {
 		if err, ok := r.answers[1+i]; err != nil || !ok {
 			t.Errorf("update %d: %v, %t", 1+i, err, ok)
 		}
-	}
-	if err := r.answers[11]; cib.OutcomeOf(err) != cib.OutcomeLater || !strings.Contains(fmt.Sprint(err), "upgrade") {
-		t.Errorf("a kind of update that the older release does not know: %v", err)
-	}
-	if slices.ContainsFunc(r.notices, func(s string) bool { return strings.Contains(s, "differ") }) {
-		t.Error(r.notices)
 	}
 }
 
@@ -153,23 +145,5 @@ func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 	r.deliverAll(1, 2, 3)
 	if got := r.checkSameState(1, 2, 3); r.answers[2] != nil || got != "[{node1 new 1}]" {
 		t.Errorf("with room: %v, %s", r.answers[2], got)
-	}
-}
-
-// This test checks that an attribute update does not add validate-with to the document while the group uses
-// protocol version 1. The first Quorate release changes nothing but the attribute, and newer releases must do the
-// same in a cluster that includes the first release.
-func TestOldProtocolDoesNotAddSchemaName(t *testing.T) {
-	root := document.Empty("")
-	document.Unset(root, "validate-with")
-	r := newTestGroup(t)
-	r.add(1, root)
-	r.cores[1].supported = protocol.Range{Oldest: 1, Newest: 1}
-	r.changeMembership([]messaging.NodeID{1}, []messaging.NodeID{1}, nil)
-	r.deliverAll(1)
-	r.setAttr(1, 1, cib.AttrUpdate{Name: "a", Value: "1"})
-	r.deliverAll(1)
-	if with, has := document.Lookup(r.cores[1].Root(), "validate-with"); has || r.checkSameState(1) != "[{node1 a 1}]" {
-		t.Errorf("validate-with=%q, attributes %s", with, r.checkSameState(1))
 	}
 }

@@ -66,7 +66,7 @@ func (c *Core) echoMatches(m message) bool {
 			return false
 		}
 	}
-	return !c.hasTerms() || !c.outcomes.differsAt(m.Pos, m.Sum)
+	return !c.outcomes.differsAt(m.Pos, m.Sum)
 }
 
 // onDivergence starts a synchronization after a member is found to have a different
@@ -74,13 +74,6 @@ func (c *Core) echoMatches(m message) bool {
 func (c *Core) onDivergence(from messaging.MemberID, pos uint64) {
 	if !c.resyncing {
 		c.notice(2, "replicas differ", "node", from.Node, "position", pos, "version", operation.VersionOf(c.root).String())
-	}
-	c.resync()
-}
-
-// resync asks the current group to synchronize, which makes the members compare their digests.
-func (c *Core) resync() {
-	if !c.resyncing {
 		c.resyncing = true
 		c.send(message{Kind: kindResync, Tag: c.tag})
 	}
@@ -93,16 +86,7 @@ func (c *Core) noteOutcome(from messaging.MemberID, m *message, err error) {
 	if c.applied%checkEvery == 0 {
 		c.checks = appendBounded(c.checks, digestSample{c.applied, c.digest()}, maxChecks)
 	}
-	if m.Kind != kindWrite || m.Meta.Client == controllerClient || len(c.members) == 1 {
-		return
-	}
-	switch {
-	case !c.hasTerms() && (err != nil || m.Req.XPath != ""):
-		// Compare the members' documents now, because an older release might have handled this write differently. That
-		// risk exists for failed writes and for writes that use XPath. Older releases send no checksums, so the
-		// difference would otherwise go unnoticed.
-		c.resync()
-	case m.Req.Section != "status" && (from == c.self || !c.hasTerms()):
+	if m.Kind == kindWrite && m.Meta.Client != controllerClient && m.Req.Section != "status" && from == c.self && len(c.members) > 1 {
 		c.compareIn = compareAfter
 	}
 }
@@ -113,12 +97,8 @@ func (c *Core) compareWhenQuiet() {
 		return
 	}
 	c.compareIn--
-	switch {
-	case c.compareIn > 0:
-	case c.hasTerms():
+	if c.compareIn == 0 {
 		c.send(message{Kind: kindCompare, Tag: c.tag})
-	default:
-		c.resync()
 	}
 }
 

@@ -70,7 +70,7 @@ func TestConditionalWriteNeedsUnchangedConfiguration(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.modifyIfCurrent(w.nodes[0], "x", tc.read(w, w.nodes[0]))
 			w.drain()
 			w.wantConditionalWrite(tc.applied)
@@ -88,15 +88,10 @@ func TestConditionalWriteFailsIfCIBMightBeOutdated(t *testing.T) {
 			w.kill(w.nodes[1])
 			w.kill(w.nodes[2])
 		},
-		"an older release joins": func(w *simCluster) {
-			w.kill(w.nodes[2])
-			w.releases = withoutTerms
-			w.start(w.nodes[2])
-		},
 	} {
 		for _, inFlight := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/inFlight=%t", name, inFlight), func(t *testing.T) {
-				w := newRunningCluster(t, 3, nil)
+				w := newRunningCluster(t, 3)
 				n := w.nodes[0]
 				if inFlight {
 					w.modifyIfCurrent(n, "x", n.version())
@@ -121,7 +116,7 @@ func TestConditionalWriteFailsIfCIBMightBeOutdated(t *testing.T) {
 }
 
 func TestConditionalWriteFailsIfLocalDiskHasFailed(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	n := w.nodes[0]
 	n.diskFails = true
 	w.createResource(w.nodes[1])

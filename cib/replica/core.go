@@ -33,7 +33,7 @@ type Core struct {
 	record  record
 	// The section field is a unique ID for the status section. Each process starts with an empty status section
 	// and a new ID. When a synchronization chooses one member's status section, all members adopt the ID of that
-	// section. Older releases have no such ID.
+	// section.
 	section         string
 	sectionHadTerm  bool    // see [statement.SectionHadTerm]
 	unstoredPromise promise // see [statement.Unstored]
@@ -312,15 +312,13 @@ func (c *Core) submit(id uint64, m message) {
 		c.act(&Answer{ID: id, Err: c.excludedError()})
 		return
 	}
-	if err := cmp.Or(c.checkCurrent(&m), c.checkAccess(&m), c.checkReadable(&m)); err != nil {
+	if err := cmp.Or(c.checkCurrent(&m), c.checkAccess(&m)); err != nil {
 		c.act(&Answer{ID: id, Err: err})
 		return
 	}
-	c.gainTermsBefore(&m)
 	c.seq++
-	all := m.All
-	m.Proto, m.Seq, m.All = uint8(c.negotiated.version), c.seq, all || c.echoAll
-	o := &pendingWrite{id: id, seq: c.seq, body: encode(&m), all: all, anyDisks: m.Req != nil && m.Req.AnyDisks}
+	m.Proto, m.Seq, m.All = uint8(c.negotiated.version), c.seq, c.echoAll
+	o := &pendingWrite{id: id, seq: c.seq, body: encode(&m), anyDisks: m.Req != nil && m.Req.AnyDisks}
 	c.ops[c.seq] = o
 	c.byID[id] = c.seq
 	c.sendOp(o)

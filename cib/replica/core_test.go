@@ -170,7 +170,7 @@ func TestWriteWaitsForDisk(t *testing.T) {
 			actions = more
 		}
 	}
-	st := statement{Version: operation.VersionOf(c.root), Digest: c.digest(), Min: 1, Max: 1}
+	st := statement{Version: operation.VersionOf(c.root), Digest: c.digest(), Min: int(Oldest), Max: int(Newest)}
 	deliver([]Action{&Multicast{Body: encode(&message{Kind: kindState, Tag: c.tag, St: &st})}})
 	if c.Mode() != ModeReady {
 		t.Fatal(c.Mode())
@@ -195,7 +195,7 @@ func TestWriteWaitsForDisk(t *testing.T) {
 	if a := answer(); a == nil || a.ID != 2 || a.Err != nil {
 		t.Fatalf("a change of the status waits for the disk: %v", a)
 	}
-	last = slices.Clone(c.Step(&Stored{Index: 1, Err: errors.New("no space left")}))
+	last = slices.Clone(c.Step(&Stored{Index: c.persisted, Err: errors.New("no space left")}))
 	if a := answer(); a == nil || a.ID != 1 || a.Err == nil || !strings.Contains(a.Err.Error(), "no space left") {
 		t.Errorf("after the failure: %v", a)
 	}

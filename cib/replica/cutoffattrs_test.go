@@ -67,7 +67,7 @@ func (w *simCluster) wantAttrEverywhere(owner *node, name, want string) {
 // ID. Once the repetition is acknowledged, the count must have risen by one.
 func TestRetriedAttributeUpdateTakesEffectAfterReplicaRejoins(t *testing.T) {
 	withControl(t, "the peers get the first attempt", func(t *testing.T, delivered bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		n := w.nodes[0]
 		const name = "fail-count-db#monitor_10000"
@@ -88,7 +88,7 @@ func TestRetriedAttributeUpdateTakesEffectAfterReplicaRejoins(t *testing.T) {
 // score that both updates have replaced must not return.
 func TestAcknowledgedUpdateFromPeerSurvivesUnreadOwnUpdate(t *testing.T) {
 	withControl(t, "node 1 sends an update too", func(t *testing.T, sends bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		slow, peer := w.nodes[0], w.nodes[1]
 		w.mustUpdate(slow, slow, cib.AttrUpdate{Name: "master-db", Value: "100"})
@@ -112,7 +112,7 @@ func TestAcknowledgedUpdateFromPeerSurvivesUnreadOwnUpdate(t *testing.T) {
 // Node 1's replica joins again while its former member is still listed. The group synchronizes without the former
 // member, which leaves afterward. Node 1 still has a replica, so every node must keep its private attributes.
 func TestPrivateAttributesSurviveLateDepartureOfFormerMember(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	n, peer := w.nodes[0], w.nodes[1]
 	w.mustUpdate(n, n, cib.AttrUpdate{Name: "lsn_location", Value: "100", Private: true})

@@ -20,9 +20,6 @@ const (
 	maxOutput      = 16 << 10 // a longer output is not remembered
 )
 
-// versionRequestIDs is the protocol version that introduced the deduplication of requests by ID.
-const versionRequestIDs = 2
-
 // versionErrorCodes is the first protocol version in which replicas may word an error differently.
 const versionErrorCodes = 6
 

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/messaging"
-	"github.com/quorate/quorate/messaging/protocol"
 )
 
 // incrementFailCount increments a fail count on node1, using the given request ID.
@@ -55,27 +54,6 @@ func TestRetryOnAnyNodeIsAppliedOnce(t *testing.T) {
 	for id := range uint64(4) {
 		if err, ok := r.answers[id+1]; err != nil || !ok {
 			t.Errorf("request %d: %v", id+1, err)
-		}
-	}
-}
-
-// This test checks that no member deduplicates requests by ID once a node that runs the first Quorate release has
-// joined. That release does not remember request IDs, and all members must apply a retry in the same way.
-func TestOldProtocolIgnoresRequestIDs(t *testing.T) {
-	this := protocol.Range{Oldest: Oldest, Newest: Newest}
-	r, all := newGroupWithVersions(t, this, this)
-	r.incrementFailCount(1, 1, "a")
-	r.deliverAll(all...)
-	r.add(3, document.Empty(""))
-	r.cores[3].supported = protocol.Range{Oldest: 1, Newest: 1}
-	all = append(all, 3)
-	r.changeMembership(all, all[2:], nil)
-	r.deliverAll(all...)
-	r.incrementFailCount(1, 2, "a")
-	r.deliverAll(all...)
-	for _, n := range all {
-		if got := r.count(n); got != "2" || len(r.cores[n].results.order) != 0 {
-			t.Errorf("node %d counts %s and remembers %v", n, got, r.cores[n].results.order)
 		}
 	}
 }

@@ -102,9 +102,7 @@ func (c *Core) dropInherited() {
 // have missed a ticket revocation, and updates c.continuity accordingly. The argument source
 // is the member that supplies the section.
 //
-// No revocation was missed if this section was in use on at least one member that has kept quorum. Older releases do
-// not report whether they have kept quorum. If the group includes such a release, the method assumes that no revocation
-// was missed.
+// No revocation was missed if this section was in use on at least one member that has kept quorum.
 func (c *Core) adoptContinuity(source messaging.MemberID) {
 	states := c.sync.states
 	hadSection := func(m messaging.MemberID) bool {
@@ -112,7 +110,7 @@ func (c *Core) adoptContinuity(source messaging.MemberID) {
 	}
 	keptQuorum := func(m messaging.MemberID) bool { return hadSection(m) && states[m].Continuous }
 	switch {
-	case c.hasTerms() && !slices.ContainsFunc(c.sync.voters, keptQuorum):
+	case !slices.ContainsFunc(c.sync.voters, keptQuorum):
 		c.setContinuity(interrupted)
 	case !keptQuorum(c.self):
 		c.setContinuity(inherited)

@@ -36,7 +36,7 @@ func (w *simCluster) voteFor(part int) {
 
 // newDeviceCluster returns a cluster that holds a ticket. Its quorum device can make a single node quorate.
 func newDeviceCluster(t *testing.T, size uint32) *simCluster {
-	w := newRunningCluster(t, int(size), nil)
+	w := newRunningCluster(t, int(size))
 	w.quiet, w.deviceVotes = true, size-1
 	w.voteFor(0)
 	w.setTicket(w.nodes[0], true)

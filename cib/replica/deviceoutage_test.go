@@ -37,9 +37,9 @@ func TestCIBIsTrustedAfterOutageOfQuorumDevice(t *testing.T) {
 // This test checks that no acknowledged write is lost if the quorum device repeatedly fails and returns while the
 // network splits and nodes crash. The device votes only for a partition that has a majority of the nodes.
 func TestWritesSurviveUnstableQuorumDevice(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := range seedsInTier(40) {
 		size := 3 + int(seed%2)
-		w := newRunningCluster(t, size, nil)
+		w := newRunningCluster(t, size)
 		w.rng.Shuffle(int(seed)+1, func(int, int) {})
 		isUp := true
 		w.quiet, w.lossy, w.deviceVotes = true, true, []uint32{1, uint32(size - 1)}[seed/2%2]

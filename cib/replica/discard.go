@@ -35,8 +35,8 @@ func (c *Core) losesChanges(chosen statement, root *etree.Element) bool {
 	case own.Last.Count > 0:
 		return true // the chosen document might lack this document's latest changes
 	}
-	// One of the two documents was written by an older release, which records no history of writes. Decide by the
-	// version numbers instead.
+	// One of the two documents was imported without a record, so it has no history of writes. Decide by the version
+	// numbers instead.
 	return notBehind || c.lineage != "" && compareEpochs(version, c.splitAt) > 0
 }
 

@@ -51,7 +51,7 @@
 //
 // Replicas of different releases can form one group. Each states the range of protocol versions that it
 // supports, and the group uses the highest common version until the next synchronization. New versions only
-// add fields to messages, and older releases skip unknown fields. A new behavior takes effect at the same
+// add fields to messages, and a replica skips unknown fields. A new behavior takes effect at the same
 // position in the message order on all replicas. A replica that does not support the version of the running
 // cluster is excluded: it serves reads, and refuses writes with an error that names the node to upgrade.
 //

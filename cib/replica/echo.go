@@ -138,10 +138,7 @@ func (c *Core) sendEcho() {
 		return
 	}
 	c.own.inFlight, c.own.sent = true, now
-	m := message{Kind: kindAck, Tag: c.tag, Pos: now.applied}
-	if c.hasTerms() {
-		m.Durable, m.Failed, m.Sum = now.durable, now.failed, c.outcomes.latest()
-	}
+	m := message{Kind: kindAck, Tag: c.tag, Pos: now.applied, Durable: now.durable, Failed: now.failed, Sum: c.outcomes.latest()}
 	if n := len(c.checks); n > 0 {
 		m.ChkN, m.Chk = c.checks[n-1].n, c.checks[n-1].digest
 	}
@@ -183,7 +180,7 @@ func (c *Core) requestEchoFromAll() {
 func (c *Core) answerCompletedWrites() {
 	left := c.waits[:0]
 	for _, o := range c.waits {
-		needsDisks, skipsOwnDisk := o.durable() && c.hasTerms(), c.reliesOnOtherDisks(o)
+		needsDisks, skipsOwnDisk := o.durable(), c.reliesOnOtherDisks(o)
 		if skipsOwnDisk {
 			o.enough = false // An earlier count may have included this member's disk.
 			if !c.echoAll {
@@ -211,7 +208,7 @@ func (c *Core) answerCompletedWrites() {
 // reliesOnOtherDisks reports whether this member's disk has failed or is slow to store a write that may be acknowledged
 // without it. The write then needs the same disks as if another member had sent it.
 func (c *Core) reliesOnOtherDisks(o *pendingWrite) bool {
-	return o.anyDisks && (c.diskFailed || o.skipsSlowDisks()) && o.persist > c.stored && o.durable() && c.hasTerms()
+	return o.anyDisks && (c.diskFailed || o.skipsSlowDisks()) && o.persist > c.stored && o.durable()
 }
 
 // slowDiskTicks is how long a write with [cib.Request.AnyDisks] waits for disks that it can do without. It is much shorter
@@ -297,7 +294,7 @@ func madeButUnsafe(code cib.Code, why string) error {
 // membership or quorum changes.
 func (c *Core) requireNewStamps() {
 	for _, o := range c.waits {
-		o.unconfirmed = o.durable() && c.hasTerms()
+		o.unconfirmed = o.durable()
 		o.enough = o.enough && !o.unconfirmed
 	}
 }

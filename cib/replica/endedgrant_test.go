@@ -19,7 +19,7 @@ import (
 func TestNewestRevocationIsKeptWhenListIsFull(t *testing.T) {
 	for _, earlier := range []int{1, maxRevoked} {
 		t.Run(fmt.Sprint(earlier, " earlier revocations"), func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			first, cutOff := w.nodes[0], w.nodes[2]
 			for range earlier {
@@ -70,7 +70,7 @@ func (w *simCluster) cleanUpTicket(n *node) {
 //     deletion of the ticket, and dies again.
 //  4. cibd starts on all three nodes together. Node 1 must drop the ticket.
 func TestOldSnapshotDoesNotRestoreDeletedTicket(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	holder, others := w.nodes[0], w.nodes[1:]
 	w.setTicket(holder, true)

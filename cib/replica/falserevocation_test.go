@@ -16,7 +16,7 @@ import (
 // The partitions then merge.
 func TestMajorityKeepsTicketThatMinorityDropped(t *testing.T) {
 	withControl(t, "node 5 reboots", func(t *testing.T, reboots bool) {
-		w := newRunningCluster(t, 5, nil)
+		w := newRunningCluster(t, 5)
 		w.quiet = true
 		holder, early, late := w.nodes[0], w.nodes[3], w.nodes[4]
 		w.setTicket(holder, true)
@@ -71,7 +71,7 @@ func TestTicketRevocationInMinoritySurvivesMerge(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 5, nil)
+			w := newRunningCluster(t, 5)
 			w.quiet = true
 			holder, early, late := w.nodes[0], w.nodes[3], w.nodes[4]
 			w.setTicket(holder, true)
@@ -100,7 +100,7 @@ func TestTicketRevocationInMinoritySurvivesMerge(t *testing.T) {
 // and merges with node 1.
 func TestMergeRevokesTicketIfWriteOrderIsUnknown(t *testing.T) {
 	withControl(t, "node 2 stores a revocation", func(t *testing.T, stores bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		w.quiet = true
 		w.tieBreaker = func(int) bool { return true }
 		survivor, lost := w.nodes[0], w.nodes[1]

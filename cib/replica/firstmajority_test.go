@@ -58,7 +58,7 @@ func TestOutdatedNodeCannotWinAMergeByJoiningWipedNodes(t *testing.T) {
 		w.powerOff()
 		node4.disk, node4.mark = nil, Mark{}
 		w.startInTurn(node2, node4, node5)
-		w.upgrade(node5) // a reboot, which starts another term
+		w.reboot(node5) // a reboot, which starts another term
 
 		w.healAndDrain()
 		w.wantNothingLost()
@@ -91,7 +91,7 @@ func TestNodeWhoseDiskHungCannotWinAMergeByJoiningAWipedNode(t *testing.T) {
 		node3.disk, node3.mark = nil, Mark{}
 		w.startInTurn(node1, node3)
 		for range 2 {
-			w.upgrade(node3)
+			w.reboot(node3)
 		}
 
 		w.healAndDrain()
@@ -130,7 +130,7 @@ func TestNodeWithAnEmptyCIBCannotWinAMergeByJoiningWipedNodes(t *testing.T) {
 		node3.disk, node3.mark = nil, Mark{}
 		node4.disk, node4.mark = nil, Mark{}
 		w.startInTurn(node2, node3, node4, node5)
-		w.upgrade(node5) // a reboot, which starts further terms
+		w.reboot(node5) // a reboot, which starts further terms
 
 		w.healAndDrain()
 		w.wantNothingLost()

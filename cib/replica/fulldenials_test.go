@@ -26,7 +26,7 @@ func (w *simCluster) grantAndDeleteTickets(n *node, count int) {
 // ticket. Node 2 boots with quorum but without reaching node 1, and revokes that ticket. The merge must end the grant.
 func TestRevocationEndsUnknownGrantAfterManyEarlierTickets(t *testing.T) {
 	withControl(t, "the list of revocations is full", func(t *testing.T, full bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		w.quiet = true
 		w.tieBreaker = func(int) bool { return true }
 		holder, other := w.nodes[0], w.nodes[1]

@@ -16,7 +16,7 @@ import (
 func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 	for _, allLosePower := range []bool{false, true} {
 		t.Run(fmt.Sprint("all lose power: ", allLosePower), func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			a, b, c := w.nodes[0], w.nodes[1], w.nodes[2]
 			c.paused = true
 			w.createResource(a)
@@ -58,7 +58,7 @@ func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 // transitional configuration).
 func TestWriteOnTooFewDisksIsNotAcknowledged(t *testing.T) {
 	withControl(t, "echo follows a gap", func(t *testing.T, gap bool) {
-		w := newRunningCluster(t, 5, nil)
+		w := newRunningCluster(t, 5)
 		w.quiet = true
 		first, second, third := w.nodes[0], w.nodes[1], w.nodes[2]
 		w.crash(w.nodes[3])

@@ -38,7 +38,7 @@ func rejoinPair(w *simCluster, lost bool) {
 // and is granted a ticket. Node 1 must still hold the ticket after node 2 has resumed.
 func TestMergeWithPausedPeerKeepsTicket(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		w.quiet, w.tieBreaker = true, func(int) bool { return true }
 		survivor, paused := w.nodes[0], w.nodes[1]
 		w.request(survivor, cib.Request{Op: cib.OpModify, HeldOnly: true, Data: []byte(`<cib have-quorum="1"/>`)})
@@ -70,7 +70,7 @@ func TestMergeWithPausedPeerKeepsTicket(t *testing.T) {
 // device fails, and node 2 boots and merges with node 1.
 func TestMergeWithRebootedPeerKeepsStatusSection(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		hasDevice := true
 		w.quiet, w.deviceVotes, w.tieBreaker = true, 1, func(part int) bool { return hasDevice && part == 0 }
 		survivor, rebooted := w.nodes[0], w.nodes[1]
@@ -129,7 +129,7 @@ func TestFailureToAddNodeDoesNotReduceFaultTolerance(t *testing.T) {
 // split has healed.
 func TestTicketSurvivesSplitDuringTermChange(t *testing.T) {
 	withControl(t, "the last promise is lost", func(t *testing.T, lost bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		w.quiet, w.tieBreaker = true, func(int) bool { return true }
 		holder := w.nodes[0]
 		rejoinPair(w, lost)

@@ -43,7 +43,7 @@ func (w *simCluster) mergeWhileHung(hung, witness *node) {
 // a promotion score, or stopped for lack of pingd.
 func TestAttributesOfHungMemberSurviveMerge(t *testing.T) {
 	withControl(t, "the majority reboots", func(t *testing.T, reboots bool) {
-		w := newRunningCluster(t, 5, nil)
+		w := newRunningCluster(t, 5)
 		w.quiet = true
 		witness, hung, majority := w.nodes[0], w.nodes[1], w.nodes[2:]
 		w.setAttrOf(hung, hung, "master-db", "100")

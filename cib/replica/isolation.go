@@ -13,8 +13,6 @@ func (c *Core) Isolation() string {
 		return "this node has no quorum"
 	case c.ring == nil || c.mode != ModeReady:
 		return "this node is still synchronizing with the other nodes"
-	case !c.hasTerms():
-		return ""
 	}
 	return "this node may have missed changes that a node which is now absent has made"
 }

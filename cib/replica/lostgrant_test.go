@@ -47,7 +47,7 @@ func wantDropped(t *testing.T, n *node, dropped bool, reason string) {
 }
 
 func newPairWithTicket(t *testing.T) *simCluster {
-	w := newRunningCluster(t, 2, nil)
+	w := newRunningCluster(t, 2)
 	w.quiet = true
 	w.tieBreaker = func(int) bool { return true }
 	w.setTicket(w.nodes[0], true)
@@ -115,7 +115,7 @@ func TestTicketSurvivesSlowRestartOfAllReplicas(t *testing.T) {
 }
 
 func TestRestartedReplicaDoesNotDelayRunningReplicas(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	w.setTicket(w.nodes[0], true)
 	w.drain()
@@ -155,7 +155,7 @@ func TestDroppedTicketIsLoggedIfSnapshotIsTooOld(t *testing.T) {
 // cluster splits, and each node is granted a different ticket. The merge keeps the status
 // section of only one node, so the other node must log the loss of its ticket.
 func TestMergeLogsDroppedTicket(t *testing.T) {
-	w := newRunningCluster(t, 2, nil)
+	w := newRunningCluster(t, 2)
 	w.quiet = true
 	w.tieBreaker = func(int) bool { return true }
 	w.isolate(w.nodes[1])

@@ -20,7 +20,10 @@ import (
 func (c *Core) installMerged(ch choice) {
 	root, status, err := assemble(c.sync.config.data.Bytes(), c.sync.status.data.Bytes())
 	if err != nil {
-		c.onUnusableDocument(ch, err)
+		// All members have received the same data. Let the synchronization stall until [Core.checkSyncProgress] restarts
+		// it. If it finished without the chosen document, a member would take an outdated document into the next term,
+		// and that document would then count as up to date.
+		c.notice(2, "cannot use the CIB that was received during synchronization", "from", ch.config.Node, "err", err)
 		return
 	}
 	lost := c.losesChanges(c.sync.states[ch.config], root)
@@ -29,15 +32,14 @@ func (c *Core) installMerged(ch choice) {
 		c.failWaiting()
 	}
 	c.adoptRecord(ch)
-	if c.hasTerms() && status.Config != settingsDigest(root) {
+	if status.Config != settingsDigest(root) {
 		status.Done.dropConfigWrites()
 	}
 	c.table, c.results = attrs.Load(status.Entries, status.Dampen), status.Done.load()
 	c.revisions = status.Revisions
 	own := c.grants
-	// Every ticket grant needs a unique name, but an older release sends its grants without names. Derive the
-	// missing names from the tag that identifies the current group. Otherwise a new grant could get the same name
-	// as an earlier grant that was revoked.
+	// Every ticket grant needs a unique name. Derive any missing name from the tag that identifies the current group, so
+	// that it differs from the names of revoked grants.
 	c.grants, c.doubts = status.Grants.updatedFrom(root, c.tag), status.Doubts
 	c.reportDroppedGrants(own, otherStatus)
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
@@ -62,23 +64,6 @@ func (c *Core) installMerged(ch choice) {
 	c.finishSync()
 }
 
-// onUnusableDocument is called if the document that a synchronization has chosen cannot be
-// parsed. This happens on all members, because they all received the same data.
-//
-// Normally the method lets the synchronization stall until [Core.checkSyncProgress] restarts it. Finishing the
-// synchronization without the chosen document would be unsafe. A member with an outdated document would keep that
-// document and take part in the next [term]. The outdated document would then count as up to date.
-//
-// Older releases, however, do keep their own documents in this situation. If the group
-// includes such a release, every member must do the same.
-func (c *Core) onUnusableDocument(ch choice, err error) {
-	c.notice(2, "cannot use the CIB that was received during synchronization", "from", ch.config.Node, "err", err)
-	if !c.hasTerms() {
-		c.adoptRecord(ch)
-		c.finishSync()
-	}
-}
-
 // settingsDigest returns a digest that covers the configuration section (see [configDigest]) and the
 // administrator's settings on the root element.
 func settingsDigest(root *etree.Element) string {
@@ -100,12 +85,6 @@ func configDigest(root *etree.Element) string {
 func (c *Core) adoptRecord(ch choice) {
 	c.presentVoters, c.section, c.sectionHadTerm = nil, "", false
 	c.adoptContinuity(ch.status)
-	if !c.hasTerms() {
-		// This group uses an older protocol without election terms. Drop the stored term,
-		// because it would soon be out of date.
-		c.record = record{Revoked: c.record.Revoked}
-		return
-	}
 	merged := c.sync.states.mergedRecord(c.sync.voters, ch)
 	for _, m := range c.sync.voters {
 		if rec := c.sync.states[m].Record; rec.Voter && rec.ID == merged.ID {
@@ -135,9 +114,6 @@ func (c *Core) adoptRecord(ch choice) {
 // attributes that the other members know of, and removes outdated node_state entries. One member has supplied the
 // configuration for the merge. The method reports whether the merged document differs from that member's document.
 func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
-	if !c.hasTerms() {
-		return ch.merged
-	}
 	source := c.sync.states[ch.status]
 	revoked := c.revokeEndedGrants(root, source)
 	dropped := c.dropOutdatedStates(root, source)
@@ -155,13 +131,13 @@ func (c *Core) setMergedVersion(root *etree.Element, changed bool) {
 	}
 	highest, epochTaken, config := version, false, configDigest(root)
 	for _, st := range c.sync.states {
-		if c.hasTerms() && compareEpochs(st.Version, version) == 0 && st.Config != config {
+		if compareEpochs(st.Version, version) == 0 && st.Config != config {
 			epochTaken = true
 		}
 		if st.Version.Compare(highest) > 0 {
 			highest = st.Version
 		}
-		if c.hasTerms() && st.Resumed && compareEpochs(st.ResumedAt, version) == 0 {
+		if st.Resumed && compareEpochs(st.ResumedAt, version) == 0 {
 			version.NumUpdates = max(version.NumUpdates, st.ResumedAt.NumUpdates+1)
 		}
 	}

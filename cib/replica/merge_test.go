@@ -106,7 +106,7 @@ func TestLaggingNodeDoesNotReportLostChanges(t *testing.T) {
 // "again". During the second split, node 1 recreates that attribute, and node 3 deletes
 // another attribute, named "deleted". The merge must keep "again" and remove "deleted".
 func TestMergeDoesNotRepeatOldAttributeDeletion(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	first, third := w.nodes[0], w.nodes[2]
 	update := func(n *node, name string, remove bool) {
 		n.next++

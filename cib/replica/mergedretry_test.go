@@ -22,7 +22,7 @@ func TestDiscardedChangeToRootElementCanBeRetried(t *testing.T) {
 		if !onRoot {
 			req.Section, req.CanCreate, req.Data = "resources", true, []byte(`<primitive id="p" class="lsb" type="x"/>`)
 		}
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		origin := w.nodes[2]
 		w.requestAs(origin, "first", req)
@@ -52,7 +52,7 @@ func TestDiscardedChangeToRootElementCanBeRetried(t *testing.T) {
 // expired.
 func TestDampenedValueDoesNotOverwriteLaterUpdate(t *testing.T) {
 	withControl(t, "the earlier value is still dampened", func(t *testing.T, pending bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		owner, peer := w.nodes[0], w.nodes[1]
 		set := func(n *node, value string, delay time.Duration) {

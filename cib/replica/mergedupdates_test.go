@@ -26,7 +26,7 @@ func (w *simCluster) restartCutOff(n *node, snapshot []byte) {
 // The replica restarts while its node is cut off, and the agent withdraws the score. The merge must keep that latest update.
 func TestLatestOwnUpdateOutranksEarlierUpdateFromPeer(t *testing.T) {
 	withControl(t, "the last update before the crash comes from a peer", func(t *testing.T, byPeer bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		n, writer := w.nodes[0], w.nodes[0]
 		if byPeer {
@@ -47,7 +47,7 @@ func TestLatestOwnUpdateOutranksEarlierUpdateFromPeer(t *testing.T) {
 // off, and the agent deletes the score. The score must not return in the merge.
 func TestOwnDeletionSurvivesMergeAfterRestartFromOlderSnapshot(t *testing.T) {
 	withControl(t, "the snapshot lacks the attribute", func(t *testing.T, isOlder bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		n := w.nodes[0]
 		w.mustUpdate(n, n, cib.AttrUpdate{Name: "pingd", Value: "1"})
@@ -67,7 +67,7 @@ func TestOwnDeletionSurvivesMergeAfterRestartFromOlderSnapshot(t *testing.T) {
 // value. That later value must remain, even if it is still waiting for its own delay when node 1 returns.
 func TestDampenedValueDoesNotOverwriteLaterDampenedUpdate(t *testing.T) {
 	withControl(t, "the later value is still dampened", func(t *testing.T, pending bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		owner, peer := w.nodes[0], w.nodes[1]
 		expire := func() {
@@ -91,7 +91,7 @@ func TestDampenedValueDoesNotOverwriteLaterDampenedUpdate(t *testing.T) {
 // failure must count once, whether or not the peers got the first attempt.
 func TestRetriedIncrementCountsOnceAfterMerge(t *testing.T) {
 	withControl(t, "only node 1 gets the first attempt", func(t *testing.T, alone bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		n := w.nodes[0]
 		const name = "fail-count-db#monitor_10000"
@@ -120,7 +120,7 @@ func TestRetriedIncrementCountsOnceAfterMerge(t *testing.T) {
 // its private attribute afterward.
 func TestPrivateAttributeSurvivesRestartInChangedRing(t *testing.T) {
 	withControl(t, "the ring changes", func(t *testing.T, changes bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		n := w.nodes[0]
 		w.mustUpdate(n, n, cib.AttrUpdate{Name: "lsn_location", Value: "100", Private: true})

@@ -10,14 +10,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/cib/patch"
-	"github.com/quorate/quorate/messaging/protocol"
 )
 
 // This test checks that the configuration that wins a merge gets a higher epoch than the discarded configuration. Each
 // side of a split makes one change, so both sides reach the same epoch. The merge must raise the epoch, because clients
 // compare versions to detect a concurrent change.
 func TestMergeRaisesEpochAboveDiscardedConfiguration(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	loser := w.nodes[2]
 	w.isolate(loser)
@@ -36,7 +35,7 @@ func TestMergeRaisesEpochAboveDiscardedConfiguration(t *testing.T) {
 // request times out. A client on node 1 then revokes the ticket. When the synchronization restarts, node 2 must not
 // send the abandoned request again.
 func TestTimedOutRequestDoesNotGrantRevokedTicket(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	revoker, granter, hanging := w.nodes[0], w.nodes[1], w.nodes[2]
 	w.kill(hanging)
@@ -65,33 +64,12 @@ func TestTimedOutRequestDoesNotGrantRevokedTicket(t *testing.T) {
 	}
 }
 
-// This test checks that replicas compare the epochs in a patchset only if all members support that check. A
-// release without election terms applies a patchset without comparing the epochs, so the other members of its
-// group must do the same.
-func TestOldProtocolIgnoresEpochsInPatchsets(t *testing.T) {
-	for _, releases := range [][]protocol.Range{nil, withoutTerms} {
-		w := newRunningCluster(t, 2, releases)
-		n := w.nodes[0]
-		read := n.core.Root()
-		next := document.Clone(read)
-		document.Add(document.Section(next, "resources"), "primitive", "id", "patched", "class", "lsb", "type", "x")
-		diff := patch.Make(read, next)
-		patch.IgnoreStatusVersion(diff, read)
-		w.commit(n, 1)
-		w.request(n, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
-		w.drain()
-		if applied := has(n.core.Root(), "patched"); applied != (releases != nil) {
-			t.Errorf("releases %v: applied is %t", releases, applied)
-		}
-	}
-}
-
 // This test checks that a patchset is refused if it was computed from a configuration that a merge has discarded.
 // Node 3 is isolated. Node 3 and the majority each change the configuration once, so both reach the same epoch. A
 // client computes a patchset from node 3's configuration and submits it after the merge. Applying the patchset
 // would undo the majority's acknowledged write.
 func TestPatchsetForDiscardedConfigurationIsRefused(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	first, loser := w.nodes[0], w.nodes[2]
 	w.request(first, cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(`<primitive id="db" class="lsb" type="old"/>`)})

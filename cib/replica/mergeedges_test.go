@@ -46,7 +46,7 @@ func (w *simCluster) splitWhileReplicaIsDown(n *node, snapshot []byte) {
 func TestNewGrantSurvivesRestartOfAllReplicasWithOneSlowDisk(t *testing.T) {
 	withControl(t, "one disk lacks the earlier revocation", func(t *testing.T, isSlow bool) {
 		for slow := range 3 {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			writer := w.nodes[(slow+1)%3]
 			var hanging []*node
@@ -87,7 +87,7 @@ func TestNewGrantSurvivesRestartOfAllReplicasWithOneSlowDisk(t *testing.T) {
 // majority. Both updates are made in rings with the same number, so the merge must keep the administrator's value.
 func TestEarlierDeletionOfMissingAttributeKeepsLaterUpdateFromPeer(t *testing.T) {
 	withControl(t, "the replica is down when the ring splits", func(t *testing.T, isDown bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		owner, peer := w.nodes[0], w.nodes[1]
 		w.mustUpdate(owner, owner, cib.AttrUpdate{Name: "pingd", Value: "1"})
@@ -107,7 +107,7 @@ func TestEarlierDeletionOfMissingAttributeKeepsLaterUpdateFromPeer(t *testing.T)
 // reply. The client repeats the request after the merge. The acknowledged increment must count exactly once.
 func TestRetriedIncrementCountsIfMergeDroppedFirstAttempt(t *testing.T) {
 	withControl(t, "the replica had started a new status section", func(t *testing.T, isNew bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		n := w.nodes[0]
 		const name = "fail-count-db#monitor_10000"
@@ -134,7 +134,7 @@ func TestRetriedIncrementCountsIfMergeDroppedFirstAttempt(t *testing.T) {
 // node's own, later value must remain, even if the earlier one is still waiting for its delay during the merge.
 func TestEarlierDampenedUpdateFromPeerKeepsLaterOwnUpdate(t *testing.T) {
 	withControl(t, "the earlier value is still dampened", func(t *testing.T, pending bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		owner, peer := w.nodes[0], w.nodes[1]
 		expire := func(n *node) {
@@ -158,7 +158,7 @@ func TestEarlierDampenedUpdateFromPeerKeepsLaterOwnUpdate(t *testing.T) {
 // during a split, and the agent deletes the score. The score must not return, even if node 2's replica has restarted too.
 func TestOwnDeletionSurvivesMergeWithResumedPeer(t *testing.T) {
 	withControl(t, "the peer resumes from its snapshot", func(t *testing.T, resumes bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		w.quiet = true
 		w.tieBreaker = func(int) bool { return true }
 		owner, peer := w.nodes[0], w.nodes[1]

@@ -23,7 +23,7 @@ type kind uint8
 
 const (
 	kindWrite   kind = 1  // one write request
-	kindAttr    kind = 2  // one attribute update
+	kindAttr    kind = 2  // one attribute update; ad9bb27 sends it after sharing a group with 8dd9f1e
 	kindFlush   kind = 3  // write the dampened attribute values
 	kindAck     kind = 4  // echo: the sender has applied the writes up to Pos
 	kindState   kind = 5  // the sender's statement in a synchronization
@@ -64,8 +64,7 @@ type message struct {
 	Out []messaging.MemberID `codec:"x,omitempty"`
 	// Speak holds the range of supported protocol versions for each member in Out.
 	Speak []protocol.Range `codec:"xs,omitempty"`
-	// OutAttrs holds the sender's copy of the transient attributes of each member in Out. Older releases
-	// neither send nor read it.
+	// OutAttrs holds the sender's copy of the transient attributes of each member in Out.
 	OutAttrs []ownAttrs `codec:"xa,omitempty"`
 
 	Ring    *ringReport `codec:"rg,omitempty"`
@@ -91,7 +90,7 @@ type sentRequest struct {
 	Client, ID                      string   `codec:",omitempty"`
 	HeldOnly                        bool     `codec:",omitempty"`
 
-	Base *cib.Version `codec:",omitempty"` // older releases ignore it, and refuse the operation that needs it
+	Base *cib.Version `codec:",omitempty"`
 
 	AnyDisks bool `codec:"-"` // only the origin needs it; see [pendingWrite]
 }
@@ -105,13 +104,11 @@ type statement struct {
 	// synchronization, so that its status section is up to date. The Lineage field identifies that
 	// group.
 	Running bool `codec:"r,omitempty"`
-	// The Quorate flag is set if the document was written with quorum. It is used to rank documents
-	// from older releases, which have no election terms; see [Core.claimsQuorum].
+	// The Quorate flag is set if the document was written with quorum. It is used to rank status sections, and
+	// documents that have had no term; see [Core.claimsQuorum].
 	Quorate bool `codec:"q,omitempty"`
 	Min     int  `codec:"i"` // range of protocol versions that the member supports
 	Max     int  `codec:"a"`
-
-	// The fields below are neither sent nor read by the older releases that have no election terms.
 
 	Record     record `codec:"rc"`
 	Configured bool   `codec:"cf,omitempty"`

@@ -23,7 +23,7 @@ func TestMergeKeepsPrivateUpdateThatNodeMissed(t *testing.T) {
 	for name, begin := range absences {
 		t.Run(name, func(t *testing.T) {
 			withControl(t, "private", func(t *testing.T, private bool) {
-				w := newRunningCluster(t, 3, nil)
+				w := newRunningCluster(t, 3)
 				w.quiet = true
 				owner, peer := w.nodes[0], w.nodes[1]
 				w.mustUpdate(owner, owner, cib.AttrUpdate{Name: "position", Value: "old", Private: private})

@@ -95,7 +95,7 @@ func TestPausedReplicaDoesNotClaimToBeUpToDate(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			paused := w.nodes[0]
 			fault(w, paused, w.nodes[1], w.nodes[2])
@@ -117,7 +117,7 @@ func TestPausedReplicaDoesNotClaimToBeUpToDate(t *testing.T) {
 // writes. Node 3 then fails, and another ring forms, this time without a gap. In this last ring, node 1 must treat its
 // document as up to date.
 func TestReplicaTrustsItsCIBAgainOnceRingNumbersAreConsecutive(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	w.crash(w.nodes[1])
 	w.drain()

@@ -54,7 +54,7 @@ func (w *simCluster) injectRareFault(round int) {
 func TestAcknowledgedWritesSurviveMixedFaults(t *testing.T) {
 	checked, runs := 0, 0
 	for _, size := range []int{3, 4, 5} {
-		for seed := range uint64(30) {
+		for seed := range seedsInTier(30) {
 			w := newSimCluster(t, seed, size)
 			w.healAndDrain()
 			w.commit(w.nodes[0], 1)

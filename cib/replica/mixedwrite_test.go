@@ -33,7 +33,7 @@ func (w *simCluster) setTransientAttr(n *node, name, value string) {
 // command succeeds, node 2 must not be in standby after the merge.
 func TestAcknowledgedXPathDeletionSurvivesMerge(t *testing.T) {
 	withControl(t, "a transient attribute matches too", func(t *testing.T, transient bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		outdated, other := w.nodes[0], w.nodes[1]
 		w.crash(outdated)
@@ -70,7 +70,7 @@ func TestAcknowledgedXPathDeletionSurvivesMerge(t *testing.T) {
 // second command succeeds, the resource must stay deleted after a power failure.
 func TestRepeatedXPathDeletionWaitsForDisk(t *testing.T) {
 	withControl(t, "the history matches too", func(t *testing.T, history bool) {
-		w := newRunningCluster(t, 1, nil)
+		w := newRunningCluster(t, 1)
 		n := w.nodes[0]
 		w.request(n, putResource("old"))
 		w.drain()
@@ -100,7 +100,7 @@ func TestRepeatedXPathDeletionWaitsForDisk(t *testing.T) {
 // change is a setting on the root element.
 func TestMergeBacksUpDiscardedRootAttribute(t *testing.T) {
 	withControl(t, "only a root setting", func(t *testing.T, rootOnly bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		isolated := w.nodes[2]
 		w.isolate(isolated)

@@ -33,7 +33,7 @@ func (w *simCluster) coldStart(list []int, up ...int) {
 func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 	for _, boots := range []int{1, 2} {
 		t.Run(fmt.Sprint("boots ", boots), func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			all := []int{1, 2, 3}
 			for range 2 {
 				w.coldStart([]int{1}, 1)
@@ -53,7 +53,7 @@ func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 // with an empty disk. Nodes 2 and 3 run without node 1, but receive no writes. When node 1 returns, the merge must
 // keep the acknowledged writes, because two of the three nodes have kept their disks.
 func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.crash(w.nodes[2])
 	w.drain()
 	w.commit(w.nodes[0], 3)
@@ -74,7 +74,7 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 // then misses further writes, and is started with a node list that contains only node 3. When all three nodes merge,
 // the writes that node 3 missed must survive.
 func TestOutdatedNodeCannotWinAMergeByShrinkingItsNodeList(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.tieBreaker = func(int) bool { return true }
 	w.crash(w.nodes[1])
 	w.crash(w.nodes[2])
@@ -109,7 +109,7 @@ func TestAcknowledgedWriteSurvivesWithoutNodeList(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			withControl(t, "no node list", func(t *testing.T, noList bool) {
-				w := newRunningCluster(t, len(tc.all), nil)
+				w := newRunningCluster(t, len(tc.all))
 				w.quiet = true
 				w.noNodeList = noList
 				origin, shared := w.nodes[0], w.nodes[tc.after[0]-1]

@@ -26,7 +26,7 @@ func TestOldRevocationDoesNotCancelANewerTicketGrant(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			absent, holder := w.nodes[0], w.nodes[1]
 			w.powerOff()
@@ -55,7 +55,7 @@ func TestOldRevocationDoesNotCancelANewerTicketGrant(t *testing.T) {
 // merge. In either case, the ticket must not be granted in the merged document.
 func TestOutdatedNodeCanRevokeTicket(t *testing.T) {
 	withControl(t, "minor term", func(t *testing.T, minor bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		outdated, other, holder := w.nodes[0], w.nodes[1], w.nodes[2]
 		w.crash(outdated)

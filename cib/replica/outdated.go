@@ -154,7 +154,7 @@ func (c *Core) checkOutdatedTimeout() {
 // afford to wait: the waiting request would block the controller's other writes. Only the replica that sent the request
 // calls checkSync.
 func (c *Core) checkSync(m *message) error {
-	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing || !c.hasTerms() {
+	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing {
 		return nil
 	}
 	// The quorum view may arrive later than the group's events. Until it does, hadAllWrites describes an

@@ -10,7 +10,7 @@ import "testing"
 // yet.
 func startOutdatedReplica(t *testing.T) (w *simCluster, outdated *node) {
 	t.Helper()
-	w = newRunningCluster(t, 3, nil)
+	w = newRunningCluster(t, 3)
 	outdated = w.nodes[0]
 	w.isolate(outdated)
 	w.drain()

@@ -58,7 +58,7 @@ func TestOutdatedReplicaRefusesSyncRequestFromController(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			n := w.nodes[0]
 			tc.fault(w)
@@ -74,7 +74,7 @@ func TestOutdatedReplicaRefusesSyncRequestFromController(t *testing.T) {
 }
 
 func TestRestartedReplicaIsUpToDateAfterSynchronization(t *testing.T) {
-	w := newRunningCluster(t, 5, nil)
+	w := newRunningCluster(t, 5)
 	w.quiet = true
 	n := w.nodes[0]
 	for _, other := range w.nodes[2:] {

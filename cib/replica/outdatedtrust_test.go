@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/messaging/protocol"
 )
 
 // Quorum alone does not prove that a group of replicas has every write. A group that lacks a majority of the voters
@@ -99,7 +98,7 @@ func TestLosersOfATieBreakDoNotTrustTheirOutdatedCIB(t *testing.T) {
 		"control: the losers restart before removal": {repair: remove, restart: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 4, nil)
+			w := newRunningCluster(t, 4)
 			w.quiet, w.tieBreaker = true, func(part int) bool { return part == 0 }
 			a, b, c, d := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3]
 			w.cutOff(a, b)
@@ -127,7 +126,7 @@ func TestLosersOfATieBreakDoNotTrustTheirOutdatedCIB(t *testing.T) {
 func TestOutdatedCIBIsNotTrustedAfterDiskFillsUp(t *testing.T) {
 	for name, full := range map[string]bool{"the disk is full": true, "control: the disk works": false} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 4, nil)
+			w := newRunningCluster(t, 4)
 			w.quiet = true
 			a, b, c, d := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3]
 			b.diskFails = full
@@ -226,7 +225,7 @@ func TestOutdatedCIBIsNotTrustedAfterEvenSplit(t *testing.T) {
 func TestOutdatedCIBIsNotTrustedWhenReaddedNodeJoins(t *testing.T) {
 	for name, readded := range map[string]bool{"it was added again": true, "control: it was never removed": false} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			a, b, c := w.nodes[0], w.nodes[1], w.nodes[2]
 			w.crash(c)
@@ -276,33 +275,24 @@ func TestOutdatedCIBIsNotTrustedWhenWipedNodeJoins(t *testing.T) {
 	}
 }
 
-// In this test, node 1 gains quorum through a node that was upgraded late. Node 1 must not report its outdated CIB as
-// up to date. Node 3 is down while nodes 1 and 2 are upgraded, so it has never taken part in a major term. Node 1 is
-// cut off and accepts writes without quorum. Node 3 starts with the older release, and acknowledges a write together
-// with node 2. Both lose power, and node 3 is upgraded and joins node 1. No disk is wiped.
-func TestOutdatedCIBIsNotTrustedWhenANewlyUpgradedNodeJoins(t *testing.T) {
+// In this test, node 1 gains quorum through a node whose document has no record. Node 1 must not report its outdated CIB
+// as up to date. Node 1 is cut off and accepts writes without quorum. Node 3 acknowledges a write together with node 2.
+// Both lose power, and node 3 loses its record and joins node 1. No disk is wiped.
+func TestOutdatedCIBIsNotTrustedWhenAnImportedDocumentJoins(t *testing.T) {
 	for name, writes := range map[string]int{"node 1 is written to without quorum": 3, "control: it is not": 0} {
 		t.Run(name, func(t *testing.T) {
-			older := []protocol.Range{{Oldest: Oldest, Newest: versionTerms - 1}}
-			w := newRunningCluster(t, 3, older)
+			w := newImportedCluster(t, 3)
 			w.quiet = true
 			a, b, c := w.nodes[0], w.nodes[1], w.nodes[2]
-			w.crash(c)
-			for _, n := range []*node{a, b} {
-				w.crash(n)
-				w.start(n)
-				w.drain()
-			}
+			w.rebootOnly(a, b)
 			w.commit(a, 1)
 			w.cutOff(a)
 			w.commit(a, writes)
-			w.releases = older
 			w.start(c)
-			w.releases = nil
 			w.drain()
 			id := w.commitOne(b)
 			w.crash(b)
-			w.crash(c)
+			w.dropRecords(c)
 			w.part[c.id] = 1
 			w.start(c)
 			w.wantNoTrustWithout(a, id)

@@ -108,7 +108,7 @@ func runRegisterScenario(t *testing.T, seed uint64, size, faults int, ticket boo
 func TestAcknowledgedOverwriteSurvivesRandomFaults(t *testing.T) {
 	for _, ticket := range []bool{false, true} {
 		for _, size := range []int{2, 3, 4, 5} {
-			for seed := range uint64(50) {
+			for seed := range seedsInTier(50) {
 				if problem := runRegisterScenario(t, seed, size, 1+int(seed%7), ticket); problem != "" {
 					t.Errorf("ticket %t, %d nodes, seed %d: %s", ticket, size, seed, problem)
 				}

@@ -404,7 +404,7 @@ func (c *Core) forgetDeparted(left []messaging.MemberChange) {
 		switch {
 		case l.Reason == messaging.ReasonNodeDown:
 			c.table.Forget(fmt.Sprint(l.Member.Node))
-		case c.hasTerms() && l.Member.Node != c.node && !hasSuccessor:
+		case l.Member.Node != c.node && !hasSuccessor:
 			c.table.ForgetPrivate(fmt.Sprint(l.Member.Node))
 		}
 		// Write the departed member's dampened values now instead of waiting for their delay to expire. The cluster

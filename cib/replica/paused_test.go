@@ -10,7 +10,7 @@ import "testing"
 // 2 and 3 acknowledge a write. Node 2 then fails, and node 3's replica dies. Node 1 resumes in a ring with node 3, and
 // receives a write.
 func TestOutdatedNodeAcknowledgesNoWriteAfterPause(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	paused, second, third := w.nodes[0], w.nodes[1], w.nodes[2]
 	w.crash(third)

@@ -13,7 +13,7 @@ import (
 // Node 3 has since returned and formed a majority with node 2. If node 3's disk fails, that majority can only promise
 // a term, and never establishes it.
 func newMajorityBesideIsolatedNode(t *testing.T, diskFails bool) *simCluster {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	first, third := w.nodes[0], w.nodes[2]
 	w.crash(third)
@@ -81,7 +81,7 @@ func TestMergePrefersStatusSectionFromATermThatWasOnlyPromised(t *testing.T) {
 // Node 2 returns and gives node 1 quorum. Node 1 then reboots and joins nodes 3 and 4.
 func TestMergeRemovesOfflineEntriesAfterAMinorTermThatWasOnlyPromised(t *testing.T) {
 	withControl(t, "the disk of node 2 fails", func(t *testing.T, diskFails bool) {
-		w := newRunningCluster(t, 4, nil)
+		w := newRunningCluster(t, 4)
 		w.quiet = true
 		first, second := w.nodes[0], w.nodes[1]
 		w.tieBreaker = func(part int) bool { return first.inRing && w.part[first.id] == part && len(w.peers(part)) == 2 }

@@ -104,7 +104,7 @@ func runRevocationScenario(t *testing.T, seed uint64, size, faults int) string {
 
 func TestAcknowledgedRevocationSurvivesRandomFaults(t *testing.T) {
 	for _, size := range []int{3, 4, 5} {
-		for seed := range uint64(100) {
+		for seed := range seedsInTier(100) {
 			if problem := runRevocationScenario(t, seed, size, 2+int(seed%9)); problem != "" {
 				t.Errorf("%d nodes, seed %d: %s", size, seed, problem)
 				break
@@ -118,7 +118,7 @@ func TestAcknowledgedRevocationSurvivesRandomFaults(t *testing.T) {
 func TestMajorityWritesSurviveLossOfOneDisk(t *testing.T) {
 	inMajorTerm := func(n *node) bool { return n.core.auth.established && n.core.auth.standing == standingMajority }
 	for _, size := range []int{3, 4, 5} {
-		for seed := range uint64(40) {
+		for seed := range seedsInTier(40) {
 			w := newSimCluster(t, seed, size)
 			w.quiet = true
 			w.healAndDrain()

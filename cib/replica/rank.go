@@ -23,7 +23,6 @@ const controllerClient = "crmd"
 // synchronization. All members compute the same choice.
 type choice struct {
 	config, status messaging.MemberID
-	merged         bool // configuration and status come from different documents
 }
 
 // statements holds each member's description of its document during a synchronization.
@@ -45,7 +44,7 @@ func (s statements) rank(members []messaging.MemberID) choice {
 		best = append(best, s.bestOfIdentity(byIdentity[id]))
 	}
 	best = s.withHighestKey(best, func(st statement) uint64 { return st.Version.AdminEpoch })
-	if slices.ContainsFunc(best, s.succeedsOlderRelease) {
+	if slices.ContainsFunc(best, s.succeedsImport) {
 		best = slices.DeleteFunc(best, func(m messaging.MemberID) bool {
 			rec := s[m].Record
 			return rec.precedesTerms()
@@ -56,14 +55,13 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	config := slices.MaxFunc(best, func(a, b messaging.MemberID) int {
 		return cmp.Or(compareBool(s[a].Configured, s[b].Configured), s.compareByVersion(a, b))
 	})
-	status := s.bestStatus(members, config)
-	return choice{config: config, status: status, merged: config != status}
+	return choice{config: config, status: s.bestStatus(members, config)}
 }
 
 // identityOf returns the document identity (record.ID) by which member m is grouped for
 // ranking.
 //
-// A document from an older release has no identity until the first term is proposed for it. The ranking ignores that
+// An imported document (see [record]) has no identity until the first term is proposed for it. The ranking ignores that
 // new identity until some member has had quorum with it. Until then, identityOf returns "", so the document is ranked
 // with the documents that have no identity.
 func (s statements) identityOf(m messaging.MemberID) string {
@@ -83,7 +81,7 @@ func (s statements) identityOf(m messaging.MemberID) string {
 //   - Its document has never had quorum.
 //   - The two documents have different identities.
 //   - The rival might contain acknowledged writes, because it was written with quorum, or
-//     was imported from an older release or another program.
+//     was imported.
 //
 // There are three exceptions, in which yieldsTo returns false:
 //
@@ -112,11 +110,11 @@ func (s *statement) yieldsTo(other statement) bool {
 		!mayHaveWrites && s.Record.AdminEpoch <= other.Version.AdminEpoch
 }
 
-// succeedsOlderRelease is used when member m merges with a node that missed a software upgrade. It reports whether m's
-// document must win the merge, regardless of the versions of the two documents. The document of m wins if it meets all
-// of the following conditions:
+// succeedsImport is used when member m merges with a node whose document has just been imported, as after a missed
+// software upgrade. It reports whether m's document must win the merge, regardless of the versions of the two documents.
+// The document of m wins if it meets all of the following conditions:
 //
-//   - It was originally written by an older release.
+//   - It was originally imported too.
 //   - It was later modified with quorum.
 //   - Either most of its voters (see record.Voter) are present, or m's group has quorum and
 //     made its latest write without a majority.
@@ -124,7 +122,7 @@ func (s *statement) yieldsTo(other statement) bool {
 // Quorum alone is not enough for m to win, because a quorum device can give m quorum while m's document is outdated.
 // Consider a two-node cluster in which m's peer has all of m's writes. The peer is downgraded and then makes further
 // writes without m. The peer looks like a node that missed the upgrade, but its document is the newer one.
-func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
+func (s statements) succeedsImport(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
 		return false
@@ -167,9 +165,8 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	})
 	if lacksIdentity {
 		// None of these documents has had a term. An acknowledged write with quorum can therefore date only from before
-		// the document was imported from an older release or another program. Rank the documents by their version at
-		// the time of the import, and use the current version only to break a tie. Otherwise, later writes without
-		// quorum could outrank the acknowledged writes.
+		// the document was imported. Rank the documents by their version at the time of the import, and use the current
+		// version only to break a tie. Otherwise, later writes without quorum could outrank the acknowledged writes.
 		return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 			x, y := s[a], s[b]
 			return cmp.Or(
@@ -346,35 +343,6 @@ func (s statements) countIdentical(m messaging.MemberID) int {
 		}
 	}
 	return n
-}
-
-// rankLegacy chooses the document in the same way as older releases, which have no election terms.
-// It is used while any member runs such a release. The algorithm must never change, because all
-// members have to make the same choice.
-func (s statements) rankLegacy(members []messaging.MemberID) choice {
-	byConfig := func(a, b messaging.MemberID) int {
-		x, y := s[a], s[b]
-		return cmp.Or(
-			cmp.Compare(x.Version.AdminEpoch, y.Version.AdminEpoch),
-			compareBool(x.Quorate, y.Quorate),
-			s.compareByVersion(a, b),
-		)
-	}
-	byStatus := func(a, b messaging.MemberID) int {
-		x, y := s[a], s[b]
-		return cmp.Or(
-			compareBool(x.Running, y.Running),
-			compareBool(x.Quorate, y.Quorate),
-			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
-			byConfig(a, b),
-		)
-	}
-	ch := choice{config: slices.MaxFunc(members, byConfig), status: slices.MaxFunc(members, byStatus)}
-	if !s[ch.status].Running || s[ch.config].Digest == s[ch.status].Digest {
-		ch.status = ch.config
-	}
-	ch.merged = ch.config != ch.status
-	return ch
 }
 
 // restrictTo filters the statements down to those of the given members.

@@ -66,11 +66,14 @@ type segment struct {
 // A record is the replication metadata that a replica stores with its document. It is used
 // to choose among documents when replicas synchronize. Its slices are shared and never
 // modified in place.
+//
+// A stored document without a record is "imported". It comes from Pacemaker, from an editor, or from the releases
+// 8dd9f1e and 70c3bf3.
 type record struct {
-	// ID is the identity of the document. It is empty if an older release wrote the document last.
+	// ID is the identity of the document. It is empty for an imported document until a term is proposed.
 	ID string `codec:"id,omitempty" json:"id"`
-	// Inherited is the version that the document had when it was imported from an older release or another
-	// program. It is zero for a document that started out empty. See [record.inherited].
+	// Inherited is the version that the document had when it was imported. It is zero for a document that started
+	// out empty. See [record.inherited].
 	Inherited cib.Version `codec:"in" json:"inherited,omitzero"`
 	// Promised is the highest term that has been proposed. The next proposal must use a
 	// higher term.
@@ -194,18 +197,14 @@ func (m Mark) Doubted() Mark {
 	return r.mark()
 }
 
-// precedesTerms reports whether the document came from an older release, and no group has
+// precedesTerms reports whether the document was imported, and no group has
 // established an election [term] with it since.
 func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }
 
-// The inherited method returns the version that the document had when it was imported from an
-// older release or another program. If that version is not recorded, the method returns its
-// argument, which is the document's current version.
-//
-// The version is not recorded in two situations: right after the import, and after the record
-// has been cleared because the group included an older release.
+// The inherited method returns the version that the document had when it was imported. Right after
+// the import, that version is not recorded yet. The method then returns its argument, the document's current version.
 func (r *record) inherited(present cib.Version) cib.Version {
 	if r.precedesTerms() && r.Inherited == (cib.Version{}) {
 		return present

@@ -10,20 +10,15 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/messaging/protocol"
 )
 
 // Each test in this file runs one fixed sequence of faults.
 
-var withoutTerms = []protocol.Range{{Oldest: Oldest, Newest: versionTerms - 1}}
-
 // newRunningCluster returns a simulated cluster in which all nodes have stored one acknowledged
 // write.
-func newRunningCluster(t *testing.T, nodes int, releases []protocol.Range) *simCluster {
+func newRunningCluster(t *testing.T, nodes int) *simCluster {
 	w := newSimCluster(t, 1, nodes)
-	w.releases = releases
 	w.healAndDrain()
-	w.releases = nil
 	w.commit(w.nodes[0], 1)
 	return w
 }
@@ -82,7 +77,7 @@ func (w *simCluster) splitDuringWrites() {
 }
 
 func TestDiscardedWriteIsNeverAcknowledged(t *testing.T) {
-	w := newRunningCluster(t, 2, nil)
+	w := newRunningCluster(t, 2)
 	w.splitDuringWrites()
 	w.healAndDrain()
 	if lost := w.lostWrites(); len(lost) > 0 {
@@ -91,7 +86,7 @@ func TestDiscardedWriteIsNeverAcknowledged(t *testing.T) {
 }
 
 func TestMergeBacksUpDiscardedWrite(t *testing.T) {
-	w := newRunningCluster(t, 2, nil)
+	w := newRunningCluster(t, 2)
 	w.tieBreaker = func(int) bool { return true } // two_node
 	w.splitDuringWrites()
 	w.drain()
@@ -105,7 +100,7 @@ func TestMergeBacksUpDiscardedWrite(t *testing.T) {
 }
 
 func TestRetryReappliesDiscardedWrite(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	alone := w.nodes[2]
 	send := func() {
 		alone.next++
@@ -128,77 +123,10 @@ func TestRetryReappliesDiscardedWrite(t *testing.T) {
 	}
 }
 
-// newPartlyUpgradedCluster returns a simulated three-node cluster in the middle of an upgrade. Node 3 was isolated
-// and changed its configuration while it ran an older release, and is now powered off. Nodes 1 and 2 have been
-// upgraded and have acknowledged a write.
-func newPartlyUpgradedCluster(t *testing.T) *simCluster {
-	w := newRunningCluster(t, 3, withoutTerms)
-	w.isolate(w.nodes[2])
-	w.drain()
-	w.commit(w.nodes[2], 3)
-	w.powerOff()
-	w.start(w.nodes[0])
-	w.start(w.nodes[1])
-	w.drain()
-	w.commit(w.nodes[0], 1)
-	return w
-}
-
-func TestMajorityWritesSurvivePartialUpgrade(t *testing.T) {
-	for _, coldStart := range []bool{false, true} {
-		t.Run(fmt.Sprint("cold start ", coldStart), func(t *testing.T) {
-			w := newPartlyUpgradedCluster(t)
-			if coldStart {
-				w.powerOff()
-			}
-			w.healAndDrain()
-			if lost := w.lostWrites(); len(lost) > 0 {
-				t.Errorf("acknowledged with quorum and lost: %v", lost)
-			}
-			if missing := w.unsavedWrites(); len(missing) > 0 {
-				t.Errorf("discarded without being saved: %v", missing)
-			}
-		})
-	}
-}
-
-func TestMajorityWritesSurvivePartialDowngrade(t *testing.T) {
-	w := newRunningCluster(t, 3, withoutTerms)
-	w.powerOff()
-	w.healAndDrain()
-	w.commit(w.nodes[0], 1)
-	w.powerOff()
-	w.releases = withoutTerms
-	w.start(w.nodes[0])
-	w.start(w.nodes[1])
-	w.drain()
-	w.commit(w.nodes[0], 1)
-	w.powerOff()
-	w.releases = nil
-	w.start(w.nodes[2])
-	w.drain()
-	w.healAndDrain()
-	if lost := w.lostWrites(); len(lost) > 0 {
-		t.Errorf("acknowledged with quorum and lost: %v", lost)
-	}
-}
-
-func TestMixedVersionMergeBacksUpDiscardedWrites(t *testing.T) {
-	w := newPartlyUpgradedCluster(t)
-	w.powerOff()
-	w.releases = withoutTerms
-	w.start(w.nodes[2])
-	w.releases = nil
-	w.healAndDrain()
-	if missing := w.unsavedWrites(); len(missing) > 0 {
-		t.Errorf("discarded without being saved: %v", missing)
-	}
-}
-
 func TestHangingDiskDoesNotBlockWritesForever(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		t.Run(fmt.Sprint("during a proposal ", restart), func(t *testing.T) {
-			w := newRunningCluster(t, 2, nil)
+			w := newRunningCluster(t, 2)
 			origin, hanging := w.nodes[0], w.nodes[1]
 			if restart {
 				w.crash(origin)
@@ -228,7 +156,7 @@ func TestHangingDiskDoesNotBlockWritesForever(t *testing.T) {
 }
 
 func TestSurvivorKeepsCIBWhenFencedPeerRejoins(t *testing.T) {
-	w := newRunningCluster(t, 2, nil)
+	w := newRunningCluster(t, 2)
 	w.tieBreaker = func(int) bool { return true } // two_node
 	survivor, fenced := w.nodes[0], w.nodes[1]
 	w.isolate(fenced)
@@ -246,7 +174,7 @@ func TestSurvivorKeepsCIBWhenFencedPeerRejoins(t *testing.T) {
 }
 
 func TestWriteDuringPeerOutageSurvivesMerge(t *testing.T) {
-	w := newRunningCluster(t, 2, nil)
+	w := newRunningCluster(t, 2)
 	first, second := w.nodes[0], w.nodes[1]
 	w.powerOff()
 	w.healAndDrain()

@@ -50,7 +50,7 @@ func (w *simCluster) splitAndRejoin(alone *node) {
 }
 
 func TestAttributeDeletionSurvivesBriefSplit(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	n := w.nodes[2]
 	w.setAttrOf(n, n, "master-db", "100")
@@ -63,7 +63,7 @@ func TestAttributeDeletionSurvivesBriefSplit(t *testing.T) {
 }
 
 func TestWriteLostInBriefSplitIsNotAcknowledged(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	n := w.nodes[2]
 	n.asked[n.next+1] = "grant"
@@ -74,15 +74,14 @@ func TestWriteLostInBriefSplitIsNotAcknowledged(t *testing.T) {
 	}
 }
 
-// An attribute update that needs a recent protocol version must wait for the replica's first synchronization and then
-// succeed. Until that synchronization, the replica does not know which versions the other nodes support.
+// An attribute update must wait for the replica's first synchronization and then succeed.
 func TestAttributeUpdateWaitsForFirstSynchronization(t *testing.T) {
 	for name, up := range map[string]cib.AttrUpdate{
 		"utilization": {Node: "node1", Name: "cpu", Value: "1", Utilization: true},
 		"dampening":   {Node: "node1", Name: "pingd", DampenOnly: true, Dampen: TickEvery},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			n := w.nodes[0]
 			w.setAttrOf(n, n, "pingd", "1")

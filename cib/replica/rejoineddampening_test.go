@@ -14,7 +14,7 @@ import (
 // value must win the merge, even if node 1's replica drops out of its group while that value is still dampened.
 func TestOwnDampenedValueSurvivesMergeAfterReplicaDropsOut(t *testing.T) {
 	withControl(t, "the replica drops out of its group", func(t *testing.T, dropsOut bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		owner, peer := w.nodes[0], w.nodes[1]
 		expire := func() {

@@ -31,7 +31,7 @@ func (w *simCluster) wantRevokedEverywhere() {
 // write, so the merge must not bring back node 1's grant. In the control, the ticket is revoked without a renewal.
 func TestRevocationOfRenewedTicketEndsTheEarlierGrant(t *testing.T) {
 	withControl(t, "the ticket is renewed first", func(t *testing.T, renews bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		w.quiet = true
 		w.tieBreaker = func(int) bool { return true }
 		holder, other := w.nodes[0], w.nodes[1]
@@ -57,7 +57,7 @@ func TestRevocationOfRenewedTicketEndsTheEarlierGrant(t *testing.T) {
 // That revocation must end the grant in the merge. In the control, node 2 has stored its first revocation.
 func TestRevocationEndsGrantAfterEarlierRevocationWasNotStored(t *testing.T) {
 	withControl(t, "the first revocation is not stored", func(t *testing.T, unstored bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		w.quiet = true
 		w.tieBreaker = func(int) bool { return true }
 		holder, other := w.nodes[0], w.nodes[1]

@@ -17,7 +17,7 @@ import (
 func TestRepeatingAnInquorateWriteWithQuorumMakesItDurable(t *testing.T) {
 	for name, second := range map[string]cib.Request{"same write": putResource("again"), "sync": {Op: cib.OpSync}} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			first, slow := w.nodes[0], w.nodes[2]
 			for i, req := range []cib.Request{putResource("again"), second} {
@@ -57,7 +57,7 @@ func TestTicketRevokedOnOutdatedNodeStaysRevokedAfterMerge(t *testing.T) {
 		"delete":                 {Op: cib.OpDelete, Section: "status", Data: []byte(`<ticket_state id="main"/>`)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			outdated, other, holder := w.nodes[0], w.nodes[1], w.nodes[2]
 			w.setTicket(holder, true)
@@ -86,7 +86,7 @@ func TestTicketRevokedOnOutdatedNodeStaysRevokedAfterMerge(t *testing.T) {
 // expiry time. The second request must wait for the disks too. Until the revocation is stored, a power
 // loss could bring the grant back.
 func TestRepeatedTicketRevocationWaitsForDisks(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	first := w.nodes[0]
 	w.setTicket(first, true)

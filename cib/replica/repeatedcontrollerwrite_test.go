@@ -16,7 +16,7 @@ import (
 // the merge.
 func TestRepeatedDeletionSurvivesMerge(t *testing.T) {
 	withControl(t, "the DC deletes the entry first", func(t *testing.T, first bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		origin, slow := w.nodes[0], w.nodes[2]
 		w.request(origin, cib.Request{Op: cib.OpCreate, Section: "nodes", Data: []byte(`<node id="retired" uname="node4"/>`)})

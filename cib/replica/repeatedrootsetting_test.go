@@ -26,7 +26,7 @@ func TestNoOpWriteFailsIfAMergeChangesTheValue(t *testing.T) {
 			data := fmt.Appendf(nil, `<primitive id="p" class="lsb" type="x" description="%d"/>`, port)
 			return cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: data}
 		}
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		outdated := w.nodes[0]
 		w.request(outdated, set(0))
 		w.drain()

@@ -33,7 +33,7 @@ func (w *simCluster) restartTogether(nodes ...*node) {
 // the attribute again in the majority. The merge must keep that value, even if the majority's replicas have restarted.
 func TestOldDeletionKeepsLaterUpdateAfterMajorityRestarts(t *testing.T) {
 	withControl(t, "the majority's replicas restart", func(t *testing.T, restarts bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		owner, peer := w.nodes[0], w.nodes[1]
 		w.mustUpdate(owner, owner, cib.AttrUpdate{Name: "standby", Value: "on"})
@@ -56,7 +56,7 @@ func TestOldDeletionKeepsLaterUpdateAfterMajorityRestarts(t *testing.T) {
 // the replica has restarted. The client then repeats the request. The acknowledged increment must count once.
 func TestRetriedDampenedIncrementCountsAfterRestartInChangedRing(t *testing.T) {
 	withControl(t, "the first attempt was applied", func(t *testing.T, applied bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		w.quiet = true
 		w.tieBreaker = func(int) bool { return true }
 		n := w.nodes[0]
@@ -87,7 +87,7 @@ func TestRetriedDampenedIncrementCountsAfterRestartInChangedRing(t *testing.T) {
 // replica then restarts. The older value in its snapshot must not replace the acknowledged one.
 func TestSnapshotKeepsLaterPrivateUpdateInChangedRing(t *testing.T) {
 	withControl(t, "the attribute is private", func(t *testing.T, private bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		owner, peer := w.nodes[0], w.nodes[1]
 		w.mustUpdate(owner, owner, cib.AttrUpdate{Name: "role", Value: "earlier", Private: private})

@@ -97,7 +97,7 @@ func (r *revisions) set(node, name string, rev revision) {
 
 // countUpdate records an update of one attribute that the table has accepted.
 func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
-	if !c.hasTerms() || up.DampenOnly || isSetByCluster(up.Name) {
+	if up.DampenOnly || isSetByCluster(up.Name) {
 		return
 	}
 	rev, known := c.revisions[up.NodeID][up.Name]

@@ -28,7 +28,7 @@ func TestAttributeUpdateDuringSplitSurvivesMerge(t *testing.T) {
 		"both change it":      {own: []string{"own"}, peer: []string{"peer", "peer"}, want: "own"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			n, peer := w.nodes[2], w.nodes[0]
 			w.setAttrOf(peer, n, "site", "old")
@@ -69,7 +69,7 @@ func TestRevisionsSurviveEncoding(t *testing.T) {
 // This test checks that a node does not bring back attributes that were deleted by pattern while it was isolated.
 // A resource cleanup deletes fail counts in this way.
 func TestAttributeDeletionByPatternSurvivesMerge(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	n, peer := w.nodes[2], w.nodes[0]
 	w.setAttrOf(peer, n, "fail-count-db", "1")

@@ -22,7 +22,7 @@ func TestAttributesWithSameDefaultIDKeepSeparateValues(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			n := w.nodes[0]
 			create(w, n)
@@ -33,20 +33,5 @@ func TestAttributesWithSameDefaultIDKeepSeparateValues(t *testing.T) {
 				t.Errorf("the values are %q and %q, want 2 and 1", a, b)
 			}
 		})
-	}
-}
-
-// If two attributes have the same default ID, an older release overwrites one with the other. While such a release
-// is in the group, all replicas must do the same, or their documents would differ.
-func TestAttributeIDsCollideInMixedVersionCluster(t *testing.T) {
-	w := newRunningCluster(t, 3, withoutTerms)
-	w.quiet = true
-	n := w.nodes[0]
-	w.upgrade(n)
-	w.setAttrOf(n, n, "disk/a", "1")
-	w.setAttrOf(n, n, "disk:a", "1")
-	w.drain()
-	if a, b := attrOf(n, n, "disk/a"), attrOf(n, n, "disk:a"); a != "" || b != "1" {
-		t.Errorf("the values are %q and %q, want none and 1", a, b)
 	}
 }

@@ -38,7 +38,7 @@ func TestSeparateMergesOfTwoSeriesCannotOutrankWrites(t *testing.T) {
 		w.isolate(node4)
 		w.drain()
 		w.startInTurn(node5)
-		w.upgrade(node5) // a reboot, which starts another term
+		w.reboot(node5) // a reboot, which starts another term
 		if meets {
 			w.part[node1.id] = w.part[node4.id]
 			w.startInTurn(node1)
@@ -88,7 +88,7 @@ func TestSecondSeriesCannotOutrankRepeatedWrite(t *testing.T) {
 		w.powerOff()
 		node4.disk, node4.mark = nil, Mark{}
 		w.startInTurn(node2, node4, node5)
-		w.upgrade(node5) // a reboot, which starts another term
+		w.reboot(node5) // a reboot, which starts another term
 
 		w.healAndDrain()
 		w.wantNothingLost()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
@@ -35,7 +36,7 @@ func (w *simCluster) check(seed uint64, partitions bool) {
 			w.t.Fatalf("seed %d: node %d has %d writes without answer", seed, n.id, len(n.core.ops))
 		}
 	}
-	if lost := w.lostWrites(); len(lost) > 0 && w.releases == nil {
+	if lost := w.lostWrites(); len(lost) > 0 {
 		w.t.Fatalf("seed %d: writes that were acknowledged with quorum are lost: %v", seed, lost)
 	}
 	if len(w.unstored) > 0 {
@@ -66,9 +67,6 @@ func (w *simCluster) lostWrites() []string {
 // configuration replaces theirs. The other nodes then discard their cached results of earlier requests. Without those
 // results they cannot recognize a retry, and might apply the request a second time.
 func (w *simCluster) checkCount(seed uint64) {
-	if w.releases != nil {
-		return // the first release does not deduplicate retries
-	}
 	sure := 0
 	for _, answered := range w.counted {
 		if answered {
@@ -88,12 +86,15 @@ func (w *simCluster) checkCount(seed uint64) {
 	}
 }
 
-// seedCount returns the number of seeds to run.
-func seedCount() uint64 {
-	if testing.Short() {
-		return 5
+// seedCount returns the number of seeds to run in the main simulations.
+func seedCount() uint64 { return cmp.Or(*seeds, seedsInTier(30)) }
+
+// seedsInTier returns the given number of seeds in the full tier, and an eighth of it in the quick tier.
+func seedsInTier(full uint64) uint64 {
+	if tier.IsFull() {
+		return full
 	}
-	return uint64(*seeds)
+	return (full + 7) / 8
 }
 
 func simulate(t testing.TB, seed uint64, n int, partitions bool, releases ...protocol.Range) *simCluster {
@@ -110,7 +111,7 @@ func simulate(t testing.TB, seed uint64, n int, partitions bool, releases ...pro
 	return w
 }
 
-var seeds = flag.Int("seeds", 30, "number of seeds to simulate")
+var seeds = flag.Uint64("seeds", 0, "number of seeds to simulate; the default depends on the tier")
 
 func TestAcknowledgedWritesSurviveMinorityCrashes(t *testing.T) {
 	acked := 0

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // The simulations in this file have no limit on how many nodes fail, and start nodes in any order.
@@ -219,9 +220,7 @@ func TestMergeBacksUpConflictingWrites(t *testing.T) {
 // Each mutant disables one mechanism on which the safety of acknowledged writes depends.
 // The simulation must detect every mutant.
 func TestSimulationCatchesMutants(t *testing.T) {
-	if testing.Short() {
-		t.Skip("some mutants need many seeds")
-	}
+	tier.RequireFull(t)
 	mutateStatement := func(change func(*statement)) func(*message) {
 		return func(m *message) {
 			if m.St != nil {

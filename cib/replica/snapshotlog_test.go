@@ -17,7 +17,7 @@ import (
 
 func TestSnapshotLogDecodesToLatestSnapshot(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		w := newRunningCluster(t, 1, nil)
+		w := newRunningCluster(t, 1)
 		n := w.nodes[0]
 		var log SnapshotLog
 		log.Reset(n.core.Snapshot())

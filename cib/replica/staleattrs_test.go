@@ -20,7 +20,7 @@ import (
 func TestMergeDoesNotRestoreAttributesOfEarlierBoot(t *testing.T) {
 	for _, tc := range []struct{ newSection, late bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			w.quiet = true
 			n, other, cutOff := w.nodes[0], w.nodes[1], w.nodes[2]
 			w.request(n, cib.Request{
@@ -68,7 +68,7 @@ func TestMergeKeepsAttributesFromLatestBoot(t *testing.T) {
 // one of its attributes. The partitions merge while those cibd processes are restarting again, so the merge
 // chooses node 3's status section. The newer value from node 1's snapshot must replace the value in that section.
 func TestAttributesInSnapshotOverrideOutdatedValues(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	n, other, cutOff := w.nodes[0], w.nodes[1], w.nodes[2]
 	w.request(n, cib.Request{
@@ -126,7 +126,7 @@ func (w *simCluster) mergeDuringRestart(n, other *node, late bool) {
 // number of the majority's term but keeps its own status section. When all partitions merge, the majority's section
 // must win, and the ticket must stay granted.
 func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
-	w := newRunningCluster(t, 5, nil)
+	w := newRunningCluster(t, 5)
 	w.quiet = true
 	cutOff, holder, rebooted := w.nodes[0], w.nodes[1], w.nodes[3]
 	w.crash(w.nodes[4])

@@ -25,7 +25,7 @@ func TestMergeRemovesOutdatedEntriesOfOfflineNodes(t *testing.T) {
 		<node_state id="absent" remote_node="true" in_ccm="false" absent="true"/>
 	</status>`
 	withControl(t, "node 1 misses a term", func(t *testing.T, misses bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		first, second, third := w.nodes[0], w.nodes[1], w.nodes[2]
 		w.crash(third)

@@ -16,7 +16,7 @@ import (
 // must keep it, although the peers have counted more updates from the node. In the control, the snapshot is current.
 func TestLatestOwnUpdateSurvivesMergeAfterRestartFromOlderSnapshot(t *testing.T) {
 	withControl(t, "the snapshot lacks two updates", func(t *testing.T, isOlder bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		n := w.nodes[0]
 		set := func(value string) { w.mustUpdate(n, n, cib.AttrUpdate{Name: "master-db", Value: value}) }

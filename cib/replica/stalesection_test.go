@@ -11,7 +11,7 @@ import "testing"
 // its resources would be demoted or stopped.
 func TestLocalAttributesAreRestoredAfterAMerge(t *testing.T) {
 	withControl(t, "node 2 returns first", func(t *testing.T, late bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		n, other, cutOff := w.nodes[0], w.nodes[1], w.nodes[2]
 		w.setAttrOf(n, n, "pingd", "0")

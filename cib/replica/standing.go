@@ -67,7 +67,7 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 // the group's current ring. If the view describes a newer ring, the method sends the report, but the report has no
 // effect. The group changes before the report arrives, and the new group ignores reports from the old one.
 func (c *Core) reportRing() {
-	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
+	if c.mode == ModeReady && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
 		report := *c.ring
 		report.Current, report.Interrupted = c.fresh.hadAllWrites, c.continuity == interrupted
 		report.Complete = c.fresh.missedNothing

@@ -15,7 +15,7 @@ import (
 // Nodes 1 and 2 acknowledge a write. After a power failure, node 3 starts first and accepts writes without quorum.
 func TestAcknowledgedWriteSurvivesDelayedQuorumLossReport(t *testing.T) {
 	withControl(t, "late report", func(t *testing.T, late bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		first, slow := w.nodes[0], w.nodes[2]
 		report := func(n *node, quorate bool) {
@@ -79,7 +79,7 @@ func TestAcknowledgedMinorityWriteSurvivesMerge(t *testing.T) {
 		"status only":     {first: write, second: cib.Request{Op: cib.OpDelete, XPath: "//node_state[@id='9']"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 3, nil)
+			w := newRunningCluster(t, 3)
 			alone := w.nodes[2]
 			w.isolate(alone)
 			w.drain()

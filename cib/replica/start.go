@@ -53,8 +53,8 @@ func Start(cfg Config) *Core {
 	document.Unset(root, "dc-uuid")
 	document.Set(root, "have-quorum", "0")
 
-	// If the document comes from an older release or another program, note its version. There is no need to write
-	// this to disk yet, because the next start computes the same value as long as the document is unchanged.
+	// If the document is imported, note its version. There is no need to write this to disk yet,
+	// because the next start computes the same value as long as the document is unchanged.
 	rec.Inherited = rec.inherited(operation.VersionOf(root))
 
 	c := New(root)

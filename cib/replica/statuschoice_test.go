@@ -22,7 +22,7 @@ func TestStatusSectionOfRebootedNodesLosesMerge(t *testing.T) {
 		"the new section has a greater group": {nodes: 5, rebooted: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, tc.nodes, nil)
+			w := newRunningCluster(t, tc.nodes)
 			w.quiet = true
 			survivor, rebooted := w.nodes[0], w.nodes[1:1+tc.rebooted]
 			w.setTicket(survivor, true)
@@ -52,7 +52,7 @@ func TestStatusSectionOfRebootedNodesLosesMerge(t *testing.T) {
 // lost quorum. Node 2 returns, and nodes 1 and 2 form a majority and are granted a ticket. Node 2 fails again, and node
 // 3 resumes and merges with node 1.
 func TestStatusSectionOfPausedNodeLosesMerge(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	survivor, other, paused := w.nodes[0], w.nodes[1], w.nodes[2]
 	setHaveQuorum := func(value int) {

@@ -21,7 +21,7 @@ func TestNoOpStatusDeletionDoesNotLetAnOutdatedNodeWinAMerge(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			lost := 0
 			for first := range 2 {
-				w := newRunningCluster(t, 2, nil)
+				w := newRunningCluster(t, 2)
 				w.quiet, w.tieBreaker = true, func(int) bool { return true }
 				outdated, writer := w.nodes[first], w.nodes[1-first]
 				w.crash(outdated)

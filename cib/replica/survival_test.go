@@ -29,7 +29,7 @@ func (w *simCluster) wantNothingLost() {
 // 3 misses some writes. It then runs for a while with a node list that contains only itself, but receives no
 // writes. The missed writes must survive when node 3 rejoins the other nodes.
 func TestAcknowledgedWritesSurviveWhenStaleNodeRejoins(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	first, second, stale := w.nodes[0], w.nodes[1], w.nodes[2]
 	w.crash(stale)
 	w.drain()
@@ -51,7 +51,7 @@ func TestAcknowledgedWritesSurviveWhenStaleNodeRejoins(t *testing.T) {
 // increments admin_epoch. Node 3 stores the upgrade, and loses power before the other nodes receive the request.
 // Nodes 1 and 2 then acknowledge writes, which must survive when node 3 returns.
 func TestLaterWritesSurviveInterruptedSchemaUpgrade(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	origin := w.nodes[2]
 	w.request(origin, cib.Request{Op: cib.OpModify, Data: []byte(`<cib validate-with="pacemaker-3.5"/>`)})
 	w.drain()
@@ -68,7 +68,7 @@ func TestLaterWritesSurviveInterruptedSchemaUpgrade(t *testing.T) {
 // This test checks that "cibadmin --erase" on a node without quorum does not erase the cluster's configuration
 // when that node rejoins.
 func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.isolate(w.nodes[2])
 	w.drain()
 	w.request(w.nodes[2], cib.Request{Op: cib.OpErase})
@@ -83,7 +83,7 @@ func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 // and its members. Here, node 3's replica joins and leaves again during one synchronization, so the new group gets the
 // same tag as the earlier group.
 func TestReplicaIgnoresAcknowledgmentsFromAnEarlierMembership(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]
 	run := func() { // like drain, but without the paused node
 		for range 200 {
@@ -179,7 +179,7 @@ func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 5, nil)
+			w := newRunningCluster(t, 5)
 			w.quiet = true
 			n := w.nodes[0]
 			w.crash(w.nodes[3])
@@ -212,7 +212,7 @@ func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
 }
 
 func TestDampeningContinuesAfterMembershipChange(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	n := w.nodes[0]
 	pingd(w, n, "1000")

@@ -97,9 +97,6 @@ func (c *Core) makeStatement(sameGroup bool) statement {
 		Min:     int(c.supported.Oldest),
 		Max:     int(c.supported.Newest),
 	}
-	if c.supported.Newest < versionTerms {
-		return st
-	}
 	st.Record, st.Unstored, st.Own = c.record, c.unstoredPromise, c.ownAttrs()
 	st.Configured, st.Config = isConfigured(c.root), configDigest(c.root)
 	st.InTerm, st.LostQuorum, st.Continuous = c.auth.established, c.lostQuorum, c.continuity == continuous
@@ -169,12 +166,7 @@ func (c *Core) tryChoose() {
 		return
 	}
 	voters = c.withoutExcluded(voters)
-	var ch choice
-	if c.hasTerms() {
-		ch = c.sync.states.restrictTo(voters).rank(voters)
-	} else {
-		ch = c.sync.states.restrictTo(voters).rankLegacy(voters)
-	}
+	ch := c.sync.states.restrictTo(voters).rank(voters)
 	c.sync.voters, c.sync.chosen, c.sync.ticks = voters, &ch, 0
 	if len(voters) == len(c.members) && c.allStatesEqual() {
 		c.adoptRecord(ch)
@@ -257,13 +249,12 @@ func (c *Core) skipUnresponsive(from messaging.MemberID, m message) {
 	if c.mode != ModeMeeting || m.Tag != c.tag || c.sync.chosen != nil {
 		return
 	}
+	if len(m.Speak) != len(m.Out) {
+		return // The sender runs 8dd9f1e, which does not notice that it is excluded.
+	}
 	for i, out := range m.Out {
-		supportedBy := protocol.Range{Oldest: 1, Newest: 1} // the first release does not report protocol versions here
-		if i < len(m.Speak) && m.Speak[i].Valid() {
-			supportedBy = m.Speak[i]
-		}
 		if _, stated := c.sync.states[out]; !stated {
-			c.sync.out[out] = supportedBy
+			c.sync.out[out] = m.Speak[i]
 		}
 		if i < len(m.OutAttrs) {
 			standIn := c.sync.states[from]
@@ -279,7 +270,7 @@ func (c *Core) allStatesEqual() bool {
 	first := c.sync.states[c.members[0]]
 	for _, m := range c.members {
 		st := c.sync.states[m]
-		if st.Digest != first.Digest || c.hasTerms() && st.offersSnapshot() {
+		if st.Digest != first.Digest || st.offersSnapshot() {
 			return false
 		}
 	}
@@ -303,10 +294,8 @@ func (c *Core) sendParts(ch choice) {
 		if st := document.Child(c.root, "status"); st != nil {
 			sp.XML = document.Compact(st)
 		}
-		if c.hasTerms() {
-			sp.Config, sp.Revisions = settingsDigest(c.root), c.revisions
-		}
-		if c.hasTerms() && c.sync.states[c.self].Resumed {
+		sp.Config, sp.Revisions = settingsDigest(c.root), c.revisions
+		if c.sync.states[c.self].Resumed {
 			sp = c.resume.Status
 		}
 		c.sendPart(true, encode(&sp))
@@ -372,9 +361,6 @@ func (c *Core) finishSync() {
 		c.persist()
 	}
 	c.newGroup(c.tag)
-	if c.negotiated.version < versionRequestIDs {
-		c.results = resultCache{} // a member with an older release does not remember results
-	}
 	c.splitAt, c.minority = operation.VersionOf(c.root), false
 	c.notice(0, "replicas agree", "members", len(c.members), "version", c.splitAt.String(),
 		"statements", len(states), "protocol", c.negotiated.version)

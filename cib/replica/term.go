@@ -9,10 +9,6 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// versionTerms is the protocol version that introduced three features: each document has an identity, each period
-// of quorum is numbered as a [term], and a member's acknowledgement reports which writes are on the member's disk.
-const versionTerms = 5
-
 // quorumState holds the [term] of the current group of replicas, and the kind of quorum that the group has. The
 // state is computed only from messages that all members receive in the same order. All members therefore have the
 // same state after each message.
@@ -37,9 +33,6 @@ type quorumState struct {
 	// keeps the change.
 	heldChange bool
 }
-
-// hasTerms reports whether the group's protocol version supports election terms.
-func (c *Core) hasTerms() bool { return c.negotiated.version >= versionTerms }
 
 // setQuorumState replaces the quorum state. The unacknowledged writes must then be numbered again (see [stamp]),
 // because a write may be acknowledged only under the quorum state in which it was numbered.
@@ -308,17 +301,14 @@ func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	return needed
 }
 
-// claimsQuorum returns the Quorate flag that this member sends during a synchronization. Older releases of Quorate
-// use the flag to choose a document: they compare the flag first and the CIB version second. Those releases set
-// the flag whenever have-quorum is true. This release sets it under stricter conditions, because a replica can
-// lack acknowledged writes even though have-quorum is true.
+// claimsQuorum returns the Quorate flag that this member sends during a synchronization. It is stricter than
+// have-quorum, because a replica can lack acknowledged writes even though have-quorum is true.
 func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if c.lineage == "" || c.minority || c.root.SelectAttrValue("have-quorum", "0") != "1" {
 		return false
 	}
 	if sameGroup {
-		// The members that run an older release claim quorum in this case. Claim quorum too, so that the flags are
-		// equal and the CIB version decides which document wins.
+		// All members claim quorum in this case, so the flag favors none of them.
 		return true
 	}
 	if c.auth.established && isConfigured(c.root) {

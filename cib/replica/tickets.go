@@ -142,7 +142,7 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 			c.record.revoke(grant)
 			revoked = true
 		}
-		if c.hasTerms() && c.standingOf(origin) != standingNone {
+		if c.standingOf(origin) != standingNone {
 			c.record.Denied = c.record.Denied.with(id, origin.Node, c.groupRing)
 			revoked = true
 		}

@@ -36,7 +36,7 @@ func TestSurvivorKeepsTicketWhenFencedNodeReturns(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRunningCluster(t, 2, nil)
+			w := newRunningCluster(t, 2)
 			w.quiet = true
 			w.tieBreaker = func(int) bool { return true }
 			survivor, fenced := w.nodes[0], w.nodes[1]
@@ -68,7 +68,7 @@ func TestSurvivorKeepsTicketWhenFencedNodeReturns(t *testing.T) {
 // granted after the merge.
 func TestTicketRevocationSurvivesSlowDisks(t *testing.T) {
 	withControl(t, "slow disks", func(t *testing.T, slow bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		first := w.nodes[0]
 		var hanging []*node
@@ -99,7 +99,7 @@ func TestTicketRevocationSurvivesSlowDisks(t *testing.T) {
 // revoke the ticket, and loses power before it has stored or acknowledged either request. Node 1 then restarts and
 // merges with node 2, which still has the grant. The grant must not be kept, because node 2 had lost quorum.
 func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
-	w := newRunningCluster(t, 2, nil)
+	w := newRunningCluster(t, 2)
 	first, second := w.nodes[0], w.nodes[1]
 	w.tieBreaker = func(part int) bool { return first.core != nil && w.part[1] == part }
 	w.setTicket(first, true)
@@ -129,7 +129,7 @@ func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 func TestTicketSurvivesAMergeWithARebootedNodeUnlessRevoked(t *testing.T) {
 	for _, tc := range []struct{ revoked, losesPower bool }{{false, false}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
-			w := newRunningCluster(t, 2, nil)
+			w := newRunningCluster(t, 2)
 			w.tieBreaker = func(int) bool { return true }
 			survivor, fresh := w.nodes[0], w.nodes[1]
 			reboot := func() {

@@ -48,7 +48,7 @@ func TestWritesSurviveClusterGrowthWithoutNodeList(t *testing.T) {
 // must survive when node 2 returns.
 func TestWriteSurvivesIfANodeCrashesWhileTheClusterFirstForms(t *testing.T) {
 	withControl(t, "the term is not stored", func(t *testing.T, early bool) {
-		source := newRunningCluster(t, 1, nil)
+		source := newRunningCluster(t, 1)
 		source.commit(source.nodes[0], 1)
 		w := newSimCluster(t, 1, 3)
 		w.quiet = true
@@ -95,7 +95,7 @@ func TestProposingATermDoesNotLetAnOutdatedNodeWinAMerge(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withControl(t, "the disk is full", func(t *testing.T, isFull bool) {
-				w := newRunningCluster(t, 3, nil)
+				w := newRunningCluster(t, 3)
 				w.quiet = true
 				second := w.nodes[1]
 				w.commit(w.nodes[0], 1)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/operation"
 )
 
 // errorCounter wraps a test so that errors logged by replicas are counted instead of failing the test.
@@ -25,7 +24,7 @@ func (c *errorCounter) Fatalf(string, ...any) { c.count++ }
 // into the document. Node 3, which is outdated, then joins and must be able to synchronize.
 func TestXMLNamespaceInStatusSectionDoesNotBreakSynchronization(t *testing.T) {
 	withControl(t, "prefixed attribute", func(t *testing.T, prefixed bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		first, outdated := w.nodes[0], w.nodes[2]
 		w.crash(outdated)
@@ -58,7 +57,7 @@ func TestXMLNamespaceInStatusSectionDoesNotBreakSynchronization(t *testing.T) {
 }
 
 func TestSynchronizationStallsIfChosenDocumentIsUnparsable(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	outdated := w.nodes[2]
 	w.crash(outdated)
 	w.drain()
@@ -85,17 +84,4 @@ func TestSynchronizationStallsIfChosenDocumentIsUnparsable(t *testing.T) {
 	}
 	w.drain()
 	w.check(1, false)
-}
-
-func TestOlderReleaseNeverReceivesMalformedXML(t *testing.T) {
-	w := newRunningCluster(t, 2, withoutTerms)
-	n := w.nodes[0]
-	for user, want := range map[string]bool{"alice": true, "alice\x1b": false} {
-		w.sent[n.id] = nil
-		req := cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(`<primitive id="a" class="lsb" type="x"/>`)}
-		w.handle(n, &Write{ID: 99, Req: req, Meta: operation.Meta{User: user}})
-		if sent := len(w.sent[n.id]) > 0; sent != want {
-			t.Errorf("user %q: sent is %t", user, sent)
-		}
-	}
 }

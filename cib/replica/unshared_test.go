@@ -25,9 +25,9 @@ func (w *simCluster) rebootOnly(nodes ...*node) {
 func TestNodeThatNeverHadQuorumLosesMerge(t *testing.T) {
 	clusters := map[string]func(*testing.T) *simCluster{
 		"new cluster":      func(t *testing.T) *simCluster { return newSimCluster(t, 1, 3) },
-		"upgraded cluster": func(t *testing.T) *simCluster { return newRunningCluster(t, 3, withoutTerms) },
+		"upgraded cluster": func(t *testing.T) *simCluster { return newImportedCluster(t, 3) },
 		"emptied disk": func(t *testing.T) *simCluster {
-			w := newRunningCluster(t, 3, withoutTerms)
+			w := newImportedCluster(t, 3)
 			w.nodes[0].disk, w.nodes[0].mark = nil, Mark{}
 			return w
 		},
@@ -65,8 +65,9 @@ func TestInquorateNodeWinsMergeInSpecialCases(t *testing.T) {
 			return w
 		},
 		"the majority has written to replaced disks": func(t *testing.T) *simCluster {
-			w := newRunningCluster(t, 3, withoutTerms)
+			w := newRunningCluster(t, 3)
 			w.commit(w.nodes[0], 3)
+			w.dropRecords(w.nodes...)
 			for _, n := range w.nodes[1:] {
 				n.disk, n.mark = nil, Mark{}
 			}
@@ -74,18 +75,17 @@ func TestInquorateNodeWinsMergeInSpecialCases(t *testing.T) {
 			w.commit(w.nodes[1], 1)
 			return w
 		},
-		"an older release has written later": func(t *testing.T) *simCluster {
-			w := newRunningCluster(t, 3, withoutTerms)
+		"a program without records has written later": func(t *testing.T) *simCluster {
+			w := newImportedCluster(t, 3)
 			w.rebootOnly(w.nodes...)
 			w.commit(w.nodes[0], 1)
-			w.releases = withoutTerms
 			w.rebootOnly(w.nodes[0], w.nodes[2])
 			w.commit(w.nodes[0], 1)
-			w.releases = nil
+			w.dropRecords(w.nodes[0], w.nodes[2])
 			return w
 		},
 		"the administrator has raised admin_epoch": func(t *testing.T) *simCluster {
-			w := newRunningCluster(t, 3, withoutTerms)
+			w := newImportedCluster(t, 3)
 			w.rebootOnly(w.nodes[1:]...)
 			w.commit(w.nodes[1], 5)
 			w.rebootOnly(w.nodes[0])
@@ -105,4 +105,12 @@ func TestInquorateNodeWinsMergeInSpecialCases(t *testing.T) {
 			}
 		})
 	}
+}
+
+// reboot powers a node off and starts it again.
+func (w *simCluster) reboot(n *node) {
+	w.crash(n)
+	w.drain()
+	w.start(n)
+	w.drain()
 }

@@ -24,7 +24,7 @@ func (w *simCluster) stallDisks(stalls bool, nodes ...*node) {
 // newPairAfterStalledJoin returns two nodes with a quorum device, 4 s after node 1 has rebooted and rejoined. The disk of
 // node 2 has not answered since then if stalls is set.
 func newPairAfterStalledJoin(t *testing.T, stalls bool) (w *simCluster, first, second *node) {
-	w = newRunningCluster(t, 2, nil)
+	w = newRunningCluster(t, 2)
 	w.quiet, w.deviceVotes = true, 1
 	w.voteFor(0)
 	first, second = w.nodes[0], w.nodes[1]
@@ -117,7 +117,7 @@ func TestWriteOfOneOfTwoNodesSurvivesStalledDiskAndPowerLoss(t *testing.T) {
 // Node 4 of four nodes fails, and the disk of node 3 stalls. Nodes 3 and 4 later get the device's vote.
 func TestWriteOfTwoOfFourNodesSurvivesStalledDiskAndPowerLoss(t *testing.T) {
 	withControl(t, "the disk stalls", func(t *testing.T, stalls bool) {
-		w := newRunningCluster(t, 4, nil)
+		w := newRunningCluster(t, 4)
 		w.quiet, w.deviceVotes = true, 1
 		w.voteFor(0)
 		w.crash(w.nodes[3])

@@ -13,18 +13,10 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// These constants give the range of protocol versions that this release supports. The following list shows what
-// each version added:
-//
-//  1. the basic protocol;
-//  2. request IDs, so that a retry gets the first result;
-//  3. ACL checks on every replica;
-//  4. batched attribute updates, and attribute properties that are shared by all nodes;
-//  5. document identities, terms, echoes that report what is on disk, and attribute deletions
-//     that name the node;
-//  6. digests that cover the codes of remembered errors instead of their texts.
+// These constants give the range of protocol versions that this release supports. Release ad9bb27 speaks version 5. In
+// version 6, digests cover the codes of remembered errors instead of their texts.
 const (
-	Oldest protocol.Version = 1
+	Oldest protocol.Version = 5
 	Newest protocol.Version = 6
 )
 
@@ -47,7 +39,7 @@ type negotiation struct {
 // negotiateVersion finds the highest protocol version that all members support. If there is no such version, it chooses
 // the version with the most supporters. Supporters are counted in up to three rounds, and each later round only breaks
 // a tie. The first round counts the running members that have quorum, the second counts all running members, and the
-// third counts all members.
+// third counts all members. All releases must compute the same result.
 func negotiateVersion(
 	members []messaging.MemberID,
 	supportedBy map[messaging.MemberID]protocol.Range,
@@ -92,22 +84,6 @@ func negotiateVersion(
 	return t
 }
 
-// gainTermsBefore tries to switch the group to a protocol version that has terms (see [term]). It is called before
-// an administrator's write is sent. If every remaining member supports terms, the method starts a synchronization,
-// which negotiates the newer version.
-//
-// Under the older version, the write gets no write number ([stamp]), so it could be lost in a later merge with a member
-// that has left. The synchronization costs nothing extra: the write would cause one anyway (see [Core.noteOutcome]).
-func (c *Core) gainTermsBefore(m *message) {
-	if c.hasTerms() || c.mode != ModeReady || len(c.members) == 1 || m.Kind != kindWrite || m.Meta.Client == controllerClient {
-		return
-	}
-	lacksTerms := func(id messaging.MemberID) bool { return c.negotiated.supportedBy[id].Newest < versionTerms }
-	if effectOfRepetition(m.Req) == repeatsConfig && !slices.ContainsFunc(c.members, lacksTerms) {
-		c.resync()
-	}
-}
-
 func includes(r protocol.Range, v protocol.Version) bool { return r.Oldest <= v && v <= r.Newest }
 
 // applyNegotiation adopts the result of the version negotiation. It reports whether this
@@ -146,9 +122,12 @@ func (c *Core) applyNegotiation(t negotiation) bool {
 // upgrade.
 func (t *negotiation) exclusionMessage(m messaging.MemberID) string {
 	who := fmt.Sprintf("node %d", m.Node)
-	old := who
+	old, version := who, t.supportedBy[m].Newest
 	if t.supportedBy[m].Oldest > t.version {
-		old = "the other nodes"
+		old, version = "the other nodes", t.version
+	}
+	if version < Oldest {
+		old += " to release ad9bb27 first"
 	}
 	return fmt.Sprintf("%s speaks CIB protocol %v, but the cluster uses %d: upgrade %s", who, t.supportedBy[m], t.version, old)
 }

@@ -45,7 +45,7 @@ func TestNoOpDeletionIsNotLostWhileAReplicaIsDown(t *testing.T) {
 // survive the merge.
 func TestStatusChangeByXPathDoesNotLetAnOutdatedNodeWinAMerge(t *testing.T) {
 	withControl(t, "the XPath begins with the attribute", func(t *testing.T, byID bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		w.tieBreaker = func(int) bool { return true }
 		first, second := w.nodes[0], w.nodes[1]
 		w.request(second, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: []byte(statusWithLoad)})

@@ -41,7 +41,7 @@ func (w *simCluster) failWriteDuringStart(early, late *node, req cib.Request) {
 // acknowledged writes must survive when node 1's replica starts.
 func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
-		w := newRunningCluster(t, 2, nil)
+		w := newRunningCluster(t, 2)
 		w.quiet = true
 		good, bad := w.nodes[0], w.nodes[1]
 		existing := good.asked[good.next]
@@ -72,7 +72,7 @@ func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 // merge.
 func TestFailedWriteDoesNotDecideAMerge(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
-		w := newRunningCluster(t, 3, nil)
+		w := newRunningCluster(t, 3)
 		w.quiet = true
 		first, second, outdated := w.nodes[0], w.nodes[1], w.nodes[2]
 		existing := first.asked[first.next]
@@ -103,7 +103,7 @@ func TestFailedWriteDoesNotDecideAMerge(t *testing.T) {
 // power. Node 2 boots, but its replica does not start yet. Node 1 rejoins with its outdated replica, so the ring
 // has quorum. Node 1 then receives a write. If node 1 acknowledges that write, the write must survive the merge.
 func TestReplicaWaitsForPeersAfterMessagingOutage(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	n := w.nodes[0]
 	core := n.core
@@ -132,7 +132,7 @@ func TestReplicaWaitsForPeersAfterMessagingOutage(t *testing.T) {
 // and crash. Node 2 boots and forms a quorate ring with node 1, but node 2's replica does not start yet. Node 1
 // then receives a write. If node 1 acknowledges that write, the write must survive the merge.
 func TestReplicaWaitsForPeersAfterUnnoticedSplit(t *testing.T) {
-	w := newRunningCluster(t, 3, nil)
+	w := newRunningCluster(t, 3)
 	w.quiet = true
 	n := w.nodes[0]
 	w.isolate(n)

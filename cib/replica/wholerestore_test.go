@@ -74,7 +74,7 @@ func TestRestoredBackupSurvivesAMerge(t *testing.T) {
 // restored configuration after the reboot.
 func TestRestoringABackupWaitsForTheDiskEvenOnRetry(t *testing.T) {
 	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
-		w := newRunningCluster(t, 1, nil)
+		w := newRunningCluster(t, 1)
 		n := w.nodes[0]
 		saved := savedCIB(n)
 		n.diskFails = true

@@ -5,7 +5,6 @@ package replica
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -40,18 +39,18 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (operation.Outcome, e
 // executeWrite applies a client's write, updates the record, and stores the result if necessary.
 func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, effect, error) {
 	old, req := c.root, cib.Request(*m.Req)
-	if req.Op == cib.OpDeleteAttrs { // older releases refuse this operation, so all members must
+	if req.Op == cib.OpDeleteAttrs { // only the replica itself may use this operation
 		return cib.Result{}, needsStorage, &cib.Error{Code: cib.CodeUsage, Op: req.Op, Msg: fmt.Sprintf("Operation %q is not supported", req.Op)}
 	}
-	if req.Op == cib.OpModifyIfCurrent && c.hasTerms() && !c.writesInTerm(from) {
+	if req.Op == cib.OpModifyIfCurrent && !c.writesInTerm(from) {
 		return cib.Result{}, needsStorage, notCurrentError()
 	}
 	out, err := c.write(req, *m.Meta)
 	switch {
 	case err != nil:
 		// Return needsStorage even though the write failed. The returned value determines the Light flag of the
-		// request's cached result, and that flag must be the same on all replicas. All other releases leave the flag
-		// unset for a failed write. Returning needsStorage leaves it unset in this release too.
+		// request's cached result, and that flag must be the same on all replicas. Release ad9bb27 leaves the flag
+		// unset for a failed write.
 		return cib.Result{}, needsStorage, err
 	case c.root == old:
 		return out.Result, c.effectWithoutChange(m.Req), nil
@@ -60,7 +59,7 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	revoked := c.trackTickets(old, from, m.Seq)
 	// Give the write a number (see [stamp]), so that a merge prefers this document and keeps the write. The
 	// controllers' own writes (HeldOnly) need no such protection, because every new DC repeats them.
-	if out.Config && !req.HeldOnly && c.hasTerms() {
+	if out.Config && !req.HeldOnly {
 		c.stampWrite(from)
 		raised := out.Result.Version.AdminEpoch > operation.VersionOf(old).AdminEpoch
 		if raised && req.Op != cib.OpErase && req.Op != cib.OpUpgrade {
@@ -70,37 +69,20 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	if out.Config && req.HeldOnly {
 		c.noteHeldChange()
 	}
-	if out.Config && !c.hasTerms() {
-		c.noteWriteWithoutTerms(operation.VersionOf(old))
-	}
 	if out.Config || revoked || len(c.grants) > held {
 		c.persist()
 	}
 	switch {
 	case out.Config:
 		return out.Result, changesConfig, nil
-	case c.hasTerms() && carriesConfig(m.Req):
+	case carriesConfig(m.Req):
 		// The request contains a configuration, but that configuration equals the current one. The write has
 		// changed only something else, such as cib-last-written.
 		return out.Result, repeatsConfig, nil
-	case c.hasTerms() && (revoked || c.mayRevoke(old, req.Data) || searchesAllSections(m.Req)):
+	case revoked || c.mayRevoke(old, req.Data) || searchesAllSections(m.Req):
 		return out.Result, needsStorage, nil
 	}
 	return out.Result, affectsStatus, nil
-}
-
-// noteWriteWithoutTerms updates record.Inherited after a configuration write. It is used if the group's protocol
-// version is too old to have terms. The argument is the CIB version from before the write.
-//
-// If this replica is alone and has no quorum, the write must not make the document more likely to win a merge. The
-// field then keeps the last CIB version that might have been written with quorum. In all other cases, the method clears
-// the field.
-func (c *Core) noteWriteWithoutTerms(before cib.Version) {
-	if len(c.members) == 1 && c.ring != nil && !c.ring.Quorate {
-		c.record.Inherited = c.record.inherited(before)
-	} else {
-		c.record.Inherited = cib.Version{}
-	}
 }
 
 // effectWithoutChange determines what must happen before a no-op write is acknowledged. Even such a write might
@@ -110,7 +92,7 @@ func (c *Core) effectWithoutChange(req *sentRequest) effect {
 	if req.Section != "status" {
 		return effectOfRepetition(req)
 	}
-	if c.hasTerms() && (bytes.Contains(req.Data, []byte("<ticket")) || strings.Contains(req.XPath, "ticket")) {
+	if bytes.Contains(req.Data, []byte("<ticket")) || strings.Contains(req.XPath, "ticket") {
 		return needsStorage
 	}
 	return affectsStatus
@@ -194,22 +176,4 @@ func effectOfRepetition(req *sentRequest) effect {
 		return needsStorage
 	}
 	return repeatsConfig
-}
-
-// checkReadable returns an error if an older release of Quorate would handle a write differently from this
-// release. Such a write must not be sent, because the members' documents would diverge. The check is needed only
-// if the group might include an older release.
-//
-// An older release would apply a write whose result cannot be parsed, but this release would not.
-func (c *Core) checkReadable(m *message) error {
-	if c.hasTerms() || m.Kind != kindWrite {
-		return nil
-	}
-	req, meta := cib.Request(*m.Req), *m.Meta
-	req.DryRun, meta.KeepStatus = true, true
-	_, err := c.writes.Next(c.root, req, meta)
-	if e, ok := errors.AsType[*cib.Error](err); ok && e.Code == cib.CodeDataErr {
-		return err
-	}
-	return nil
 }

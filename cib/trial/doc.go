@@ -6,7 +6,7 @@
 // patchsets.
 //
 // [Begin] adds a rollback record to the changed configuration, so the change and its record are replicated and
-// stored as one write. The record is a cluster property set that older releases ignore. A client confirms the
+// stored as one write. The record is a cluster property set. A client confirms the
 // change by applying the patchset that [Confirm] returns. If the deadline passes first, the controllers, which all
 // watch the record, apply the patchset that [TakeBack] returns. Each patchset is valid only for the configuration
 // that it was computed from, so exactly one of the two takes effect. Only one trial can be pending at a time.

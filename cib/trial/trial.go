@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -42,8 +41,7 @@ const (
 	nameSpan     = "unconfirmed-for"
 	nameEpoch    = "unconfirmed-epoch"
 	// nameTemporary is the name of the nvpair that marks a change as temporary. The digest of the rollback record does
-	// not cover this nvpair. Older releases do not know the nvpair, and would reject the record if they computed a
-	// different digest.
+	// not cover this nvpair. Stored records and ad9bb27 depend on that.
 	nameTemporary = "unconfirmed-temporary"
 	// The rollback data may contain old passwords. The name of its nvpair therefore starts
 	// with "passw", which makes tools mask the value.
@@ -149,11 +147,10 @@ func Without(root *etree.Element) *etree.Element {
 
 // Confirm returns the patchset that makes the unconfirmed commit permanent.
 func Confirm(root *etree.Element) (*etree.Element, error) {
-	t, ok := Pending(root)
-	if !ok {
+	if _, ok := Pending(root); !ok {
 		return nil, ErrNone
 	}
-	return t.guardedPatchset(root, Without(root)), nil
+	return guardedPatchset(root, Without(root)), nil
 }
 
 // TakeBack returns the patchset that rolls back the unconfirmed commit. It keeps all later changes. If one of them has
@@ -170,7 +167,7 @@ func TakeBack(root *etree.Element) (*etree.Element, error) {
 	if faults := schema.Validate(next, nil); len(faults) > 0 {
 		return nil, fmt.Errorf("trial: rolling back the commit would make the configuration invalid: %s", faults[0])
 	}
-	return t.guardedPatchset(root, next), nil
+	return guardedPatchset(root, next), nil
 }
 
 func (t Trial) rolledBack(root *etree.Element) (*etree.Element, error) {
@@ -231,16 +228,8 @@ func IsOvertaken(root *etree.Element) bool {
 // guardedPatchset returns a patchset that turns the first document into the second. The CIB daemon refuses the
 // patchset if the configuration has changed after the first document was read. The patchset therefore cannot
 // overwrite a concurrent change. After a refusal, the caller must compute a new patchset.
-//
-// While any node runs an older release, the CIB daemon does not check whether the configuration has changed. As a
-// fallback, the patchset begins with a step that changes nothing but can fail. The step moves the seal (the ACL
-// role that authenticates the rollback record) to its current position. If the commit has already been confirmed
-// or rolled back, the seal is gone, and the step fails.
-func (t Trial) guardedPatchset(root, next *etree.Element) *etree.Element {
+func guardedPatchset(root, next *etree.Element) *etree.Element {
 	diff := patch.Make(root, next)
-	at := slices.Index(document.Section(root, "acls").Child, etree.Token(t.seal(root)))
-	diff.InsertChildAt(0, document.New("change", "operation", "move",
-		"path", "/cib/configuration/acls/acl_role[@id='"+t.ID+"']", "position", strconv.Itoa(at)))
 	patch.IgnoreStatusVersion(diff, root)
 	return diff
 }

@@ -75,8 +75,10 @@ func TestConfirmAndRollbackAreMutuallyExclusive(t *testing.T) {
 		t.Errorf("undone:\n%skept:\n%s", document.Format(undone), document.Format(kept))
 	}
 	for doc, late := range map[*etree.Element]*etree.Element{kept: undo, undone: keep} {
-		if _, err := patch.Apply(doc, late); !errors.Is(err, patch.ErrMismatch) {
-			t.Errorf("the second patchset: %v", err)
+		admin, epoch, _ := document.Versions(root)
+		document.SetVersions(doc, admin, epoch+1, 0) // as the CIB daemon does when it applies the first patchset
+		if first, second := patch.CheckEpochs(root, late), patch.CheckEpochs(doc, late); first != nil || second == nil {
+			t.Errorf("as the first patchset: %v; as the second: %v", first, second)
 		}
 	}
 }

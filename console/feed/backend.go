@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/console/login"
 	"github.com/quorate/quorate/crmd"
 	crmdclient "github.com/quorate/quorate/crmd/client"
+	"github.com/quorate/quorate/crmd/machine"
 	"github.com/quorate/quorate/crmd/records"
 	recordsclient "github.com/quorate/quorate/crmd/records/client"
 	"github.com/quorate/quorate/internal/ipc"
@@ -29,12 +30,18 @@ import (
 	messagingclient "github.com/quorate/quorate/messaging/client"
 )
 
+// Records provides the cluster's records and the reports about its machines.
+type Records interface {
+	records.Records
+	Machines(ctx context.Context) ([]machine.Report, error)
+}
+
 // A Backend holds one user's connections to the daemons of this node.
 type Backend struct {
 	Identity   string // equal for sessions with the same user and groups
 	Store      cib.Store
 	Controller crmd.Controller
-	Records    records.Records
+	Records    Records
 	Bus        messaging.Bus
 	Agents     lrmd.Executor
 	// Collect runs crm_report on this node and returns the resulting tar archive.

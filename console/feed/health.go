@@ -11,7 +11,6 @@ import (
 
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/crmd/machine"
-	"github.com/quorate/quorate/crmd/records"
 )
 
 const (
@@ -79,11 +78,9 @@ func (h *healthChecker) check(ctx context.Context) time.Duration {
 }
 
 func (h *healthChecker) inspect(ctx context.Context) {
-	if inspector, ok := h.Records.(records.Inspector); ok {
-		ctx, cancel := context.WithTimeout(ctx, inspectPeriod)
-		defer cancel()
-		h.machines, _ = inspector.Machines(ctx) // without reports, only the CIB is checked
-	}
+	ctx, cancel := context.WithTimeout(ctx, inspectPeriod)
+	defer cancel()
+	h.machines, _ = h.Records.Machines(ctx) // without reports, only the CIB is checked
 	h.inspected = time.Now()
 }
 
