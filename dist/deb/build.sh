@@ -87,23 +87,12 @@ pack_alias() {
 		 This package contains no programs. It exists for tools that install $1 by name.
 	END
 	(cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$tree/DEBIAN/md5sums"
-	if [ "$1" = corosync ]; then add_changed_marker; fi
 	# If Debian's package was removed but not purged, dpkg now deletes its empty directories. Quorate uses some of them.
 	if [ "$provider" = quorate ]; then
 		printf '#!/bin/sh\nsystemd-tmpfiles --create quorate.conf || true\n' >"$tree/DEBIAN/postinst"
 		chmod 755 "$tree/DEBIAN/postinst"
 	fi
 	seal "$tree" "$2" "${1}_${provided}_$arch.deb"
-}
-
-# add_changed_marker adds a file to $tree that "dpkg --verify" always reports as changed. A common
-# Ansible role destroys the cluster unless a line of that report ends with a space and the path of
-# corosync.conf. The alias must not own the real file, because purging the alias would delete it.
-add_changed_marker() {
-	marker="usr/share/quorate/changed /etc/corosync/corosync.conf"
-	mkdir -p "$tree/${marker%/*}"
-	echo 'This file has a wrong checksum on purpose; see "Configuration management" in install.md.' >"$tree/$marker"
-	printf '%032d  %s\n' 0 "$marker" >>"$tree/DEBIAN/md5sums"
 }
 
 # seal TREE DIRECTORY FILE builds a package from a complete tree, and prints its index entry.
