@@ -27,7 +27,7 @@ const modeFailure = "cannot set the mode of a directory that holds copies of the
 
 // guardDirectories lets the group read the directories that hold copies of the CIB only while the engine knows that
 // ACLs are disabled. The engine does this because every node has a replica, whereas only the DC runs the scheduler.
-// Closing a directory also protects the files that other programs or older releases have put there.
+// Closing a directory also protects the files that other programs or the releases before ad9bb27 have put there.
 func (e *Engine) guardDirectories() {
 	if e.cfg.Inputs == "" {
 		return

@@ -86,7 +86,7 @@ func TestEveryNodeClosesItsDirectoriesWhileACLsAreEnabled(t *testing.T) {
 		first, other, late := nodes[0], nodes[1], nodes[2]
 		_ = late.engine.Close()
 		late.wantMode("after a stop", 0o700)
-		late.chmod(0o750)                   // as an older release leaves it
+		late.chmod(0o750)                   // as 70c3bf3 leaves it
 		time.Sleep(2500 * time.Millisecond) // on the fake clock, to a moment between two periodic checks
 
 		first.enableACL(true)

@@ -31,7 +31,7 @@ func TestLastChangeByPersonSkipsAgentsAndController(t *testing.T) {
 	want := versionOf(now)
 	write("crmd", "rack", "1")
 	write("crm_attribute(agent)", "standby", "on")
-	for range 100 { // an agent's writes as an older release logs them
+	for range 100 { // an agent's writes as ad9bb27 logs them
 		write("crm_attribute", "master-db", "1000")
 		write("crm_attribute", "master-db", "1001")
 	}

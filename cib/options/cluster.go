@@ -344,7 +344,7 @@ var clusterOptions = []Option{
 		Unit:      "actions",
 		Documents: Controld,
 		UsedBy:    usedByController,
-		Text:      "How many actions may run on a node at once; 0 means 8, or 4 during an upgrade",
+		Text:      "How many actions may run on a node at once; 0 means 8",
 	},
 	{
 		Name:      "batch-limit",
