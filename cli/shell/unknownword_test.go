@@ -66,7 +66,8 @@ func commandLines(l *level, path []string, seen map[string]bool) (lines [][]stri
 		if len(samples) == 0 {
 			samples = [][]string{nil}
 		}
-		for _, args := range samples {
+		slices.SortFunc(samples, slices.Compare) // Different placeholders have the same sample, so many lists are equal.
+		for _, args := range slices.CompactFunc(samples, slices.Equal) {
 			lines = append(lines, slices.Concat(path, args))
 		}
 	}
