@@ -10,7 +10,7 @@
 //
 // # Directories
 //
-//	pacemaker/  Pacemaker's tools, such as cibadmin, crm_mon and crm_resource
+//	pacemaker/  Pacemaker's tools
 //	corosync    corosync, the corosync-* tools, and quorate doctor
 //	heartbeat   cl_status, hb_standby and hb_takeover
 //	rgmanager   clustat and clusvcadm
@@ -19,4 +19,14 @@
 //	exit        the exit codes, and the errors that carry them
 //	quick       the list of tools that are also built as a smaller, faster program
 //	internal/   the helpers that the tools share
+//
+// Most packages under pacemaker and quorate have the name of their command. These are the exceptions:
+//
+//	pacemaker/cibtool     cibadmin, crm_attribute, attrd_updater, crm_verify, crm_diff,
+//	                      crm_standby, crm_master and crm_failcount
+//	pacemaker/crmnode     crm_node and crmadmin
+//	pacemaker/pacemakerd  pacemakerd and pacemaker-*, for clients that ask for versions and metadata
+//	quorate/agenttool     quorate ocf
+//	quorate/backup        quorate backup and quorate restore
+//	quorate/run           quorate run and quorate console
 package cli

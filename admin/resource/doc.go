@@ -7,5 +7,5 @@
 //
 // The package does no I/O. An operation reads a CIB and either edits a configuration ([SetMode]) or returns a [Change],
 // which is a list of CIB writes. The caller sends the writes to the cluster, or previews their result with
-// [Change.Apply]. An operation that is refused returns an [*Error].
+// [Change.Apply]. An operation that is refused returns an [*Error]. Package admin/settle runs a restart.
 package resource
