@@ -125,7 +125,7 @@ func (l *testNode) makeAllCalls() {
 	rule := quorum.Rule{ID: quorum.RuleID{Ring: ring.Seq, Step: 1}, Expected: 2, Voters: map[messaging.NodeID]uint32{1: 1, 2: 1}}
 	v.Proposed(1, rule)
 	v.Confirmed(1, rule.ID)
-	l.links.SetMembers(members, true)
+	l.links.SetMembers(members)
 	l.links.Gone(messaging.Evidence{Node: 2, Period: 1, Source: messaging.EvidencePowerOff})
 	v.Left(members[1:])
 	v.Update(2, quorum.Info{Votes: 2})
