@@ -92,7 +92,7 @@ func (c *Client) streamQuery(ctx context.Context, query *cibv1.DoRequest) (*cibv
 	})
 }
 
-// openWrites opens a write stream and tests it with an empty request. A daemon that is too old or too busy for the stream
+// openWrites opens a write stream and tests it with an empty request. A daemon that is too busy for the stream
 // refuses it only after the first request, and the outcome of a real write would then be unknown.
 func openWrites(ctx context.Context, api cibv1.WriterClient) (cibv1.Writer_WritesClient, error) {
 	stream, err := api.Writes(ctx)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/admin/cibio"
 	"github.com/quorate/quorate/admin/config"
 	"github.com/quorate/quorate/admin/grammar"
 	"github.com/quorate/quorate/admin/words"
@@ -334,7 +335,7 @@ func (sh *shell) loadLatestCIB(ctx context.Context) (*etree.Element, error) {
 		return nil, cibsource.Failed("cannot read the configuration", err)
 	}
 	defer func() { _ = store.Close() }()
-	root, err := cibsource.ReadLatest(ctx, store, "crm")
+	root, err := cibio.ReadLatest(ctx, store, "crm")
 	if err != nil {
 		return nil, cibsource.Failed("cannot read the configuration", err)
 	}

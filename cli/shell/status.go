@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/location"
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
@@ -114,7 +115,7 @@ func (sh *shell) printReminders(ctx context.Context) {
 	root.AddChild(section)
 	for l := range document.Children(document.Section(root, "constraints"), "rsc_location") {
 		id := document.ID(l)
-		if node := document.Get(l, "node"); node != "" && (strings.HasPrefix(id, "cli-prefer-") || strings.HasPrefix(id, "cli-ban-")) {
+		if node := document.Get(l, "node"); node != "" && (strings.HasPrefix(id, location.PreferPrefix) || strings.HasPrefix(id, location.BanPrefix)) {
 			sh.info("%s is left over from a move or a ban; `crm resource clear` removes it", id)
 		}
 	}

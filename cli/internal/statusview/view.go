@@ -145,13 +145,6 @@ func (v *View) PrimitiveText(r *status.Resource) string {
 	return quote.Line(show.Line(r, v.showOptions()))
 }
 
-// ResourceText returns the text for a resource and its children, as it appears in the resource list.
-func (v *View) ResourceText(r *status.Resource) string {
-	var b strings.Builder
-	show.Resource(&textSink{w: &b, depth: 1}, r, v.showOptions())
-	return b.String()
-}
-
 // ResourceXML returns the XML element for a resource and its children, whether or not they are active. It never
 // returns nil. The element of a resource that has no children to show has only the ID.
 func (v *View) ResourceXML(r *status.Resource) *etree.Element {
