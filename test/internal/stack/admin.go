@@ -313,7 +313,7 @@ func (w *world) setTicket(l Line) {
 
 // joinNewNode adds a node with an empty disk to the ring's configuration and boots it.
 func (w *world) joinNewNode(Line) {
-	if w.cfg.twoNode() || len(w.nodes) > 5 {
+	if w.cfg.twoNode() || w.cfg.hasArbiter() || len(w.nodes) > 5 {
 		return
 	}
 	m := w.addNode()
@@ -324,14 +324,14 @@ func (w *world) joinNewNode(Line) {
 
 // removeNode stops a node, removes the node from the ring's configuration, and runs the command that deletes the
 // node from the cluster. Like a careful administrator, removeNode cancels the removal and restarts the node in two
-// cases: resources might still be running on the node, or the cluster has at most three nodes.
+// cases: resources might still be running on the node, or the cluster has at most three nodes or a quorum device.
 func (w *world) removeNode(l Line) {
 	m := w.pickNode(l.text("node", "node1"))
 	w.recovery.stopRequested(m)
 	m.stopStack(func() {
 		m.plans++
 		w.afterFault(2*time.Second, func() {
-			if w.isMajority(2) || m.enabled || len(m.services)+len(m.fencingStatus.lostServices) > 0 {
+			if w.isMajority(2) || w.cfg.hasArbiter() || m.enabled || len(m.services)+len(m.fencingStatus.lostServices) > 0 {
 				m.restorePower()
 				return
 			}

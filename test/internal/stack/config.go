@@ -125,7 +125,8 @@ func (c *config) checks(guarantee string) bool {
 	return !strings.Contains(c.line.text("unchecked", ""), guarantee)
 }
 
-func (c *config) twoNode() bool { return c.nodes == 2 }
+// twoNode reports whether the cluster uses the option two_node.
+func (c *config) twoNode() bool { return c.nodes == 2 && !c.hasArbiter() }
 
 func (r *resource) cloned() bool { return r.kind != "primitive" && r.kind != "vm" }
 

@@ -70,7 +70,11 @@ func startController(p *process) *controller {
 			cfg.StartStandby = "on"
 		}
 		c.core = core.New(cfg, c.time())
-		c.deliver(quorumStream, step.RingTimeouts{Token: c.w.cfg.token, Consensus: c.w.cfg.token * 6 / 5})
+		timeouts := step.RingTimeouts{Token: c.w.cfg.token, Consensus: c.w.cfg.token * 6 / 5}
+		if c.w.cfg.hasArbiter() {
+			timeouts.Hold = arbiterFailover
+		}
+		c.deliver(quorumStream, timeouts)
 		c.watchQuorum()
 		c.watchCIB()
 		c.watchExecutor()
@@ -223,6 +227,7 @@ func (c *controller) act(a step.Action) {
 		c.joinGroup()
 	case step.LeaveGroup:
 		c.leaving = true
+		c.m.guard.release(a)
 		if a.Disarm {
 			c.disarm()
 		}
@@ -314,7 +319,7 @@ func (c *controller) delegateAction(a step.Action) {
 	case step.CheckAccess:
 		c.checkAccess(a)
 	case step.Vouch:
-		c.deliver(answerStream, step.Vouched{})
+		c.vouch(a)
 	case step.Feed:
 		c.feed(a)
 	default:

@@ -64,7 +64,7 @@ func (c *controller) pathFault(device string) string {
 
 // checkDevice returns the error of a status query from this controller's node.
 func (c *controller) checkDevice(d *device) error {
-	if c.pathFault(d.name) != "" {
+	if c.pathFault(d.name) != "" || d.circuit.kind == "sbd" && !c.m.hasSBDDisk() {
 		return errDevice
 	}
 	return d.check(c.w.now)
@@ -73,7 +73,7 @@ func (c *controller) checkDevice(d *device) error {
 // describe answers a request for the metadata of a fence agent.
 func (c *controller) describe(agent string) step.FenceDescribed {
 	for _, d := range c.w.cfg.devices {
-		if "fence_"+d.circuit.kind == agent && c.pathFault(d.name) == "missing" {
+		if d.circuit.agent() == agent && c.pathFault(d.name) == "missing" {
 			return step.FenceDescribed{Agent: agent, Err: fence.ErrNotFound}
 		}
 	}
@@ -129,6 +129,10 @@ func (c *controller) runFence(a step.RunFence) {
 			fault: cmp.Or(c.pathFault(d.name), d.faultAt(w.now)),
 		}
 		w.onFenceAgentStart(run)
+		if d.circuit.kind == "sbd" && run.fault != "fails" && run.fault != "hangs" {
+			c.sendPill(run, a.Run.Timeout, answer)
+			return
+		}
 		takes := d.circuit.line.duration("time", w.cfg.fenceTime) + w.randomBetween(0, 300*time.Millisecond)
 		if run.fault == "slow" {
 			takes += slowDeviceTime
@@ -222,9 +226,7 @@ func (c *controller) actOnDevice(run agentStart) (result error) {
 		w.begunLevels = append(w.begunLevels, run.level())
 	}
 	if w.switchOff(run) {
-		w.script.fenced = m
-		w.record.noteFenced(m)
-		w.onFenced(m)
+		w.noteFenced(m)
 	}
 	w.trigger(moment{kind: "switched", node: m, peer: c.m})
 	return result
@@ -249,6 +251,12 @@ type agentStart struct {
 	action     string
 	fault      string // the device's fault at that moment
 	timesOut   bool   // the agent will time out after the device has acted
+}
+
+func (w *world) noteFenced(m *machine) {
+	w.script.fenced = m
+	w.record.noteFenced(m)
+	w.onFenced(m)
 }
 
 // switchOff applies the fence action "off" or "reboot", and reports whether the target now counts as fenced. The

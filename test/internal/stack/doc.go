@@ -1,163 +1,97 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package stack simulates a whole cluster in one goroutine. A single seed determines the course of a run. The
-// simulation checks Quorate's five guarantees (G1 to G5, listed under "Checkers") against what really happens on
-// the simulated machines.
+// Package stack simulates a whole cluster in one goroutine, and checks Quorate's five guarantees against what happens
+// on the simulated machines. The course of a run depends only on its scenario.
 //
 // # What is real
 //
-// The simulation runs the product's own code for the CIB replicas, including their attributes and file format
-// (cib/replica, cib/disk), for the controllers (crmd/core), for the scheduler (pengine/sched) and for the
-// transition state machine (transition/machine). The executor's queue, journal and certificate check are also the
-// product's own code.
+// The simulation runs the product's own code for the CIB replicas, the controllers, the scheduler, the transition state
+// machine, the executor's queue and journal, the SBD watcher and sender, and the arbitration server and its clients.
 //
-// # What is modeled
-//
-// The ring is modeled only by its guarantees: a total order of messages and virtual synchrony. Each
-// side of a partition notices the split at a different time, and daemons join their groups
-// independently. The simulation also uses models for the daemons' I/O code, the service manager,
-// clocks, disks, resource agents, the link to remote nodes, watchdogs and fence devices.
-//
-// The simulation does not cover the Totem protocol itself, quorum devices, SBD, utilization, access control or
-// torn writes. Scenarios cannot describe bundles, but a few tests edit the CIB to add a bundle.
+// The ring is modeled by its guarantees: a total order of messages and virtual synchrony. The counting of votes, the
+// daemons' I/O code, the service manager, clocks, disks, agents, remote links, watchdogs and fence devices are models
+// too. The simulation does not cover the Totem protocol, quorum disks, access control, the rules of cib/hazard or torn
+// writes.
 //
 // # Scenarios
 //
-// [Generate] creates a random [Scenario] from a seed, [Run] runs the scenario, and [Shrink] reduces a scenario
-// that fails. Other generators create special kinds of scenarios:
-//
-//   - [GenerateFencing] adds fencing levels and storage fencing.
-//   - [GenerateLateAnswers] uses fence devices that answer long after they have acted.
-//   - [GenerateEvidence] removes silent nodes on evidence, which may be wrong or late.
-//   - [GenerateRemoteStorage] applies storage fencing to a remote node.
-//   - [GenerateUnmanaged] makes a resource unmanaged, or puts a node into maintenance.
-//   - [GenerateFailures] makes several actions fail.
-//   - [GenerateDegraded] makes the monitors report "degraded" instead of success.
-//   - [GenerateDelays] gives operations a start delay.
-//   - [GenerateDeletions] deletes a resource, and creates it again.
-//   - [GenerateRoutine] creates a long series of everyday commands.
-//   - [GenerateBursts] sends such commands in quick succession, while the scheduler is slow.
-//   - [GenerateFaultyBursts] mixes faults into those commands.
-//
-// A scenario is written as text:
+// [Run] runs a [Scenario], and [Shrink] reduces one that fails. [Generate] and its relatives create a scenario from a
+// seed. Written scenarios are the sections of testdata/SUBJECT.txtar, and those that still break a guarantee are in
+// testdata/unfixed.
 //
 //	cluster nodes=3 token=3s
 //	resource name=db kind=promotable demote=10s
-//	ban resource=db
+//	ban resource=db node=host:db as=old
 //	kill node=dc daemon=crmd on=demote after=1s
+//	expect fenced=none trace='agent: promote of db' since=ban
 //
-// These lines describe the cluster:
+// The file syntax.go lists every verb with its arguments and its function. These lines describe the cluster:
 //
-//	cluster   nodes token fencing=device|watchdog|none fence-time fence-lag boot-time
-//	          start-spread compute-time latency small=NODE unplugged=MACHINE timing=SEED,
-//	          start-standby=NODE for a node that joins in standby whenever its stack starts,
-//	          evidence=true|late|wrong if the devices report the power of silent nodes,
-//	          auto-tie-breaker=yes, faults=none if no fencing is justified, and the cluster
-//	          options no-quorum-policy, batch-limit, node-action-limit and stonith-action
-//	device    kind=switch|strips|fabric|reservation level time delay action-limit, and paths=2 for a fabric
-//	remote    reconnect (the remote node is called "far")
-//	resource  name kind=primitive|vm|clone|unique|promotable copies group guest after beside
-//	          prefer max notify priority on-fail failure-timeout migration-threshold ticket,
-//	          on-fail-of=ACTIONS if on-fail applies to more than the monitors, second-monitor=INTERVAL,
-//	          start-delay=DURATION for the actions in start-delay-of=ACTIONS,
-//	          degraded=yes if every monitor reports the running service as degraded,
-//	          pull=yes if migrate_from moves the service instead of migrate_to, and the name
-//	          of an action with the time that it takes
+//	cluster   the nodes, the timing, the kind of fencing, the quorum device and the cluster options
+//	device    a power switch (the default), two power strips, a storage fabric, disk reservations or an SBD disk
+//	resource  a primitive or a clone; an argument such as stop=5s sets the time that an action takes
+//	remote    a remote node, called "far" by default
+//	bundle    a bundle; a later resource with bundle=NAME is its primitive
+//	cib       an edit of the initial configuration, for whatever the other lines cannot express
 //
-// The file generate_options.go lists further arguments for the "cluster" and "resource" lines.
+// Every other line is a step: a fault, an administrator's command or an expectation. A fault lasts for ten minutes, and
+// a command is not undone, unless the step has the argument "for". By default, a step waits until the cluster is idle.
+// With "healed", it also waits until all earlier faults have ended. With "after", it waits for a fixed time instead. With
+// "on", it first waits for a moment: the beginning of an agent's action, or "queued", "fence", "switched" (a fence
+// device has acted), "unfence", "join" or "merge".
 //
-// A cluster without "device" lines has one power switch. The device kind "strips" stands for two redundant power
-// strips, so a machine is off only while both are off. The kinds "fabric" and "reservation" cut a machine off from
-// the shared disks but leave it running. A fabric with two paths consists of two devices, and either path gives
-// access to the disks. With reservations, each node must register itself, and only a registered node can fence
-// another. Devices are named after their kind, with the suffixes "-a" and "-b" if there are two.
+// A step selects a machine by name, or with "dc", "host:RESOURCE", "spare:RESOURCE" (a healthy node other than the
+// host), "fenced" (the machine that was fenced last), "it" (the machine of the moment), "peer" (the other end of a
+// migration or fencing), or a label that an earlier step has given its node with "as".
 //
-// A fence device acts on its target when the duration "fence-time" has passed, and the fence agent exits after the
-// additional duration "fence-lag". The step "break-device" can make a device misbehave. With how=lies, the device
-// reports success without acting. With how=denies, the device acts but reports a failure. With how=late, the
-// device acts in time but answers late.
+// # Expectations
 //
-// These steps are faults:
+// An "expect" step fails the run unless all its conditions hold:
 //
-//	kill, hang, crash-loop  node daemon for lives down
-//	freeze                  node for
-//	power-off, shutdown     node for disk=empty
-//	cold-start              first gap orderly empty=COUNT
-//	partition               node for one-way
-//	step-clock              node by
-//	fill-disk               node for of=journal|cib
-//	crash-service           resource sick
-//	fail-action             resource action how=error|timeout|unkillable times
-//	break-device            device for how=fails|hangs|slow|late|lies|denies
+//	resource with runs, promoted    exactly these machines, or "none"; also not-on and count
+//	fenced, down, quorate, dc       exactly these machines; "fenced" includes those that have reset themselves
+//	up                              at least these machines are healthy members
+//	trace [times], no-trace         a regular expression occurs in the trace, or does not
+//	cib, no-cib [node]              an XPath expression matches in a node's CIB, or does not
 //
-// These steps are administrator commands. The argument "via" names the node on which a command runs:
+// "trace" looks back to the previous step, and "no-trace" and "fenced" to the start, unless "since" is "start", "step"
+// or the verb of an earlier step. With "within", the conditions must become true in that time, and with "for" they must
+// stay true. With at=end, they are checked when the run is over. A scenario with expectations also fails if a step's
+// moment never comes, or if its target does not exist.
 //
-//	write times             refresh, cleanup resource node    clear-history, unfence node via
-//	fence node action       maintenance for                   standby node for
-//	move resource to        ban resource node for             disable resource for
-//	set resource reload     ticket revoke                     add-node, remove-node node
-//	restart-lrmd node       delete resource for
-//	unmanage resource node for                                connection do for
-//	terminate node
-//
-// By default, a step waits until the cluster is idle. With the argument "healed", the step also waits until all
-// earlier faults have ended. With the argument "after", the step waits for a fixed time instead of waiting for an
-// idle cluster. With the argument "on", the step first waits for an event, which this package calls a moment. One
-// kind of moment is the beginning of an agent's action (start, stop, promote, demote, migrate_to, migrate_from,
-// probe). The other moments are "queued", "fence", "switched" (a fence device has acted), "unfence", "join" and
-// "merge".
-//
-// A step selects a machine by name, or with "dc", "host:RESOURCE", "spare:RESOURCE" (a healthy
-// node other than the host), "fenced" (the machine that was fenced last), "it" (the machine where the
-// moment happened) or "peer" (the other end of a migration or fencing).
-//
-// Half of the generated scenarios concentrate on one part of the stack, such as fencing or the
-// executor. In about a third of the scenarios, nearly all steps target the same machine. Some
-// scenarios end with one simple fault after everything has healed. That fault exposes any incorrect
-// state that earlier steps left behind.
+// The checkers know only the resource lines. If an edit misleads them, switch G3 or G4 off with "cluster unchecked=G4",
+// and state the outcome in expectations.
 //
 // # Checkers
 //
-// The checkers examine the actual state of the simulated machines, not the cluster's view of those machines. They check
-// the following five guarantees.
+// The checkers examine the simulated machines, not the cluster's view of them. They test the guarantees of
+// docs/operations/guarantees.md:
 //
-//   - G1: when an agent begins an action, the resource is not active or promoted on too many
-//     machines, and no mandatory ordering constraint is violated. A stop with the wrong parameters
-//     leaves the service running. A lost prerequisite does not start under a running dependent.
-//   - G2: a resource does not start until any lost machine that ran it has been fenced. No
-//     fencing succeeds unless something reset the machine, and a client is not told of
-//     success while the target is still in its ring.
-//   - G3: when a fence agent starts or a machine resets itself, there is still a reason for it. No
-//     healthy resource stops after steps that ought to be harmless, such as a refresh. No monitor or
-//     promotion gets a new value of a reloadable parameter before the reload.
-//   - G4: whatever can be recovered is recovered within three minutes, plus the time that agents,
-//     devices and the ring's timeouts take. This must happen while the faults last, and without help
-//     from an administrator. A DC may wait longer if two conditions hold: its ring lacks a majority
-//     of CIB daemons, and the status warns that its CIB may be outdated. A running service without a
-//     recurring monitor counts as not recovered.
-//   - G5: no replica loses a write that a majority of replicas acknowledged.
+//   - G1 and G2 (check_exclusion.go, check_storage.go): when an agent begins an action, the resource is not active or
+//     promoted on too many machines, nor on a lost machine that has not been fenced. With storage fencing, a resource
+//     counts as active only while its machine has the shared disks.
+//   - G3 (check_fencing.go, check_stops.go, check_orders.go, check_log.go): no healthy node is fenced, no unrelated
+//     resource stops, no mandatory order is broken, and the log names the cause of every fencing and stop.
+//   - G4 (check_recovery.go, check_blocks.go): everything is recovered within three minutes, plus the time that agents,
+//     devices and the ring take. Otherwise the machines must confirm a block from a closed list, and the status must name it.
+//   - G5 (check_writes.go): no replica loses a write that was acknowledged without force.
 //
-// With storage fencing, a resource counts as active only while its machine can access the shared disks. G1 then has
-// two more rules. A machine must not be unfenced while it still runs a resource that was recovered elsewhere. A
-// member without disk access must not start a resource, unless its fencing is still in progress.
-//
-// Under G3, unfencing a machine may restart that machine's resources only if the machine has been the target of
-// storage fencing. If a fencing level has several devices, the G3 checker looks for a reason to fence only when
-// the level begins.
-//
-// Random scenarios sometimes hit one of eight known limitations, which docs/operations/limits.md describes. [Run] then
-// returns a failure, and [Failure.Limit] names the limitation. The tests with random seeds count these failures but
-// still pass.
+// A written scenario expects all five guarantees whatever happens in it, so it can pin better behavior than is
+// promised. With "cluster check=promised", which every random seed has, check_promises.go decides which guarantees apply,
+// from the class of the configuration and the faults and commands since the cluster was last whole and at rest. Only in
+// that mode does the checker look for stops of unrelated resources, and apply the remedy of a block.
 //
 // # Running
 //
-//	go test ./test/internal/stack                                    # the first seeds of each generator
-//	go test ./test/internal/stack -run Random -timeout 0 -seeds 50000 -first 1
-//	go test ./test/internal/stack -run Replay -replay 1234           # a seed or a file, with a trace
-//	go test ./test/internal/stack -run Replay -replay fencing:1234   # a seed of GenerateFencing; TestReplayScenarioFromCommandLine lists the other prefixes
+// Prefer a scenario to a Go test. The quick tier skips a scenario with "cluster tier=full", which is meant for
+// near variants and for those that take more than 0.3 s. It runs one variant of each Go test (see sample_test.go).
+//
+//	go test ./test/internal/stack -run InStored/SUBJECT/NAME -show    # a stored scenario with its trace
+//	go test ./test/internal/stack -run Replay -replay fencing:1234    # a seed, a scenario's name or a file
+//	go test ./test/internal/stack -run RandomScenarios/fencing -timeout 0 -seeds 5000 -first 1
 //	QUORATE_TEST_TIER=full go test ./test/internal/stack -run Mutants -timeout 0
 //
-// When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for
-// each group. Save that text in testdata to keep it as a regression test.
+// A seed that fails is shrunk and printed. It passes only if testdata/unfixed/seeds.txtar lists it. The flag
+// -update-seeds maintains that file.
 package stack

@@ -152,7 +152,7 @@ func (c *controller) reportGone(e messaging.Evidence) {
 			return
 		}
 		for _, f := range w.network.forming {
-			if slices.Contains(f.members, b) {
+			if slices.Contains(f.members, b) && f.id.Seq == 0 {
 				w.network.installAt(w.now+w.randomBetween(10*time.Millisecond, 300*time.Millisecond), f)
 			}
 		}

@@ -148,8 +148,11 @@ func (w *world) coldStart(l Line) {
 }
 
 // partition cuts machines off from the rest. If the step has the argument "one-way", those
-// machines still receive packets from the rest.
+// machines still receive packets from the rest. With arbiter=cut, they lose the arbitration server too.
 func (w *world) partition(l Line) {
+	if l.has("arbiter") {
+		w.cutArbiter(l)
+	}
 	side := w.script.next
 	for _, m := range w.pickAll(l.text("node", "dc")) {
 		if r := m.remote; r != nil {

@@ -41,6 +41,8 @@ type machine struct {
 	skew            time.Duration // the offset of the machine's wall clock
 	side            int           // the side of a partition that the machine is on; 0 is the main network
 	receivesPackets bool          // the machine is cut off but still receives packets
+	sbdLostUntil    time.Duration // until when the machine cannot reach the SBD disk
+	arbiterCutUntil time.Duration // until when the machine cannot reach the arbitration server
 	frozen          int
 
 	enabled  bool // the service manager keeps the daemons running
@@ -55,6 +57,7 @@ type machine struct {
 	cib        *cibServer
 	executor   *executor
 	controller *controller
+	guard      *sbdGuard   // nil without SBD
 	remote     *remoteSide // nil for cluster nodes
 
 	disk     cibDisk
@@ -104,6 +107,9 @@ func (m *machine) powerOn() {
 	m.lease = step.Lease{}
 	m.services, m.holds = map[string]*service{}, map[string]bool{}
 	m.journal, m.snapshot, m.agents = journalFile{clock: &m.w.clock}, cibSnapshot{}, nil
+	if m.w.cfg.hasSBD() && m.remote == nil {
+		m.guard = &sbdGuard{m: m}
+	}
 	m.w.onBoot(m)
 	m.startStack()
 }
@@ -168,6 +174,8 @@ func (m *machine) startLater(d daemon, delay time.Duration) {
 		case !m.enabled || m.stopping || m.procs[d].alive():
 		case m.frozen > 0 || m.absent[d] > m.w.now:
 			m.startLater(d, max(m.absent[d]-m.w.now, time.Second))
+		case m.guard.delays(d):
+			m.startLater(d, sbdPoll)
 		default:
 			m.start(d)
 		}
@@ -185,6 +193,9 @@ func (m *machine) start(d daemon) {
 		m.cib = startCIB(p)
 	case executorDaemon:
 		m.executor = startExecutor(p)
+		if m.guard != nil {
+			m.guard.watch(m.executor)
+		}
 	case controllerDaemon:
 		m.controller = startController(p)
 	}
@@ -310,11 +321,15 @@ func (m *machine) feedWatchdog(timeout time.Duration) {
 	fed := m.watchdog
 	m.w.after(timeout, m.untilPowerLoss(func() {
 		if m.watchdog == fed {
-			m.w.checkReset(m)
-			m.w.record.noteFenced(m)
-			m.reset("its watchdog expired")
+			m.expireWatchdog()
 		}
 	}))
+}
+
+func (m *machine) expireWatchdog() {
+	m.w.checkReset(m)
+	m.w.record.noteFenced(m)
+	m.reset("its watchdog expired")
 }
 
 func (w *world) addNode() *machine {

@@ -27,16 +27,20 @@ type network struct {
 // A ring is a set of messaging daemons that agree on the order of messages. Each membership change creates a new
 // ring.
 type ring struct {
-	id       messaging.RingID
-	members  []*bus
-	formedAt time.Duration
-	stalled  bool
-	since    time.Duration             // when the ring stalled
-	unused   map[messaging.NodeID]bool // see [messaging.Node.Unused]
+	id          messaging.RingID
+	members     []*bus
+	formedAt    time.Duration
+	stalled     bool
+	isDissolved bool                      // a member has moved on to another ring, so this one never resumes
+	since       time.Duration             // when the ring stalled
+	unused      map[messaging.NodeID]bool // see [messaging.Node.Unused]
 }
 
 // A pendingRing is a ring that will be installed unless the network changes first.
-type pendingRing struct{ members []*bus }
+type pendingRing struct {
+	members []*bus
+	id      messaging.RingID // zero unless the ring is waiting for the quorum device
+}
 
 // The bus type simulates a messaging daemon.
 type bus struct {
@@ -44,8 +48,9 @@ type bus struct {
 	ring        *ring    // nil until the daemon has formed its first ring
 	waiting     []func() // the messages to deliver when the ring works again
 	groups      [groups]*member
-	sawAll      bool // the daemon has been in a ring with all nodes; two_node needs that for quorum
-	left        bool // the daemon has announced that it is stopping
+	sawAll      bool   // the daemon has been in a ring with all nodes; two_node needs that for quorum
+	left        bool   // the daemon has announced that it is stopping
+	voter       *voter // nil without a quorum device
 	silences    []*silence
 	watchers    []func(messaging.QuorumView)
 	joinedRings map[messaging.NodeID]uint64 // for each member of the ring; see [messaging.Node.JoinedRing]
@@ -53,12 +58,15 @@ type bus struct {
 
 func startBus(p *process) *bus {
 	b := &bus{process: p}
+	if p.w.cfg.hasArbiter() {
+		b.voter = startVoter(b)
+	}
 	p.onExit(func() {
 		b.left = p.m.on && !p.m.enabled
 		p.w.network.updateRings()
 	})
 	p.after(p.w.randomBetween(time.Millisecond, 30*time.Millisecond), func() {
-		p.w.network.install([]*bus{b})
+		p.w.network.install(&pendingRing{members: []*bus{b}})
 		p.w.network.updateRings()
 	})
 	return b
@@ -106,6 +114,10 @@ func (b *bus) view() messaging.QuorumView {
 	if b.w.cfg.line.has("auto-tie-breaker") {
 		v.Flags = []string{"AutoTieBreaker"}
 	}
+	if b.voter != nil {
+		v.ExpectedVotes, v.DeviceVotes, v.Flags = v.ExpectedVotes+1, 1, []string{"Qdevice"}
+		v.Quorum, v.TotalVotes = v.ExpectedVotes/2+1, v.TotalVotes+uint32(b.deviceVotes()) //nolint:gosec // 0 or 1
+	}
 	if b.w.cfg.twoNode() {
 		v.Quorum, v.WaitForAll, v.Flags = 1, !b.sawAll, []string{"2Node", "WaitForAll"}
 	}
@@ -118,6 +130,9 @@ func (b *bus) quorate() bool {
 	}
 	if b.w.cfg.twoNode() {
 		return b.sawAll
+	}
+	if b.voter != nil {
+		return len(b.ring.members)+b.deviceVotes() >= b.w.quorumWithArbiter()
 	}
 	return b.w.isMajority(len(b.ring.members)) || b.winsTie()
 }
@@ -166,7 +181,7 @@ func (n *network) updateRings() {
 }
 
 func (n *network) stallOrResume(r *ring) {
-	broken := slices.ContainsFunc(r.members, func(b *bus) bool {
+	broken := r.isDissolved || slices.ContainsFunc(r.members, func(b *bus) bool {
 		return !b.running() || b.ring != r || b.m.side != r.members[0].m.side
 	})
 	switch {
@@ -196,7 +211,7 @@ func (n *network) scheduleRing(side []*bus) {
 			}
 		}
 	}
-	f := &pendingRing{side}
+	f := &pendingRing{members: side}
 	n.forming = append(n.forming, f)
 	n.installAt(at, f)
 }
@@ -204,8 +219,8 @@ func (n *network) scheduleRing(side []*bus) {
 // installAt installs a pending ring at the given time, unless it is obsolete or already installed by then.
 func (n *network) installAt(at time.Duration, f *pendingRing) {
 	n.w.schedule(at, nil, func() {
-		if slices.Contains(n.forming, f) {
-			n.install(f.members)
+		if slices.Contains(n.forming, f) && !n.holdForVote(f) {
+			n.install(f)
 			n.updateRings()
 		}
 	})
@@ -229,10 +244,19 @@ func (n *network) timeToNotice(b, missing *bus) time.Duration {
 	return n.w.randomBetween(token, token*5/4)
 }
 
-// install makes the daemons members of a new ring.
-func (n *network) install(members []*bus) {
+func (n *network) newRingID(members []*bus) messaging.RingID {
 	n.seq += 4
-	r := &ring{id: messaging.RingID{Rep: members[0].m.id, Seq: n.seq}, members: members, formedAt: n.w.now}
+	return messaging.RingID{Rep: members[0].m.id, Seq: n.seq}
+}
+
+// install makes the daemons members of a new ring.
+func (n *network) install(f *pendingRing) {
+	id, members := f.id, f.members
+	if id.Seq == 0 {
+		id = n.newRingID(members)
+	}
+	n.forming = slices.DeleteFunc(n.forming, func(o *pendingRing) bool { return o == f })
+	r := &ring{id: id, members: members, formedAt: n.w.now}
 	previous := map[*bus]*ring{}
 	r.unused = map[messaging.NodeID]bool{}
 	for _, b := range members {
@@ -245,6 +269,10 @@ func (n *network) install(members []*bus) {
 		b.ring = r
 		b.sawAll = b.sawAll || len(members) == 2
 		n.w.logf(b.m, "ring %v has %d members", r.id, len(members))
+		if v := b.voter; v != nil {
+			v.isCast = v.last.Cast && v.last.Ring == arbiterRingID(id)
+			v.report(id, members)
+		}
 	}
 	for g := range groups {
 		r.announce(g, previous, nil)

@@ -31,9 +31,9 @@ var configSyntax = map[string]string{
 	"cluster": "nodes=N token=D fencing=device|watchdog|none fence-time=D fence-lag=D boot-time=D start-spread=D " +
 		"compute-time=D latency=D small=S unplugged=S timing=N start-standby=S evidence=true|late|wrong " +
 		"auto-tie-breaker=S faults=none no-quorum-policy=S batch-limit=N node-action-limit=N stonith-action=reboot|off " +
-		"options=S timings=S tier=full check=promised unchecked=G3|G4|G3,G4" +
+		"options=S qdevice=ffsplit timings=S tier=full check=promised unchecked=G3|G4|G3,G4" +
 		syntaxOf(extraClusterOptions, extraOperationOptions),
-	"device": "kind=switch|strips|fabric|reservation level=N time=D delay=S action-limit=N paths=N",
+	"device": "kind=switch|strips|fabric|reservation|sbd level=N time=D delay=S action-limit=N paths=N",
 	"remote": "name=S reconnect=S prefer=S after=S meta=S",
 	"bundle": "name=S replicas=N prefer=S start=D stop=D meta=S",
 	"cib":    "xml=S remove=S",
@@ -60,12 +60,15 @@ func stepTable() map[string]verb {
 		"power-off":     {(*world).cutPower, "node=M for=D disk=empty"},
 		"shutdown":      {(*world).shutDown, "node=M for=D disk=empty"},
 		"cold-start":    {(*world).coldStart, "first=M gap=D orderly=S empty=N"},
-		"partition":     {(*world).partition, "node=M for=D one-way=S"},
+		"partition":     {(*world).partition, "node=M for=D one-way=S arbiter=cut"},
 		"step-clock":    {(*world).stepClock, "node=M by=D"},
 		"fill-disk":     {(*world).fillDisk, "node=M for=D of=journal|cib"},
 		"crash-service": {(*world).breakService, "resource=S node=M sick=S"},
 		"fail-action":   {(*world).failAction, "resource=S node=M times=N for=D how=error|timeout|unkillable|degraded action=notify|" + actionWords},
 		"break-device":  {(*world).breakDevice, "device=S for=D how=fails|hangs|slow|late|lies|denies"},
+		"lose-sbd":      {(*world).loseSBDDisk, "node=M for=D"},
+		"cut-arbiter":   {(*world).cutArbiter, "node=M for=D"},
+		"kill-arbiter":  {(*world).killArbiter, "for=D"},
 		"break-path":    {(*world).breakPath, "node=M device=S how=fails|hangs|missing"},
 		"defect":        {(*world).addDefect, "node=M resource=S code=N action=notify|" + actionWords},
 

@@ -13,12 +13,19 @@ import (
 // circuit is on. Each "device" line of a scenario defines one circuit.
 type circuit struct {
 	line    Line
-	kind    string // "switch", "strips", "fabric" or "reservation"
+	kind    string // "switch", "strips", "fabric", "reservation" or "sbd"
 	level   int    // the fencing level; circuits with the same level must all succeed
 	devices []*device
 }
 
 func (c *circuit) isStorage() bool { return c.kind == "fabric" || c.kind == "reservation" }
+
+func (c *circuit) agent() string {
+	if c.kind == "sbd" {
+		return "fence_quorate_sbd"
+	}
+	return "fence_" + c.kind
+}
 
 func (c *circuit) supplies(m *machine) bool {
 	return slices.ContainsFunc(c.devices, func(d *device) bool { return d.isOn(m) })
@@ -64,7 +71,7 @@ func (c *config) beginsLevel(d *device) bool { return c.devicesOfLevel(d.circuit
 
 func (c *config) writeDevices(x *xmlText) {
 	for _, d := range c.devices {
-		x.add(`<primitive id="%s" class="stonith" type="fence_%s"><instance_attributes id="%[1]s-params">`, d.name, d.circuit.kind)
+		x.add(`<primitive id="%s" class="stonith" type="%s"><instance_attributes id="%[1]s-params">`, d.name, d.circuit.agent())
 		x.pair(d.name, "pcmk_host_list", "node1 node2 node3 node4 node5 node6 far")
 		delay := d.circuit.line.text("delay", "")
 		if c.twoNode() && c.beginsLevel(d) {
@@ -113,7 +120,8 @@ func (w *world) canFence(able []*machine, target *machine) bool {
 	}
 	unusable := func(d *device) bool {
 		canRevoke := func(m *machine) bool { return m != target && d.isOn(m) }
-		return d.isBroken(w.now) || d.circuit.kind == "reservation" && !slices.ContainsFunc(able, canRevoke)
+		return d.isBroken(w.now) || d.circuit.kind == "reservation" && !slices.ContainsFunc(able, canRevoke) ||
+			d.circuit.kind == "sbd" && !w.canSendPill(able, target)
 	}
 	return slices.ContainsFunc(w.cfg.devices, func(d *device) bool {
 		return !slices.ContainsFunc(w.cfg.devicesOfLevel(d.circuit.level), unusable)

@@ -50,6 +50,8 @@ type world struct {
 	machines []*machine // nodes and remotes
 	network  network
 	script   script
+	arbiter  *arbiter // nil without a quorum device
+	sbdDisk  []byte
 
 	begunLevels []levelRun // the multi-device fencing levels in which at least one device has acted
 
@@ -130,6 +132,10 @@ func newWorld(s Scenario, trace io.Writer) *world {
 }
 
 func (w *world) begin() {
+	if w.cfg.hasArbiter() {
+		w.startArbiter()
+	}
+	w.sbdDisk = newSBDDisk()
 	for _, m := range w.machines {
 		m.fencingStatus.cause = "the cluster has not seen it yet"
 		if m.name != w.cfg.line.text("unplugged", "") {
