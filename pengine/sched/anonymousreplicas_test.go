@@ -5,7 +5,7 @@ package sched_test
 
 import "testing"
 
-// Several replicas on one host make the bundle's implicit clone globally unique, whatever its primitive says.
+// The history of anonymous instances looks as if replicas-per-host were 1, which must not count as a change of that value.
 func TestBundleWithAnonymousInstancesKeepsRunning(t *testing.T) {
 	root := settledStack(t, `bundle box podman.image=i podman.replicas-per-host=2 network.ip-range-start=192.0.2.1
   primitive svc meta.globally-unique=false`)

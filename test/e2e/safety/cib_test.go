@@ -305,7 +305,6 @@ func TestUnusualEditsDoNotDisableRecovery(t *testing.T) {
 		{"-M", `<cib num_updates="0"/>`},
 		{"-M", `<cib num_updates="9223372036854775800"/>`},
 		{"-C -o nodes", `<node id="node3" uname="node3"/>`},
-		{"-C -o nodes", `<node id="0" uname="router" type="ping"/>`},
 		{"-C -o configuration", `<tags><tag id="t"><obj_ref id="home"/></tag></tags>`},
 	} {
 		c.write("new.xml", 0o600, edit.xml)
@@ -316,6 +315,12 @@ func TestUnusualEditsDoNotDisableRecovery(t *testing.T) {
 	c.powerOff(3)
 	c.awaitService(1, 2)
 	c.check(c.fileContains("fencing.log", "node3")())
+
+	// An entry of the obsolete type "ping" must not hide the nodes that follow it.
+	c.write("new.xml", 0o600, strings.Replace(c.run(1, "cibadmin -Q -o nodes"), "<nodes>", `<nodes><node id="9" uname="router" type="ping"/>`, 1))
+	c.run(1, "cibadmin -R -o nodes -x "+c.path("new.xml"))
+	c.pause(2 * time.Second)
+	c.awaitOutput(1, "crm_mon -1", "Online: [ node1 node2 ]")
 }
 
 // Node2 has lost its stored CIB, node3 has an outdated CIB, and node1 is down. The two nodes must wait, and the status
