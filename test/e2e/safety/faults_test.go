@@ -90,13 +90,7 @@ func (c *cluster) addToServiceAgent(line string) {
 func (c *cluster) wantRecoveryOfKilledService(node int) {
 	c.t.Helper()
 	c.check(os.Remove(c.path("active-" + name(node))))
-	for began := time.Now(); len(c.activeNodes()) == 0; c.pause(200 * time.Millisecond) {
-		if time.Since(began) > 40*time.Second {
-			c.t.Errorf("the service is still down after 40 s:\n%s", c.run(1, "crm_mon -1f"))
-			lab.Until(c.t, 2*limit, "the service runs", c.runsOn(1, 2, 3, 4))
-			c.t.Logf("the recovery took %v", time.Since(began).Round(time.Second))
-		}
-	}
+	lab.Until(c.t, 40*time.Second, "the service runs again", c.runsOn(1, 2, 3, 4, 5))
 	if c.fencings() > 0 {
 		c.t.Errorf("a healthy node was fenced:\n%s", c.run(1, "crm_mon -1f"))
 	}

@@ -40,18 +40,11 @@ func (c *cluster) checkRecoveryFollowsPowerLoss(supplies ...string) {
 // under a separate "quorate run" process, so that a test can stop that daemon alone.
 func clusterWithSeparateCIBs(t *testing.T, config string) *cluster {
 	t.Helper()
-	return clusterWithSeparateCIBsOf(t, 3, config)
-}
-
-// clusterWithSeparateCIBsOf is like [clusterWithSeparateCIBs], but starts the given number of
-// nodes, at most five.
-func clusterWithSeparateCIBsOf(t *testing.T, size int, config string) *cluster {
-	t.Helper()
-	c := newCluster(t, size)
-	for n := 1; n <= size; n++ {
+	c := newCluster(t, 3)
+	for n := 1; n <= 3; n++ {
 		c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))
 		c.startWithSeparateDaemon(n, "cibd")
-		c.awaitOnline([]int{1, 2, 3, 4, 5}[:n]...)
+		c.awaitOnline([]int{1, 2, 3}[:n]...)
 	}
 	c.loadConfig(1, config)
 	c.awaitIdle(1)

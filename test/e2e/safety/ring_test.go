@@ -15,12 +15,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// These nft expressions match two of the packets that the remote daemon sends while it accepts
-// a new connection.
-const (
-	synAck      = "tcp flags & (syn|ack) == syn|ack"
-	serverHello = "@th,256,16 0x1603" // a TLS handshake record after a TCP header of 32 bytes
-)
+// serverHello is an nft expression that matches a TLS handshake record after a TCP header of 32 bytes.
+const serverHello = "@th,256,16 0x1603"
 
 // interruptRemoteLinkOnce drops all packets to and from the port of the remote daemon for 1.85 s. The outage begins
 // just after the first packet that matches the nft expression trigger. That packet is delivered.
