@@ -19,9 +19,8 @@ const (
 	// checkSBD checks that a node can use SBD. $1 is the watchdog device and $2 lists the disks. Either may be empty.
 	//
 	// Setting up SBD restarts lrmd. If a watchdog is already armed, the restarted lrmd must resume feeding the
-	// watchdog before the watchdog expires. The script fails if the new settings could prevent that, as new disks do
-	// with an older release of lrmd. The script finds the watchdog's state in the files that package lrmd/reset writes to
-	// /run.
+	// watchdog before the watchdog expires. The script fails if the new settings could prevent that. It finds the
+	// watchdog's state in the files that package lrmd/reset writes to /run.
 	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
 setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
 dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)
