@@ -75,8 +75,3 @@ func Code(err error) exit.Code {
 	}
 	return exit.Of(err)
 }
-
-// ReadLatest calls [cibio.ReadLatest].
-func ReadLatest(ctx context.Context, store cib.Store, client string) (*etree.Element, error) {
-	return cibio.ReadLatest(ctx, store, client)
-}
