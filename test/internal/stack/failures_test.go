@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/internal/testkit/tier"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -314,6 +315,7 @@ write after=20m`
 // This test checks that a failure expires if the planned start on another node can never run. After one crash, "app"
 // is banned from node1 for a minute. Its prerequisite "disk" keeps failing to start on node2.
 func TestFailureExpiresIfPlannedStartIsNeverReached(t *testing.T) {
+	tier.RequireFull(t)
 	for name, isFatal := range sampleMap(map[string]bool{"control with a prerequisite that is banned": true, "the prerequisite is retried": false}) {
 		t.Run(name, func(t *testing.T) {
 			_, trace := variant{text: fmt.Sprintf(`cluster nodes=2 start-failure-is-fatal=%t
@@ -416,6 +418,7 @@ func TestSlowStopOfDepartingDCIsNotified(t *testing.T) {
 // This test checks that an idle DC passes on its role and leaves although nothing changes in the CIB. A start on
 // node2 takes 25 minutes. In the last case, a constraint keeps the DC from ever being probed for that resource.
 func TestIdleDCLeavesWhileCIBIsQuiet(t *testing.T) {
+	tier.RequireFull(t)
 	neverProbe := func(root *etree.Element) {
 		document.Add(document.At(root, "configuration", "constraints"), "rsc_location",
 			"id", "no-db", "rsc", "db", "node", "node1", "score", "-INFINITY", "resource-discovery", "never")

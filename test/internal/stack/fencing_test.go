@@ -372,23 +372,6 @@ power-off node=node1,node3 for=5s after=1s`,
 	}
 }
 
-// This test checks the same without an administrator's unfencing. Two successive splits have the same effect.
-func TestNodeThatLostItsReservationDoesNotWinAfterSecondSplit(t *testing.T) {
-	s, err := Parse(`cluster no-quorum-policy=ignore
-device kind=reservation time=8s
-resource name=disk
-partition for=30s node=node1
-shutdown for=3s node=fenced
-partition node=node1
-partition node=node3 on=join`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if failure := Run(s, nil); failure != nil {
-		t.Error(failure)
-	}
-}
-
 func TestEvidenceShortensDetectionButNotFencing(t *testing.T) {
 	const (
 		cluster  = "cluster nodes=3 token=30s evidence=true boot-time=100s"

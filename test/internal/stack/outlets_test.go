@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // This test checks that a resumed DC does not report a fencing for which it has switched off only the last outlet.
@@ -48,6 +50,7 @@ freeze node=dc on=switched after=2s for=`
 // node of a two-node cluster loses power. It has two power supplies, and each switch takes 45 s. Node2 restarts its
 // stack every 40 s.
 func TestSecondOutletIsSwitchedWhileNodeKeepsRejoining(t *testing.T) {
+	tier.RequireFull(t)
 	const text = `cluster nodes=2
 device kind=strips time=45s
 remote

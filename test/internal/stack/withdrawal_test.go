@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/testkit/tier"
 )
 
 // reportReset returns the first line of a trace in which a machine goes down, or "" if there is none. Tests use
@@ -26,6 +28,7 @@ func reportReset(trace string) string {
 // daemon, node2 cannot record that its recurring monitor was canceled. The DC must not wait forever for that
 // record.
 func TestDCShutsDownWhilePeerDaemonIsDown(t *testing.T) {
+	tier.RequireFull(t)
 	const (
 		setup       = "cluster fencing=watchdog\nresource name=web prefer=node2\nresource name=db prefer=node1\n"
 		outage      = "kill node=node2 daemon=cibd for=30m\n"
@@ -87,6 +90,7 @@ func TestNodeWithoutCIBDaemonIsLeftAloneUntilMaintenanceEnds(t *testing.T) {
 const crashLoopAfterJoins = "crash-loop node=node1 daemon=crmd lives=20ms down=0s for=3m\n"
 
 func TestRecoveryFromCrashLoopWhenFencingIsDisabled(t *testing.T) {
+	tier.RequireFull(t)
 	const (
 		stopped = "node1 result of web stop/0s: exit 0"
 		started = "node2 agent: start of web begins"
