@@ -24,19 +24,19 @@ const maxFencingAttempts = 10
 // A block is a reason for which the cluster cannot recover by itself.
 type block struct {
 	reason string
-	remedy func() // nil if the remedy is to start the absent nodes
+	remedy func()
 }
 
 // findBlock returns the block that holds up the given nodes, or nil.
 func (w *world) findBlock(able []*machine) *block {
 	if len(able) == 0 {
 		if w.lacksQuorum() {
-			return &block{reason: "there is no quorum"}
+			return &block{"there is no quorum", w.startAllNodes}
 		}
 		return nil
 	}
 	if w.lacksVoters(able) && !slices.ContainsFunc(able, func(m *machine) bool { return !m.showsOutdatedCIB() }) {
-		return &block{reason: "an absent node may have a newer CIB"}
+		return &block{"an absent node may have a newer CIB", w.startAllNodes}
 	}
 	for _, m := range w.machines {
 		if b := w.findFencingBlock(m, able); b != nil {
@@ -91,7 +91,7 @@ func (w *world) findFencingBlock(m *machine, able []*machine) *block {
 	case !isShown:
 	case !w.canFence(able, m) || m.fencingStatus.failedRuns >= maxFencingAttempts:
 		return &block{"no device fences " + m.name, remedy}
-	case w.cfg.fencing != "device" && w.mayLackWatchdog(m, able) && strings.Contains(text, "stonith_admin --confirm"):
+	case (w.cfg.fencing == "watchdog" || w.cfg.hasSBD()) && w.mayLackWatchdog(m, able) && strings.Contains(text, "stonith_admin --confirm"):
 		return &block{m.name + " may not reset itself", remedy}
 	}
 	return nil
@@ -161,7 +161,7 @@ func (w *world) checkBlock(b *block) bool {
 	}
 	switch {
 	case rc.blockedFor <= w.recoveryLimit():
-	case b.remedy == nil && w.now <= w.faultsUntil: // The nodes cannot be started while their faults last.
+	case slices.ContainsFunc(w.nodes, func(m *machine) bool { return m.frozen > 0 }): // The model cannot end a pause early.
 	case slices.Contains(rc.remedied, b.reason):
 		w.fail("G4", "a remedy does not end a block", "%s", b.reason)
 	default:
@@ -169,15 +169,12 @@ func (w *world) checkBlock(b *block) bool {
 		rc.remedied, rc.remedies = append(rc.remedied, b.reason), rc.remedies+1
 		w.promise.commands++
 		w.promise.scope.isLimited = false
-		if b.remedy == nil {
-			b.remedy = w.startAllNodes
-		}
 		w.afterFault(0, b.remedy)
 	}
 	return true
 }
 
-// startAllNodes gives all nodes power, and starts the daemons that are not running.
+// startAllNodes gives all nodes power and a network, and starts the daemons that are not running.
 func (w *world) startAllNodes() {
 	for _, m := range w.nodes {
 		for _, d := range w.cfg.devices {
@@ -185,11 +182,13 @@ func (w *world) startAllNodes() {
 				d.outlets[m] = true
 			}
 		}
+		m.side, m.absent, m.looping = 0, [daemons]time.Duration{}, [daemons]crashLoop{}
 		m.restorePower()
 		for d := range daemons {
 			m.startLater(d, time.Second)
 		}
 	}
+	w.network.updateRings()
 }
 
 // switchOffAndConfirm switches a machine off for good, and runs stonith_admin --confirm once the cluster has noticed.

@@ -258,7 +258,9 @@ func (w *world) onResult(m *machine, res lrmd.Result) {
 		m.fencingStatus.fatalFailures[op.Resource] = w.now
 	}
 	if far := w.machine(op.Resource); far != nil {
-		w.noteFencingCause(far, "its connection failed")
+		if !far.fencingStatus.hasStoppedCleanly {
+			w.noteFencingCause(far, "its connection failed")
+		}
 		w.recovery.failed(m, w.cfg.resource(far.remote.container), lrmd.Op{})
 	}
 }
@@ -379,12 +381,14 @@ func (w *world) checkFencing(by, target *machine) {
 }
 
 // checkTerminations checks that a machine goes down in time after the administrator has set "terminate" for it. It
-// reports whether any machine with that attribute is still up.
+// reports whether the run has to wait for that. No guarantee covers it, so only written scenarios expect it.
 func (w *world) checkTerminations() bool {
+	if !w.cfg.isPinned() {
+		return false
+	}
 	i := slices.IndexFunc(w.machines, func(m *machine) bool { return m.fencingStatus.mustTerminate })
 	if i >= 0 && w.now > w.faultsUntil+recoveryTime {
 		w.fail("G4", "a requested fencing was dropped", "%s", w.machines[i].name)
-		return false
 	}
 	return i >= 0
 }

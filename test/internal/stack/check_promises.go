@@ -6,6 +6,9 @@ package stack
 import (
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/fencing"
 )
 
 // This file decides which guarantees apply to a run. It follows docs/operations/guarantees.md.
@@ -113,8 +116,14 @@ func (w *world) countStep(l Line) {
 	p.mostFaults = max(p.mostFaults, p.faults)
 }
 
-// isWhole reports whether all faults have ended, and every machine that ought to run is a healthy member.
+// isWhole reports whether all faults have ended, every machine that ought to run is a healthy member, and the DC has
+// nothing left to do. A fencing or an operation that waits for its delay leaves no trace on the machines.
 func (w *world) isWhole() bool {
+	dc := w.dc()
+	isPending := func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending }
+	if dc == nil || !dc.controller.core.Status().Idle || slices.ContainsFunc(dc.controller.core.FenceHistory(""), isPending) {
+		return false
+	}
 	return w.now > w.faultsUntil && !slices.ContainsFunc(w.machines, func(m *machine) bool {
 		isExpected := m.configured || m.remote != nil && (m.on || m.remote.container == "")
 		return isExpected && (!m.isHealthy() || !m.hasDisks() || m.fencingStatus.lastingCause != "")

@@ -80,7 +80,10 @@ func (w *world) isInScope(m *machine) bool {
 	if m.stopping || slices.Contains(s.machines, m) || w.causeToFence(m) != "" {
 		return true
 	}
-	return m.remote != nil && m.remote.host != nil && (s.has(w.cfg.resource(m.remote.container)) || w.isInScope(m.remote.host))
+	// The resources of a remote node or guest depend on its connection and its container.
+	r := m.remote
+	return r != nil && (r.holder != nil && w.isInScope(r.holder) ||
+		r.host != nil && (s.has(w.cfg.resource(r.container)) || w.isInScope(r.host)))
 }
 
 // checkStop checks that a service may be stopped or demoted.

@@ -68,8 +68,6 @@ func (w *world) ticketAcknowledged(m *machine, serial int) {
 	}
 }
 
-func (*writeLog) weakenAll() {}
-
 // replaceDisk replaces a machine with a new machine that has an empty disk.
 func (w *world) replaceDisk(m *machine) {
 	m.powerOff("it is replaced")

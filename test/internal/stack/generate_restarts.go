@@ -12,7 +12,7 @@ func GenerateRestarts(seed uint64) Scenario {
 	var s Scenario
 	for _, l := range oneOf(g, Generate, Generate, GenerateFailures, GenerateUnmanaged)(g.rng.Uint64()) {
 		if l.Verb == "resource" {
-			g.resources = append(g.resources, l)
+			g.resources, g.resource = append(g.resources, l), l.text("name", "")
 		}
 		s = append(s, l)
 		if _, isStep := stepTable()[l.Verb]; isStep && g.percent(40) {

@@ -211,9 +211,12 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 		return l.withArg("node", g.pickTarget(atMoment)).withArg("daemon", g.anyDaemon()).
 			withArg("for", oneOf(g, "500ms", "2500ms", "3s", "7s", "10s", "13s", "19s", "30s"))
 	case "crash-loop":
-		return l.withArg("node", g.pickTarget(atMoment)).withArg("daemon", g.anyDaemon()).
-			withArg("lives", g.maybeOneOf(50, "20ms", "1s", "10s")).withArg("down", g.maybeOneOf(20, "0s", "5s")).
-			withArg("for", oneOf(g, "5s", "20s", "5m"))
+		l = l.withArg("node", g.pickTarget(atMoment)).withArg("daemon", g.anyDaemon()).
+			withArg("lives", g.maybeOneOf(50, "20ms", "1s", "10s")).withArg("down", g.maybeOneOf(20, "0s", "5s"))
+		if l.text("down", "") == "0s" { // Thousands of restarts would take a minute to simulate.
+			return l.withArg("for", oneOf(g, "5s", "20s", "20s"))
+		}
+		return l.withArg("for", oneOf(g, "5s", "20s", "5m"))
 	case "freeze":
 		return l.withArg("node", g.pickTarget(atMoment)).withArg("for", g.pickDuration())
 	case "power-off", "shutdown":

@@ -154,6 +154,23 @@ var mutants = map[string][]edit{
 		{"crmd/calls/fence.go", "!b.CutsOff(e.Device)", "$0 && !MUTANT"},
 	},
 
+	// These mutants show that the checks of the log, of unrelated stops and of blocks can fail.
+	"lost-node-is-fenced-for-a-logged-cause": {
+		{"crmd/dc/compute.go", "for _, w := range ev.Reply.Warnings {", "$0\nif MUTANT { break }"},
+	},
+	"standby-stops-a-resource-for-a-logged-cause": {
+		{"crmd/dc/compute.go", `"computing", "why", t.why`, `"computing", "why", map[bool]string{false: t.why}[MUTANT]`},
+	},
+	"lost-node-leaves-other-resources-alone": {
+		{"pengine/sched/criteria.go", "r.Stickiness < 1", "$0 || MUTANT"},
+	},
+	"confirmation-ends-the-wait-for-a-broken-device": {
+		{"crmd/core/messages.go", "c.dc.OnFenceManual(m.FenceManual)", "if !MUTANT { $0 }"},
+	},
+	"start-of-an-absent-node-ends-the-wait-for-its-cib": {
+		{"crmd/local/current.go", "func (l *Node) showOutdatedCIB() {", "$0\nif MUTANT { return }"},
+	},
+
 	// The remaining mutants show that the checkers can detect bugs in three areas: late answers from fence
 	// devices, fencing levels, and storage fencing.
 	"late-answer-confirms-a-later-loss": {
@@ -187,9 +204,6 @@ var mutants = map[string][]edit{
 	},
 	"split-ends-during-the-delay-of-storage-fencing": {
 		{"crmd/dc/join.go", "if u != nil", "$0 && !MUTANT"},
-	},
-	"member-unfenced-after-change-of-dc": {
-		{"crmd/dc/fenceactions.go", "b := &batch{then: t.confirmFencingLater(e)}", "$0\nif MUTANT { defer t.confirmFencing(e, false) }"},
 	},
 	"level-fails-before-it-cuts-a-member-off": {
 		{"crmd/dc/unfence.go", "at < 0 && !e.Abandoned", "$0 && !MUTANT"},

@@ -99,7 +99,7 @@ func buildMutants(t *testing.T) string {
 	return program
 }
 
-var verdict = regexp.MustCompile(`FAILURE (G\d: .*)`)
+var verdict = regexp.MustCompile(`FAILURE ((?:G\d|expect): .*)`)
 
 // replayMutant runs a seed or a scenario file with the named mutant enabled. An empty name enables no
 // mutant. It returns the violated guarantee, or "" if the run passes.
@@ -127,13 +127,15 @@ func TestMutantsAreCaught(t *testing.T) {
 				if err := os.WriteFile(file, []byte(s.String()), 0o600); err != nil {
 					t.Fatal(err)
 				}
+				failure := replayMutant(t, program, name, file)
+				if failure == "" {
+					continue
+				}
+				t.Logf("caught by %s", failure)
 				if failure := replayMutant(t, program, "", file); failure != "" {
-					t.Fatalf("the scenario fails without the mutant too: %s\n%s", failure, s)
+					t.Errorf("the scenario fails without the mutant too: %s\n%s", failure, s)
 				}
-				if failure := replayMutant(t, program, name, file); failure != "" {
-					t.Logf("caught by %s", failure)
-					return
-				}
+				return
 			}
 			t.Error("the scenario does not catch the mutant")
 		})

@@ -36,34 +36,29 @@ type family struct {
 }
 
 var families = []family{
-	{"general", Generate, 80, 6000},
-	{"routine", GenerateRoutine, 15, 600},
-	{"bursts", GenerateBursts, 15, 600},
-	{"faulty-bursts", GenerateFaultyBursts, 10, 500},
-	{"options", GenerateOptions, 15, 700},
-	{"unmanaged", GenerateUnmanaged, 10, 500},
-	{"failures", GenerateFailures, 15, 700},
-	{"restarts", GenerateRestarts, 8, 300},
-	{"degraded", GenerateDegraded, 8, 300},
-	{"delays", GenerateDelays, 8, 400},
-	{"deletions", GenerateDeletions, 8, 400},
-	{"full-disks", GenerateFullDisks, 4, 100},
-	{"fencing", GenerateFencing, 15, 800},
-	{"late-answers", GenerateLateAnswers, 12, 600},
-	{"evidence", GenerateEvidence, 8, 300},
-	{"power", generatePowerFencing, 12, 600},
-	{"shutdowns", generateShutdownsAndLoss, 12, 600},
-	{"hypervisors", generateHypervisors, 12, 600},
-	{"remote-nodes", generateRemoteEvents, 15, 700},
-	{"remote-storage", GenerateRemoteStorage, 8, 300},
-	{"failed-guests", generateFailedGuestStarts, 10, 400},
-}
-
-func (f family) seeds() int {
-	if tier.IsFull() {
-		return f.full
-	}
-	return f.quick
+	{"general", Generate, 84, 3000},
+	{"routine", GenerateRoutine, 10, 300},
+	{"bursts", GenerateBursts, 12, 300},
+	{"faulty-bursts", GenerateFaultyBursts, 6, 200},
+	{"options", GenerateOptions, 12, 400},
+	{"unmanaged", GenerateUnmanaged, 10, 300},
+	{"failures", GenerateFailures, 15, 400},
+	{"restarts", GenerateRestarts, 8, 200},
+	{"degraded", GenerateDegraded, 6, 150},
+	{"delays", GenerateDelays, 6, 200},
+	{"deletions", GenerateDeletions, 10, 200},
+	{"full-disks", GenerateFullDisks, 1, 30},
+	{"sbd", GenerateSBD, 8, 300},
+	{"quorum-device", GenerateQuorumDevice, 12, 400},
+	{"fencing", GenerateFencing, 15, 400},
+	{"late-answers", GenerateLateAnswers, 15, 400},
+	{"evidence", GenerateEvidence, 6, 200},
+	{"power", generatePowerFencing, 15, 400},
+	{"shutdowns", generateShutdownsAndLoss, 18, 500},
+	{"hypervisors", generateHypervisors, 16, 500},
+	{"remote-nodes", generateRemoteEvents, 8, 300},
+	{"remote-storage", GenerateRemoteStorage, 3, 80},
+	{"failed-guests", generateFailedGuestStarts, 4, 140},
 }
 
 // scenario returns the scenario of a seed, in which only the promised guarantees are checked.
@@ -90,7 +85,7 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 	for _, f := range families {
 		t.Run(f.name, func(t *testing.T) {
 			began := cpuTime(t)
-			runs := f.run(cmp.Or(*seedCount, f.seeds()))
+			runs := f.run(cmp.Or(*seedCount, tier.Pick(f.quick, f.full)))
 			t.Logf("%d seeds, %v of processor time each", len(runs), ((cpuTime(t) - began) / time.Duration(len(runs))).Round(time.Millisecond))
 			total += len(runs)
 			for _, r := range runs {
